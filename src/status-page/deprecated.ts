@@ -13,7 +13,10 @@ export interface PageCluster {
   queues(): readonly PageQueue[]
 }
 
-/** The former name wins, because an older program may have copied a summary and changed that field. */
+/**
+ * Converts a queue summary to the current field names. If both are present, the deprecated `room` wins over `capacity`,
+ * because an older program may have copied a summary and changed only `room`.
+ */
 export function currentQueue(queue: StatusPageQueue | PageQueue): StatusPageQueue {
   if (!('room' in queue)) return queue
   return { name: queue.name, counts: queue.counts, isPaused: queue.isPaused, capacity: queue.room }

@@ -21,7 +21,7 @@ export interface PageResponse {
   end(text: string): unknown
 }
 
-/** How long a rendered page is reused. */
+/** How long a rendered page is cached and reused, in ms. */
 const FRESH_MS = 500
 
 const HEADERS: Readonly<Record<string, string>> = {
@@ -98,7 +98,8 @@ export class PageHandler {
     const answers = inquiry === null ? null : await inquiry.ask(others)
     const overview = overviewOf(node.status(), answers)
     const { leader, self } = overview
-    // Date a remote leader's status at the start of the poll, since an unresponsive member may have delayed the end.
+    // Timestamp a remote leader's status with the start of the poll, because an unresponsive member may have delayed
+    // the end of the poll.
     if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
     return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime(), queues: queues() })
   }

@@ -15,7 +15,7 @@ export type { MembersToAsk, Others, PageCluster, PageNode, PageQueue, PageReques
 export interface StatusPageCluster {
   /** The node of this process. */
   readonly node: PageNode
-  /** Called each time the page is rendered. */
+  /** Returns the cluster's job queues. Called each time the page is rendered. */
   queues(): readonly StatusPageQueue[]
 }
 
@@ -26,7 +26,7 @@ export interface StatusPageOptions {
    * @defaultValue none: the page shows only this node's view, with a note saying so
    */
   others?: Others | undefined
-  /** How long to wait for the others, ms. @defaultValue 1000 */
+  /** How long to wait for the statuses of the other members, in ms. @defaultValue 1000 */
   timeoutMs?: number | undefined
 }
 

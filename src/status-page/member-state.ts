@@ -31,7 +31,7 @@ export interface MemberStateFacts {
   readonly id: NodeId
   readonly suffrage: Member['suffrage']
   readonly isMember: boolean
-  /** Whether the member's absence is harmless. */
+  /** Whether the cluster is unaffected if this member stays offline. */
   readonly mayStayAway: boolean
   /** Whether a finding reports the member as down. */
   readonly isMissed: boolean

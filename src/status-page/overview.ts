@@ -29,12 +29,12 @@ export interface Overview {
   readonly leader: RaftStatus | null
   readonly leaderId: NodeId | null
   readonly term: number
-  /** Whether writes are possible, as far as is known. */
+  /** Whether the cluster has a known leader, and so can accept writes. */
   readonly isWorking: boolean
   readonly findings: readonly CurrentFinding[]
   /** The members, sorted by group and then by id: the leader, other voters, spares, other learners, absent members. */
   readonly members: readonly MemberView[]
-  /** Whether the page has no `others`, and so knows only this node's status. */
+  /** Whether the page has no `others` callback for polling the other members, and so knows only this node's status. */
   readonly isAlone: boolean
   /** Why the other members couldn't be polled; null if they were. */
   readonly problem: string | null
@@ -50,7 +50,8 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
   const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
   const findings = findingsOf(statuses)
   const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
-  // Responses come in any order, so refusals can be attributed to members only if every unanswered request was refused.
+  // A refused connection doesn't tell which member it was for. So silent members are marked as refusing connections
+  // only if there are at least as many refusals as silent members.
   const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))
   const isRefused = answers !== null && answers.refusals >= Math.max(1, unanswered.length)
   const known = { leaderId, isAsked: answers !== null, isRefused, missed }
@@ -85,7 +86,10 @@ function aboutSilence(finding: CurrentFinding, members: readonly MemberView[]): 
   return { ...finding, cause: `${cause} ${it} may be frozen, unreachable or no longer running.` }
 }
 
-/** The evidence for this node's cluster, even if more nodes of another cluster answered. */
+/**
+ * Returns the combined statuses of the nodes in this node's own cluster, even if more of the responses came from
+ * another cluster.
+ */
 function evidenceAround(self: RaftStatus, statuses: readonly RaftStatus[]): Evidence | null {
   const evidence = evidenceOf(statuses)
   return evidence?.foreignNodes.includes(self) === true ? evidenceAround(self, evidence.foreignNodes) : evidence

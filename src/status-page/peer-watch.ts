@@ -12,8 +12,8 @@ type Contact = 'heard' | 'silent' | 'refused'
 type When = Pick<PageEvent, 'atMs' | 'afterMs'>
 
 /**
- * Maximum gap between observations for an event's time to count as exact. An open page refreshes every two to three
- * seconds.
+ * If two observations of the leader are at most this many ms apart, an event between them is shown with an exact time.
+ * An open page refreshes every two to three seconds.
  */
 const EXACT_MS = 4_000
 
@@ -39,7 +39,8 @@ export class PeerWatch {
     for (const peer of leader.peers) {
       const before = this.#contacts.get(peer.id)
       const seen = contactOf(peer)
-      // Every deployment leaves some departed non-voters behind, so their silence is not an event.
+      // Don't record an event when a non-voter that has left goes silent, because every deployment leaves some of those
+      // behind.
       const isExpected = seen === 'silent' && evidence !== null && isAbsenceHarmless(peer.id, evidence)
       const contact = isExpected || seen === null ? before : seen
       if (contact === undefined) continue
@@ -59,7 +60,9 @@ export class PeerWatch {
     this.#add('trouble', `'${id}' did not answer the new leader`, when)
   }
 
-  /** Dates an event that happened between the previous observation and this one. */
+  /**
+   * Returns the time to show for an event that happened between the previous status observation and the one at `atMs`.
+   */
   #by(atMs: number): When {
     const afterMs = this.#observedAtMs
     return afterMs !== null && atMs - afterMs <= EXACT_MS ? { atMs } : { atMs, afterMs }

@@ -27,7 +27,10 @@ export class Recorder {
   readonly timeline: Timeline = new Timeline()
   /** Entries that this node applied in each second. */
   readonly entries: Series = new Series()
-  /** The leader's commit latency in each second, in ms. A follower learns it only while the page is being viewed. */
+  /**
+   * The leader's commit latency in each second, in ms. On a follower, it is recorded only while someone views the page,
+   * because only then is the leader polled.
+   */
   readonly commitMs: Series = new Series()
   #appliedIndex: LogIndex | null = null
   #second = Number.NaN
@@ -47,7 +50,8 @@ export class Recorder {
     const { leader, configuration } = node.status()
     this.#hadLeader = leader !== null
     this.#isLeader = leader?.id === node.id
-    // A node that is already running has announced its members, so the next configuration is a change.
+    // A node that already knows a leader has emitted its first `configuration` event, so treat the next one as a
+    // membership change.
     if (this.#hadLeader) this.#members = configuration
     node.on('applied', (index) => this.#onApplied(index))
     node.on('role', (change) => this.#onRole(change))

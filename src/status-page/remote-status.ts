@@ -18,8 +18,8 @@ const maybe =
   (value) =>
     isMissing(value) || check(value)
 /**
- * Checks a list of bounded length. No real status has a longer one, and processing it would take quadratic time and
- * block the node.
+ * Builds a check for a list with a maximum length. No real status has a longer list, and processing one would take
+ * quadratic time and block the node.
  */
 const listOf =
   (check: Check, most: number = MAX_MEMBERS): Check =>
@@ -71,7 +71,7 @@ const isWhole = having({
     ]),
   ),
   ...Object.fromEntries(['clusterId', 'bootstrapId', 'address'].map((name) => [name, maybe(isText)])),
-  // Older releases send only these names.
+  // The next two fields are the former names that older releases send instead of the current ones.
   foundingId: maybe(isText),
   lossesBorne: maybe(isNumber),
   largeMessagesLostTo: (value) => value === undefined || listOf(isText)(value),

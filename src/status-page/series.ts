@@ -1,6 +1,6 @@
 // One number for each recent second, in a ring buffer.
 
-/** How far back the curves go. */
+/** Number of seconds of history that the page's charts show. */
 export const SECONDS = 120
 
 export class Series {
@@ -27,7 +27,7 @@ export class Series {
     })
   }
 
-  /** Drops expired values and returns the current second. */
+  /** Clears the values that are too old for the ring buffer, and returns `nowMs` in whole seconds. */
   #advance(nowMs: number): number {
     const second = Math.floor(nowMs / 1_000)
     for (let each = Math.max(this.#newest + 1, second - SECONDS + 1); each <= second; each += 1)

@@ -4,9 +4,9 @@ import type { RaftStatus } from '../node/driver/status.js'
 import { hasCode, isError, isPromise } from '../values.js'
 import { isStatus } from './remote-status.js'
 
-/** The argument of `others`. */
+/** The argument passed to the `others` callback, which fetches the statuses of the other members. */
 export interface MembersToAsk {
-  /** All members that this node knows, except itself. */
+  /** All cluster members that this node knows of, excluding this node. */
   readonly members: readonly Member[]
   /** Aborted when the page stops waiting. */
   readonly signal: AbortSignal

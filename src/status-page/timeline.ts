@@ -1,12 +1,15 @@
 // Recent events, newest first. The list is bounded, however long the node runs.
 
-/** Each kind has its own shape on the page. */
+/** The type of a timeline event. Each type has its own icon on the page. */
 export type EventKind = 'leader' | 'election' | 'members' | 'snapshot' | 'trouble' | 'relief'
 
 export interface PageEvent {
   /** Wall clock, ms since 1970. */
   readonly atMs: number
-  /** Set if the exact time is unknown: it happened between this time and `atMs`. Null if there is no lower bound. */
+  /**
+   * Set only if the event's exact time is unknown: the event happened between `afterMs` and `atMs`. Null means at any
+   * time before `atMs`.
+   */
   readonly afterMs?: number | null
   readonly kind: EventKind
   readonly text: string

@@ -7,7 +7,10 @@ import { RaftError } from '../errors.js'
 import type { LogWrite, RestoredLog } from '../interfaces/log-store.js'
 import { isBytes } from '../values.js'
 
-/** The immutable shape of a log. Each write creates a new one, which shares the unchanged arrays. */
+/**
+ * An immutable summary of a log without its payloads: bounds, terms and configuration indexes. Each write creates a new
+ * summary, which shares the unchanged arrays with the old one.
+ */
 export interface LogShape {
   /** Index and term before the first entry; both 0 for a log that starts at 1. */
   readonly baseIndex: LogIndex
@@ -50,7 +53,7 @@ export function shapeAfter(shape: LogShape, batch: LogWrite): LogShape {
   return append(truncate(start, first.index), batch.entries)
 }
 
-/** Returns the shape after compacting up to `index`, or the same object if there is nothing to compact. */
+/** Returns the `LogShape` after compacting the log up to `index`, or the same object if there is nothing to compact. */
 export function shapeCompacted(shape: LogShape, index: LogIndex): LogShape {
   if (!Number.isSafeInteger(index) || index < 0) throw invalidWriteError(`${index} is not an index to compact to`)
   const baseIndex = Math.min(index, shape.lastIndex)

@@ -2,7 +2,7 @@
 import { html, type Markup } from './markup.js'
 import { SECONDS } from '../series.js'
 
-/** Seconds in one bar. */
+/** Number of seconds that one bar of the chart covers. */
 const WIDTH = 2
 const HEIGHT = 32
 
@@ -15,7 +15,7 @@ export function curve(values: readonly (number | null)[], name: string): Markup 
   const highest = Math.max(0, ...bars.map((bar) => bar ?? 0))
   const path = bars.flatMap((bar, at) => {
     if (bar === null || bar === 0) return []
-    // Even the smallest value stays visible.
+    // Give each bar a height of at least 1, so that even the smallest value is visible.
     const height = Math.max(1, Math.round((bar / highest) * HEIGHT * 10) / 10)
     return `M${at * WIDTH} ${HEIGHT}v-${height}h1.5V${HEIGHT}z`
   })

@@ -4,7 +4,7 @@ import { html, type Markup } from './markup.js'
 export type Cell = readonly [title: string, content: string | Markup, columns?: number]
 
 export function table(id: string, title: string, columns: readonly string[], rows: readonly Markup[]): Markup {
-  // The roles are explicit, because a table that is displayed as cards loses the implicit ones.
+  // Set the ARIA roles explicitly, because a table loses its implicit roles when CSS displays it as cards.
   return html`<section aria-labelledby="${id}"><h2 id="${id}">${title}</h2>
 <table role="table" aria-labelledby="${id}"><thead role="rowgroup"><tr role="row">${columns.map(
     (column) => html`<th role="columnheader" scope="col">${column}</th>`,

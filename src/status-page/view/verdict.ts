@@ -18,7 +18,7 @@ interface Verdict {
 export function verdictOf({ isWorking, findings, leader }: Overview): Verdict {
   if (!isWorking) return { tone: 'bad', title: 'No leader: writes have to wait' }
   const wrong = findings.filter(({ severity }) => severity !== 'advice')
-  // Only the leader knows whether a member is missing.
+  // Say "healthy" only if the leader's status is available, because only the leader knows whether a member is down.
   if (wrong.length === 0) return { tone: 'good', title: `The cluster is ${leader === null ? 'working' : 'healthy'}` }
   const isBroken = wrong.some(({ severity }) => severity === 'error')
   return { tone: isBroken ? 'bad' : 'warn', title: 'The cluster is working, but needs attention' }

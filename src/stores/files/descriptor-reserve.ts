@@ -73,8 +73,8 @@ class DescriptorReserve {
   }
 
   /**
-   * Refills the reserve, but only if as many descriptors again stay free, so that it doesn't reclaim released
-   * descriptors that are still needed.
+   * Refills the reserve of spare file descriptors, but only if twice the missing number can be opened. This avoids
+   * taking back released descriptors that other code still needs.
    */
   #refill(): void {
     const count = this.#missingCount
@@ -99,7 +99,8 @@ function openSpares(count: number): number[] {
   try {
     while (opened.length < count) opened.push(openSync(devNull, 'r'))
   } catch {
-    // No descriptors are left, or the process may not open the null device, as under Node's permission model.
+    // Return the descriptors opened so far. Either none are left, or the process may not open the null device, as under
+    // Node's permission model.
   }
   return opened
 }

@@ -39,8 +39,8 @@ const EXCLUSIVE_MS = 3_500
 const POLL_MS = 250
 const FIRST_POLL_MS = 10
 /**
- * Maximum silence credited to a single poll. When the file server stalls, a live owner is silent too, and this cap
- * gives it several polls to recover.
+ * Maximum time, in ms, that one poll can add to how long a heartbeat file counts as unchanged. A stalled file server
+ * also keeps a live owner from writing, and this cap gives that owner several polls to recover.
  */
 const MAX_SILENCE_PER_POLL_MS = 500
 const HEARTBEAT_FILE_LOST = 'the heartbeat file of this process was removed or changed'
@@ -113,14 +113,16 @@ export interface LockEnvironment {
   readonly machine: Machine
 }
 
-/** The latest observation of another process. */
+/** What was last observed about another process that claims the directory. */
 interface Observation {
   /** Content of the process's heartbeat file. */
   readonly text: string
   readonly seenAt: number
   /** Time for which the heartbeat file has provably been unchanged. */
   readonly silentMs: number
-  /** Liveness of the process. Once `lives`, it stays so until it becomes `ended`. */
+  /**
+   * Whether the other process is alive. After it has been seen alive (`lives`), the state can change only to `ended`.
+   */
   readonly state: 'lives' | 'ended' | 'unknown'
 }
 
@@ -137,7 +139,10 @@ const NEVER: Moment = { now: Number.NEGATIVE_INFINITY, wallTime: 0 }
  */
 export class Claim {
   #resolveLost: (error: Error) => void = () => undefined
-  /** Resolves when the owner detects that it lost the directory, even without a write. */
+  /**
+   * Resolves when this process detects that it has lost the directory lock. The periodic heartbeat detects this even if
+   * the store writes nothing.
+   */
   readonly lost: Promise<Error> = new Promise((resolve) => {
     this.#resolveLost = resolve
   })
@@ -145,12 +150,15 @@ export class Claim {
   readonly #id: string
   readonly #environment: LockEnvironment
   readonly #host = hostname()
-  /** Possible contents of the heartbeat file: the last renewal, and a renewal whose write failed or is in progress. */
+  /**
+   * The texts that this process's heartbeat file may contain: the last one written successfully, and one whose write
+   * failed or is in progress.
+   */
   #texts: readonly string[] = []
   #isOwner = false
   /** Start time of the last renewal. */
   #renewedAt: Moment = NEVER
-  /** Start time of the last renewal that is known to exclude all other processes. */
+  /** Start time of the last heartbeat renewal after which this process was confirmed as the directory's only owner. */
   #safeFrom: Moment = NEVER
   #checking: Promise<void> | null = null
   /** The error that rejects all further writes, once the lock is lost or released. */
@@ -174,7 +182,8 @@ export class Claim {
     await this.#yieldToOlderReleases()
     await this.#confirm()
     this.#isOwner = true
-    // Publish the owner state, so that processes starting now see that the directory is taken.
+    // Rewrite the heartbeat file to mark this process as the owner, so that processes starting now see that the
+    // directory is taken.
     await this.#check()
     // If a renewal fails, the next write retries it and reports the error.
     this.#stopHeartbeat = machine.every(HEARTBEAT_MS, () => void this.#check().catch(() => undefined))
@@ -201,8 +210,8 @@ export class Claim {
     const isOwnFile = this.#end === null
     this.#end ??= noLongerOwned(this.#directory, 'the lock was released')
     await this.#checking?.catch(() => undefined)
-    // After the lock is lost, the heartbeat file may belong to a copy of this process on a cloned machine, so leave it.
-    // A leftover file delays the next owner by a few seconds.
+    // Don't remove the heartbeat file if the lock was lost, because a copy of this process on a cloned machine may now
+    // be using it. A leftover file only delays the next owner by a few seconds.
     if (isOwnFile) await this.#removeFilesOf(this.#id).catch(() => undefined)
     files.close()
     await marker.remove()
@@ -221,7 +230,7 @@ export class Claim {
       if (answer === 'lives') throw inUse(this.#directory, describeProcess(id))
       if (answer === 'unknown' && (await files.names()).includes(SOCKET_PREFIX + id))
         throw undecided(this.#directory, id)
-      // Socket names are never reused, so no process can listen there again.
+      // Removing the abandoned socket is safe: socket names are never reused, so no process can listen on it again.
       await files.remove(SOCKET_PREFIX + id).catch(() => undefined)
     }
   }
@@ -241,7 +250,8 @@ export class Claim {
 
   async #checkOnce(): Promise<void> {
     await this.#renew()
-    // After a longer gap, another process may have presumed this one dead before it saw the renewal.
+    // If the previous renewal was too long ago, another process may have presumed this one dead and taken over, so
+    // check for other owners again.
     if (!this.#isSafeFor(EXCLUSIVE_MS)) await this.#awaitExclusive()
     this.#safeFrom = this.#renewedAt
   }
@@ -274,8 +284,8 @@ export class Claim {
     const text = await files.read(HEARTBEAT_PREFIX + id)
     if (text === null) return null
     const answer = await socket.ask(SOCKET_PREFIX + id)
-    // A process on another machine also has a refusing socket and no local PID. Only the machine's marker file shows
-    // that the process ran here.
+    // A refused connection and a missing PID don't prove that the process has exited, because a process on another
+    // machine looks the same. Only the machine-local marker file proves that it ran on this machine.
     const endedHere = answer === 'refused' && !machine.isRunning(pidOf(id)) && (await marker.holds(text))
     const silentMs =
       before?.text === text ? before.silentMs + Math.min(MAX_SILENCE_PER_POLL_MS, askedAt - before.seenAt) : 0
@@ -290,7 +300,8 @@ export class Claim {
    * are removed. Rejects if the other process is a live owner, or is starting concurrently and has a lower id.
    */
   async #waitsFor(id: string, { text, state }: Observation): Promise<boolean> {
-    // If this process was suspended since the check, the other one may have recovered and own the directory.
+    // Remove a dead process's files only if the observation is recent. If this process was suspended since then, the
+    // other process may have recovered and own the directory.
     if (state === 'ended' && this.#isRecent(this.#renewedAt, FRESH_MS)) {
       await this.#removeFilesOf(id)
       return false
@@ -316,8 +327,8 @@ export class Claim {
     let began = NEVER
     const isOwnFile = await files.renew(HEARTBEAT_PREFIX + this.#id, text, (found) => {
       if (!this.#texts.includes(found)) return false
-      // The renewal starts here, because no process can see the new text earlier. If the time to get here counted, a
-      // busy machine would never be fresh.
+      // Time the renewal from this point, because no other process can see the new heartbeat any earlier. If opening
+      // and reading the file counted too, renewals on a busy machine would always be too old to allow a write.
       began = { now: machine.now(), wallTime: machine.wallTime() }
       this.#texts = [found, text]
       return true
@@ -346,7 +357,10 @@ export class Claim {
     return this.#end === null && this.#isRecent(this.#safeFrom, limitMs)
   }
 
-  /** Returns whether a moment is within `limitMs` by both clocks, because each clock misses some kinds of pause. */
+  /**
+   * Returns whether a moment is less than `limitMs` ago by both the monotonic clock and the wall clock. Either clock
+   * alone can miss a pause of the process.
+   */
   #isRecent({ now, wallTime }: Moment, limitMs: number): boolean {
     const { machine } = this.#environment
     return machine.now() - now < limitMs && Math.abs(machine.wallTime() - wallTime) < limitMs

@@ -11,7 +11,7 @@ const OWNER_ONLY = 0o700
 /** Error codes from systems that don't support syncing a directory. A failing disk gives EIO instead. */
 const SYNC_UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EBADF'] as const
 
-/** Runs writes only while this process still owns the directory. */
+/** Runs disk writes only while this process still holds the lock on the storage directory. */
 export interface DirectoryGuard {
   guard<T>(write: () => Promise<T>): Promise<T>
 }
@@ -81,7 +81,7 @@ export async function sizeOfFiles(directory: string): Promise<number> {
  * Rejects with the system's error if a supported sync fails.
  */
 export async function syncDirectory(directory: string): Promise<boolean> {
-  // Windows can't open a directory, and its renames are durable in the order of its journal.
+  // Windows can't open a directory to sync it. Its file system journal makes renames durable in order.
   if (process.platform === 'win32') return true
   try {
     const handle = await openFile(directory, 'r')

@@ -39,7 +39,7 @@ export function exhaustionAdvice(error: unknown): string | null {
   if (hasCode(error, 'EDQUOT'))
     return 'The quota of this user, for space or for the number of files, is used up: raise it'
   if (!hasCode(error, 'ENOSPC')) return null
-  // Only an error from creating a file has a path.
+  // The error has a `path` only if it came from creating a file, which is the operation that needs an inode.
   const { path } = error as { path?: unknown }
   return typeof path === 'string' ? inodeAdvice(dirname(path)) : null
 }
@@ -51,7 +51,8 @@ export function exhaustionAdvice(error: unknown): string | null {
 export function inodeAdvice(directory: string): string | null {
   try {
     const { files, ffree, bavail, bsize } = statfsSync(directory)
-    // A file system that allocates inodes on demand reports none in total, or none free once it is full.
+    // Don't blame inodes if the total is 0 or the disk is full. A file system that allocates inodes on demand reports a
+    // total of 0, or reports no free inodes once it runs out of space.
     if (files === 0 || ffree >= FEW_INODES || bavail * bsize < SOME_BYTES) return null
     const state = `${ffree} of its ${files} inodes are free (df -i), although ${Math.floor((bavail * bsize) / 1e6)} MB are`
     return `The file system is out of inodes: ${state}. Remove files there, however small`

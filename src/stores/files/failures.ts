@@ -5,7 +5,10 @@ import { RaftError } from '../../errors.js'
 export const CORRUPTION_ADVICE =
   'Leave this node off: the majority continues without it. To bring it back, remove the member, and add it again with an empty directory'
 
-/** Builds the error for a record that fails validation. `place` is a directory, and `record` names the record. */
+/**
+ * Builds the RAFT_CORRUPTION error for a stored record that fails validation. `place` is the store's directory, and
+ * `record` describes the record.
+ */
 export function damaged(place: string, record: string, reason: string): RaftError {
   return new RaftError('RAFT_CORRUPTION', `${record} in ${place} is damaged: ${reason}. ${CORRUPTION_ADVICE}.`)
 }

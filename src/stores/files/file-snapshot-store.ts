@@ -27,7 +27,10 @@ export interface FileSnapshotStoreOptions {
   readonly directory: string
 }
 
-/** No-op guard for a standalone store, whose directory no other process may use. */
+/**
+ * A `DirectoryGuard` that checks no lock, for a snapshot store used on its own. No other process may use that store's
+ * directory.
+ */
 const UNGUARDED: DirectoryGuard = { guard: (write) => write() }
 
 const LOCAL = /^local-[0-9a-f-]+\.tmp$/
@@ -70,7 +73,8 @@ export class FileSnapshotStore implements SnapshotStore {
     const openState = await this.#begin()
     const kind = source === undefined ? 'local' : 'received'
     if (openState.sinks.has(kind)) throw sinkOpenError(kind)
-    // Reserve the slot before the next await, so that two calls can't both find it free.
+    // Mark this kind of sink as open before the next await, so that two concurrent `create` calls can't both pass the
+    // check.
     openState.sinks.set(kind, null)
     let position: SnapshotPosition = { index: meta.lastIncludedIndex, sequence: 0 }
     const name = source === undefined ? `local-${randomUUID()}.tmp` : `received-${hex(source.digest)}.partial`

@@ -13,7 +13,7 @@ export type LogKind = 'level' | 'wal'
 interface Kind {
   /** Name of the log's folder within the storage directory. */
   readonly folder: string
-  /** Matches a file that exists as soon as anything may have been written. */
+  /** Matches the names of the files whose presence shows that this kind of log may hold data. */
   readonly content: RegExp
 }
 
@@ -68,8 +68,8 @@ async function holds(directory: string, kind: LogKind): Promise<boolean> {
 }
 
 /**
- * Builds the error for a directory with both kinds of log. One of them has votes that the other lacks, and it is
- * unknown which.
+ * Builds the error for a directory that holds both a LevelDB log and a WAL. One log may have votes that the other
+ * lacks, and there is no way to tell which one.
  */
 function refusal(directory: string, one: LogKind, other: LogKind): RaftError {
   const text = `'${directory}' holds two logs, one of ${one}Storage and one of ${other}Storage`

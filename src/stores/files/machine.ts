@@ -19,7 +19,10 @@ const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NON
 export interface Machine {
   /** Returns monotonic time in ms. It may stop while the machine sleeps. */
   now(): number
-  /** Returns ms since 1970. A clock adjustment costs the owner one extra check of the directory. */
+  /**
+   * Returns wall-clock time in ms since 1970. If the clock is adjusted, the lock's owner merely rechecks its ownership
+   * once.
+   */
   wallTime(): number
   sleep(ms: number): Promise<void>
   /** Calls `tick` repeatedly until the returned function is called. */
@@ -52,10 +55,11 @@ export const THIS_MACHINE: Machine = {
 }
 
 /**
- * A machine-local marker file that lets a restart after a kill skip the silence timeout. If the marker matches the
- * heartbeat file, the owner ran on this machine and nothing has written since, so a refused socket proves that it has
- * exited. A host name or boot id would not work, because a cloned machine has the same ones. A clone has the marker
- * too, but its copy stops changing while the original owner keeps running.
+ * A machine-local marker file with a copy of the lock owner's latest heartbeat. It lets a process that restarts after a
+ * kill take the lock without waiting for the old heartbeat to time out. If the marker matches the heartbeat file, the
+ * owner ran on this machine and nothing has written since, so a refused connection to its socket proves that it has
+ * exited. A host name or boot id can't prove this, because a cloned machine has the same ones. A clone also has the
+ * marker, but that copy stops matching once the original owner renews its heartbeat.
  */
 export class MachineMarker {
   /** Path of the marker file; null if there is no machine-local directory for it. */
@@ -66,7 +70,7 @@ export class MachineMarker {
     this.#path = path
   }
 
-  /** Returns the marker for an existing directory. */
+  /** Returns the machine-local marker file that belongs to a storage directory. The directory must exist. */
   static async forDirectory(directory: string): Promise<MachineMarker> {
     try {
       const { dev, ino } = await stat(directory, { bigint: true })
@@ -96,7 +100,8 @@ export class MachineMarker {
       }
       await this.#handle.write(text, 0)
     } catch {
-      // The old marker no longer matches the heartbeat file, so it proves nothing.
+      // Ignoring the failure is safe: the stale marker file won't match the new heartbeat, so no process will rely on
+      // it.
     }
   }
 

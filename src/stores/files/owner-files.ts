@@ -25,16 +25,17 @@ export const STATE_OWNER = '"state":"serves"'
 /** Mode of a heartbeat file. Any user of the directory must be able to read who owns it. */
 const ALL_READ = 0o644
 /**
- * Upper bits of an mtime, in seconds, that encodes a heartbeat: dates from 1987 and from 1991 onwards. No real clock
- * shows these, not even after a reset, which starts at 1970, 1980, 2000 or 2010.
+ * On a full disk, a heartbeat is encoded in the file's mtime. These upper bits of the mtime (in seconds) encode the
+ * process's state, and give dates from 1987 and from 1991 onwards. No real clock shows such dates: even a reset clock
+ * starts at 1970, 1980, 2000 or 2010.
  */
 const TIMES = { [STATE_STARTING]: 0x4, [STATE_OWNER]: 0x5 } as const
 const STATE_SHIFT = 27
 /** Upper bound for the size of a heartbeat file. */
 const MAX_HEARTBEAT_BYTES = 1024
 /**
- * Mask for the checksum bits of such an mtime. The lowest bit is unused, because some file systems store only even
- * seconds.
+ * Mask for the checksum bits in an mtime that encodes a heartbeat. The lowest bit is unused, because some file systems
+ * store only even seconds.
  */
 const EVEN_BITS = 0x07fffffe
 
@@ -63,7 +64,10 @@ export class OwnerFiles {
    * would stop.
    */
   #spare: number | null = null
-  /** Set if the last heartbeat `text` didn't fit on the disk. `seems` is what the file reads as instead. */
+  /**
+   * Set if the last heartbeat couldn't be written because the disk was full. `text` is the intended content, and
+   * `seems` is what reading the file returns instead.
+   */
   #unwritten: { readonly seems: string; readonly text: string } | null = null
 
   constructor(directory: string) {
@@ -145,8 +149,8 @@ export class OwnerFiles {
   }
 
   /**
-   * Runs `work`, and falls back to `workAtOnce` if descriptors are exhausted. The fallback runs synchronously after the
-   * spare is closed, before a client can take it.
+   * Runs `work`. If no file descriptor is available, closes the spare descriptor and runs the synchronous `workAtOnce`
+   * instead, before an incoming client connection can take the freed descriptor.
    */
   #orWithSpare<T>(work: () => Promise<T>, workAtOnce: () => T): Promise<T> {
     return retryOnExhaustion(async () => {

@@ -47,9 +47,9 @@ export class OwnerSocket {
       this.#server = await retryOnExhaustion(() => listen(`${this.#root}/${name}`))
       return true
     } catch (error) {
-      // The directory accepts other files, so any other error means that it doesn't support sockets; the code varies by
-      // system. For exhaustion, attach the real path, because the socket's short address is no longer valid when the
-      // cause is diagnosed.
+      // Regular files can be created in this directory, so any error other than resource exhaustion means that it
+      // doesn't support sockets (the error code varies by system). An exhaustion error gets the socket's real path,
+      // because the shortened path used for listening is no longer valid when the error is diagnosed.
       if (isExhaustion(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
       return false
     }

@@ -17,7 +17,7 @@ export async function* readAhead<T>(source: AsyncGenerator<T, void>, count: numb
       yield item.value
     }
   } finally {
-    // A generator processes calls in order, so no read is in progress after this.
+    // An async generator handles calls in order, so once `return` resolves, all prefetched reads have finished.
     await source.return()
   }
 }

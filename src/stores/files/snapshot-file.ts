@@ -90,7 +90,8 @@ export class SnapshotFile {
   }
 
   async *#read(header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
-    // A retired file still exists for as long as another read is in progress.
+    // A snapshot that was replaced by a newer one can still be read while it has other readers, because its file isn't
+    // removed until they finish.
     if (this.#retired && this.#readers === 0) {
       const text = `The snapshot of index ${this.position.index} was replaced by a newer one before this read began`
       throw new RaftError('RAFT_STALE', `${text}. Ask latest() again.`)
@@ -111,7 +112,7 @@ export class SnapshotFile {
       }
     } finally {
       this.#readers--
-      // If it can't be removed now, the next commit tries again.
+      // If the replaced snapshot's file can't be removed now, the next snapshot commit tries again.
       if (this.#retired) await this.retire().catch(() => undefined)
     }
   }

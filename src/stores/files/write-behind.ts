@@ -48,7 +48,7 @@ export class WriteBehind {
     this.#pieces = [written, full]
     this.#writing = write(full.subarray(0, this.#filled))
     this.#filled = 0
-    // The next call reports the failure.
+    // Avoid an unhandled rejection. The writer's next call awaits this write and reports its failure.
     this.#writing.catch(() => undefined)
   }
 

@@ -65,7 +65,7 @@ function countRecord(number: number): Uint8Array {
 
 /** Returns the sequence number in a journal record, or null for a write that wasn't synced. */
 export function countIn(record: readonly Uint8Array[]): number | null {
-  // The last fragment alone may be shorter than the tail.
+  // Join the last two fragments, because the sequence number at the end of the record may span both.
   const tail = Buffer.concat(record.slice(-2)).subarray(-TAIL_BYTES)
   if (tail.length < TAIL_BYTES || COUNT_HEADER.some((byte, at) => tail[at] !== byte)) return null
   return tail.readDoubleBE(COUNT_HEADER.length)

@@ -19,7 +19,10 @@ import { isRangeError } from '../../values.js'
 const ROOT = 'CURRENT'
 /** Content of CURRENT until the first open completes. A journal is created before that. */
 const FIRST_ROOT = 'MANIFEST-000001\n'
-/** Matches files that exist only once the database has been used: tables, journals, and the high-water mark. */
+/**
+ * Matches files that exist only once the database has been used: LevelDB's tables and journals, and the high-water mark
+ * file.
+ */
 const CONTENT: RegExp = new RegExp(`\\.(ldb|sst|log)$|^${HIGH_WATER_MARK_FILE}$`)
 /** Number of tables that are checked concurrently. */
 const TABLE_CHECK_CONCURRENCY = 2
@@ -61,7 +64,8 @@ export async function verifyDatabase(folder: string, verifiedBytes: number = VER
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
   const highWaterMark = await readHighWaterMark(folder)
-  // The mark is obsolete if LevelDB has since flushed that journal to tables, whichever release opened it.
+  // Ignore the high-water mark if LevelDB has since flushed the journal that it refers to, which may also have happened
+  // under another release of this library.
   const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
   await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
   await checkTables(folder, names, { ...manifest, verifiedBytes })
@@ -77,8 +81,8 @@ async function checkedManifest(folder: string, names: ReadonlySet<string>): Prom
   const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
   if (behind.length > 0) throw damaged(path, unreadable(damagedAt))
   const manifest = parseOrThrow(path, () => readManifest(records))
-  // A journal is created before the manifest refers to it. If it is missing, either it was lost, or the manifest edit
-  // that flushed it to tables was.
+  // LevelDB creates a journal before the manifest refers to it. So a missing journal means data loss: either the
+  // journal was lost, or the later manifest edit that made it obsolete was lost.
   const journal = journalName(manifest.logNumber)
   if (manifest.logNumber > 0 && !names.has(journal)) throw damaged(join(folder, journal), 'it is missing')
   return manifest
@@ -92,9 +96,10 @@ function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readon
 }
 
 /**
- * Checks that no durable write is missing from the journals' sequence numbers. One durable write after a damaged record
- * is tolerated, because a power cut can tear an unsynced deletion yet keep the write that was in progress after it. A
- * second one, or one at or below the high-water mark, proves that the damaged record had been synced.
+ * Checks that the sequence numbers of the durable writes in the journals have no gap. One durable write after a damaged
+ * record is tolerated, because a power cut can tear an unsynced deletion yet keep the write that was in progress after
+ * it. A second such write, or one at or below the high-water mark, proves that the damaged record had been synced,
+ * which is corruption.
  */
 async function checkJournals(
   folder: string,
@@ -113,9 +118,11 @@ async function checkJournals(
       if (next === null) continue
       const isAfterDamage = at >= records.length
       if (isAfterDamage) damage ??= damaged(path, unreadable(damagedAt))
-      // Writes before the first one found have been flushed to tables, unless damage precedes it.
+      // The first sequence number found may be above 1, because earlier writes were flushed to tables. After a damaged
+      // record it must be 1, or the damage may hide a lost write.
       const isNext = count === null ? damage === null || next === 1 : next === count + 1
-      // A durable write also syncs everything before it in the journal.
+      // A durable write also syncs everything before it in the journal, so a completed write after a damaged record
+      // proves corruption.
       if (!isNext || hasWriteAfterDamage || (isAfterDamage && next <= known))
         throw damage ?? damaged(path, `write ${next} follows write ${count}`)
       hasWriteAfterDamage = isAfterDamage
@@ -145,7 +152,8 @@ async function checkTables(
       const path = join(folder, name)
       const isWhole = verified.take(sizeBytes)
       const isRead = isWhole || read.take(sizeBytes)
-      // Most tables of a large log contain only entries, which startup doesn't rely on.
+      // Parse a table only if it is being fully verified or may hold metadata records. Most tables of a large log
+      // contain only log entries, which startup doesn't rely on.
       const isNeeded = isWhole || (smallestKey[0] as number) < TABLE.entry
       const check = isNeeded
         ? tableProblem(path, { sizeBytes, isWhole, scratch })
@@ -159,7 +167,7 @@ async function checkTables(
   await Promise.all(Array.from({ length: TABLE_CHECK_CONCURRENCY }, checkSome))
 }
 
-/** A remaining allowance of bytes. */
+/** Tracks how many more bytes of table files may be checked at this startup. */
 class Budget {
   #bytes: number
 

@@ -36,9 +36,12 @@ export class JournalWriter {
   readonly #markFile: HighWaterMarkFile
   /** Number of the last durable write. */
   #write = 0
-  /** Number of the journal that contains the last durable write, or that was the newest before it. */
+  /**
+   * File number of the LevelDB journal that holds the last durable write, or of the journal that was newest just before
+   * that write.
+   */
   #journal: number
-  /** Whether nothing has been written since the last durable write. */
+  /** Whether the most recent write to the database was a durable (synced) one. */
   #isLast = false
   /** Number of `compact` calls in progress. */
   #compactions = 0
@@ -101,7 +104,8 @@ export class JournalWriter {
 
   /** Records the final high-water mark. Call it after the database is closed. Idempotent. */
   async close(): Promise<void> {
-    // Must not run again: after a reopen, the newest journal is one that never contained that write.
+    // Don't update the high-water mark on a second `close`. If the database was reopened in between, the mark would
+    // name a new journal that never contained the last write.
     if (this.#isClosed) return
     this.#isClosed = true
     if (this.#timer !== null) clearTimeout(this.#timer)
@@ -118,16 +122,18 @@ export class JournalWriter {
     try {
       const mark = await this.#serial.run(() => this.#currentMark())
       if (mark.write === this.#markedWrite) return
-      // Record each write only once, because from now on `#journal` may be newer than that write.
+      // Store the high-water mark only once per write. From now on `#journal` may be newer than the journal that holds
+      // this write, so a second mark would be wrong.
       this.#markedWrite = mark.write
       await this.#lock.guard(() => this.#markFile.update(mark))
     } catch {
-      // The previous mark is still valid.
+      // Ignoring the failure is safe, because the previous high-water mark is still valid.
     }
   }
 
   async #currentMark(): Promise<HighWaterMark> {
-    // Don't retry on descriptor exhaustion, because that would block writes too.
+    // Don't retry `readdir` if file descriptors run out: this runs in the write queue, so waiting would also block the
+    // log's writes.
     const newest = newestOf(await readdir(this.#folder))
     const journal = this.#isLast ? newest : this.#journal
     this.#journal = newest

@@ -19,7 +19,10 @@ interface JournalScan {
   readonly records: readonly JournalRecord[]
   /** Offset of the first damaged or incomplete record; null if the journal ends with an intact one. */
   readonly damagedAt: number | null
-  /** The intact records after the damage. Empty if a power cut tore the last record, whichever part of it survived. */
+  /**
+   * The intact records that follow the first damaged one. Always empty if the only damage is a last record torn by a
+   * power cut.
+   */
   readonly behind: readonly JournalRecord[]
 }
 

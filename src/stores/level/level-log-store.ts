@@ -151,8 +151,8 @@ export class LevelLogStore implements LogStore {
     const isReplaced = Math.min(last, this.#shape.lastIndex) >= this.#replacedFrom
     const found = isReplaced ? null : await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
     if (found !== null) return found
-    // The shape and the database may disagree while a write or compaction is in progress. Retry after it, when they
-    // must agree.
+    // The in-memory log metadata and the database may disagree while a write or compaction is in progress. Retry the
+    // read after that operation has finished; a mismatch then means corruption.
     return await this.#serial.run(async () => {
       this.#requireUsable('read')
       const entries = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
@@ -202,7 +202,8 @@ export class LevelLogStore implements LogStore {
     await this.#serial.run(async () => {
       if (!this.#opened) return
       try {
-        // Nothing may be written after a failure, not even the seal (H78). No acknowledged write depends on it.
+        // After a failed write, nothing more may be written, not even the final `seal` write (H78). Skipping it is
+        // safe, because no acknowledged write depends on it.
         if (this.#failure === null) await this.#database.seal?.().catch(() => undefined)
         await this.#database.close()
       } catch (error) {
@@ -260,7 +261,8 @@ export class LevelLogStore implements LogStore {
 
   #fill(operations: LevelBatch, batch: LogWrite, shape: LogShape): void {
     const { hardState, identity, entries = [] } = batch
-    // A reset has already deleted everything after the base.
+    // Delete the truncated entries beyond the new end of the log. A `resetTo` write doesn't need this, because it has
+    // already deleted all entries after the new base index.
     if (batch.resetTo === undefined && entries.length > 0) {
       for (let index = shape.lastIndex + 1; index <= this.#shape.lastIndex; index++) {
         operations.del(keyOf(TABLE.entry, index), BYTES)
@@ -349,7 +351,10 @@ export class LevelLogStore implements LogStore {
     }
   }
 
-  /** Reads entries from one database snapshot. Returns null if they don't match the current shape. */
+  /**
+   * Reads entries from one LevelDB snapshot. Returns null if an entry is missing, or its term differs from the
+   * in-memory log metadata.
+   */
   async #scan(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | null> {
     const { baseIndex, lastIndex } = this.#shape
     if (first <= baseIndex || first > lastIndex) return []
@@ -368,8 +373,8 @@ export class LevelLogStore implements LogStore {
           for (const [key, record] of page) {
             if (indexOf(key) !== expected) return null
             const entry = decodeEntry(record, expected, damage)
-            // An overwritten entry also has a valid CRC, and a corrupt database may return it instead of the current
-            // one (H81).
+            // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index,
+            // and its CRC would still be valid (H81).
             if (entry.term !== termAt(this.#shape, expected)) return null
             bytes += entry.data.byteLength
             if (bytes > maxBytes && found.length > 0) return found

@@ -50,6 +50,6 @@ function tableOf(reader: LevelReader): number {
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
   const number = tableOf(reader)
   tables.set(number, { sizeBytes: reader.varint(), smallestKey: reader.text() })
-  // Skip the largest key.
+  // Skip the table's largest key, which isn't needed.
   reader.text()
 }

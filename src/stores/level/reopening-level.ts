@@ -112,7 +112,7 @@ export class ReopeningLevel {
 
   #beginAfter({ whenOpen }: Gate, options: LevelRange): Promise<LevelIterator> {
     const begun = whenOpen.then(() => this.#begin(options))
-    // The iterator's first call reports the error.
+    // Avoid an unhandled rejection. The caller gets the error from its first call on the iterator.
     begun.catch(() => undefined)
     return begun
   }

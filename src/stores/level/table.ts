@@ -60,8 +60,8 @@ export async function tableProblem(path: string, check: TableCheck): Promise<str
 }
 
 /**
- * Like `tableProblem`, but only reads the file from start to end. LevelDB memory-maps tables, so an unreadable sector
- * would crash the process.
+ * Checks only that a table file can be read from start to end and has the expected size. LevelDB memory-maps tables, so
+ * it would crash the process on an unreadable sector.
  */
 export async function readingProblem(path: string, sizeBytes: number, scratch: Scratch): Promise<string | null> {
   const file = await open(path, 'r')

@@ -112,6 +112,6 @@ function copyTogether(entries: readonly LogEntry[]): readonly LogEntry[] {
 
 function copy(entry: LogEntry): LogEntry {
   const { index, term, type, timestamp } = entry
-  // Not entry.data.slice(), which returns a view when the data is a Buffer.
+  // Copy with `new Uint8Array`, because `slice()` on a Buffer returns a view, not a copy.
   return { index, term, type, timestamp, data: new Uint8Array(entry.data) }
 }

@@ -127,8 +127,8 @@ interface Wanted {
   readonly first: LogIndex
   readonly last: LogIndex
   /**
-   * Payload limit, in bytes. One or two entries beyond it are returned, so that the reader can see that the limit was
-   * reached.
+   * Limit on the total payload, in bytes. Decoding stops one or two entries past the limit, so that the caller can tell
+   * that the limit was reached.
    */
   readonly maxBytes: number
 }

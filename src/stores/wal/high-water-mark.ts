@@ -38,7 +38,8 @@ export async function readHighWaterMark(files: LogFiles, names: readonly string[
   if (first === null) return null
   const [seed, segment, batchNumber] = first
   const second = numbersIn(COMMITTED_KEY, bytes.subarray(RECORD_BYTES))
-  // Check the seed, because an older release may have started a new log in this directory.
+  // Use the stored commit position only if its seed (the log's random id) matches. An older release may have started a
+  // new log in this directory and left the old record behind.
   const committed = second?.[0] === seed ? { committed: { index: second[1], term: second[2] } } : {}
   return { seed, segment, batchNumber, ...committed }
 }

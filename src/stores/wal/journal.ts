@@ -56,7 +56,7 @@ interface JournalOptions {
   readonly spares: readonly Spare[]
 }
 
-/** A file whose content is no longer needed. */
+/** A segment file whose content is no longer needed, and which can be recycled. */
 export interface Spare {
   readonly name: string
   readonly sizeBytes: number
@@ -146,7 +146,8 @@ export class Journal {
     stampBatch(batch, { mark: segment.header.mark, number })
     await this.#file.write(offset, batch)
     this.#end = { segment, offset: offset + batch.byteLength, batchNumber: number, isSealed: batch === this.#seal }
-    // When this batch seals the segment, the next segment exists already.
+    // Start preparing the next segment once this one is half full. A seal batch, which closes the segment, is written
+    // only after the next one exists.
     if (batch !== this.#seal && this.#end.offset * 2 > segment.sizeBytes) this.#prepareNext()
     return { segment, offset }
   }
@@ -197,7 +198,8 @@ export class Journal {
   async tidy(): Promise<void> {
     const { files, segmentBytes } = this.#options
     const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === segmentBytes).slice(0, MAX_SPARES)
-    // After a sealed segment the next one must exist, even if it is empty.
+    // Never remove the spare file that has the next segment's name. Once a segment is sealed (closed), recovery
+    // requires the next one to exist, even if it is empty.
     const next = segmentName(this.segment + 1)
     const kept = this.#spares.filter((spare) => usable.includes(spare) || spare.name === next)
     const removed = this.#spares.filter((spare) => !kept.includes(spare))
@@ -249,7 +251,7 @@ export class Journal {
     const segment = this.segment + 1
     const name = segmentName(segment)
     const spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
-    // A free file may have the name of the next segment. The rename below then replaces it.
+    // Also drop any spare file that already has the new segment's name, because the rename below overwrites it.
     this.#spares = this.#spares.filter((each) => each !== spare && each.name !== name)
     if (spare === undefined) await files.create(UNFINISHED, sizeBytes)
     const { header, bytes } = makeSegmentHeader({ segment, seed })

@@ -14,13 +14,13 @@ export interface LogState {
   readonly shape: LogShape
   readonly hardState: HardState
   readonly identity: StoreIdentity | null
-  /** The entries at `shape.configurations`. */
+  /** The configuration entries in the log, one for each index in `shape.configurations`. */
   readonly configurations: readonly LogEntry[]
   /** Index ranges by segment, ascending in both index and segment number. None is empty. */
   readonly pieces: readonly Piece[]
 }
 
-/** One write, or a compaction. */
+/** A change to the log: either a write or a compaction. */
 export interface Change extends LogWrite {
   readonly compactTo?: LogIndex
 }
@@ -33,9 +33,9 @@ export const NEW_STATE: LogState = Object.freeze({
   pieces: Object.freeze([]),
 })
 
-/** Information about a validated change. */
+/** The result of validating a log write or compaction, which is needed to apply it. */
 interface Accepted {
-  /** The resulting shape, from `checkedShape`. */
+  /** The log's bounds, terms and configuration indexes after the write or compaction, as returned by `checkedShape`. */
   readonly shape: LogShape
   /** Number of the segment that receives the change's entries. */
   readonly segment: number
@@ -94,6 +94,6 @@ function piecesAfter(
 }
 
 function copyOf({ index, term, type, timestamp, data }: LogEntry): LogEntry {
-  // Not data.slice(), which returns a view when the data is a Buffer.
+  // Copy with `new Uint8Array`, because `slice()` on a Buffer returns a view, not a copy.
   return { index, term, type, timestamp, data: new Uint8Array(data) }
 }

@@ -86,11 +86,12 @@ function problemOf(
 ): RaftError | null {
   const last = found?.end.segment.header.segment ?? 0
   const piece = found?.state.pieces.find(({ segment }) => !segments.has(segment))
-  // A sealed segment always has a successor, and that successor has one of its own only if it was written to.
+  // The segment after the last non-empty one must exist in two cases: the last one is sealed (closed), or an even later
+  // segment exists. A later segment also proves that the one before it was written to, so data was lost.
   const continues = found?.end.isSealed === true || numbers.some((number) => number > last + 1)
   const isCut = continues && !(blank.has(last + 1) && numbers.every((number) => number <= last + 1))
-  // A corrupt file that nothing refers to can be recycled. But if no log was found, that file may have been the whole
-  // log.
+  // A corrupt segment file that the log doesn't refer to is harmless and can be recycled. But if no valid segment was
+  // found at all, report the corruption, because that file may have been the whole log.
   if (piece === undefined && !isCut) return found === null ? (damage[0] ?? null) : null
   return damage[0] ?? missing(place, segmentName(piece?.segment ?? last + 1))
 }
@@ -132,8 +133,8 @@ async function rewriteLastBatch(files: LogFiles, { end, lastBatch }: End): Promi
 }
 
 /**
- * Reads a segment's header. `segment` is an error if the header is corrupt, and null if the file was being recycled as
- * another segment.
+ * Reads a segment file's header. The returned `segment` is an error if the header is corrupt. It is null if the header
+ * has a different segment number than the file name, which happens when recycling the file was interrupted.
  */
 async function openSegment(
   files: LogFiles,

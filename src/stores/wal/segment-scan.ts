@@ -7,7 +7,10 @@ import { SEGMENT_HEADER_BYTES } from './segment-header.js'
 
 /** Bytes per file read; more if a single batch is larger. */
 const CHUNK_BYTES = 256 * 1024
-/** Smaller read size for scans, which decode every batch of a chunk in one event loop turn. */
+/**
+ * Read size for scanning a whole segment, in bytes. It is smaller than CHUNK_BYTES, because a scan decodes every batch
+ * of a chunk in one event loop turn.
+ */
 const SCAN_BYTES = 64 * 1024
 const SEARCH_BYTES = 1024 * 1024
 

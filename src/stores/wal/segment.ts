@@ -18,7 +18,10 @@ interface Point {
   readonly offset: number
 }
 
-/** Minimum bytes between two points: a read may have to skip this many. */
+/**
+ * Minimum distance between two entries of the sparse index, in bytes. A read may have to skip this much data to reach
+ * its first log entry.
+ */
 const POINT_BYTES = 64 * 1024
 
 /** Collects the entries of a read, up to its byte limit. */
@@ -56,7 +59,7 @@ export class Segment {
   #readers = 0
   #onIdle: (() => void) | null = null
 
-  /** `isNew` is true for an empty segment. */
+  /** Pass `isNew` as true for an empty segment, whose sparse index then needn't be built from the file. */
   constructor(header: SegmentHeader, file: { readonly name: string; readonly sizeBytes: number }, isNew: boolean) {
     this.header = header
     this.name = file.name
@@ -124,7 +127,8 @@ export class Segment {
       if (indexes !== null) scanned.addToIndex({ ...indexes, offset: batch.offset })
       last = batch
     })
-    // Fail unless the scan reached the seal, because entries after the damage may have overwritten entries before it.
+    // Fail unless the scan reached the seal batch that ends the segment. Otherwise the segment is damaged, and
+    // unreadable batches after the damage may have replaced the entries that were read.
     if (last === undefined || !this.metadataOf(last, files.place).isSealed) {
       throw this.damage(files.place, `the batch at byte ${last?.endOffset ?? SEGMENT_HEADER_BYTES} is not valid`)
     }

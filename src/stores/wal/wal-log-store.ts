@@ -59,7 +59,8 @@ export class WalLogStore implements LogStore {
     }
     this.#files = files ?? new DirectoryFiles(location)
     this.#segmentBytes = segmentBytes
-    // Reject conflicting names now, not in the middle of a write.
+    // Throws if `files` has different methods under `defer` and its deprecated name. Check that now, not in the middle
+    // of a write.
     deferOf(this.#files)
   }
 
@@ -156,8 +157,8 @@ export class WalLogStore implements LogStore {
       if (journal === null) return
       try {
         if (this.#failure === null) await this.#recordHighWaterMark()
-        // Adds a valid batch after the last entry, so that damage to that entry can't be mistaken for a torn write,
-        // even by an older release.
+        // Append an empty batch on close. Recovery discards a damaged last batch as a torn write, so this ensures that
+        // damage to the last entry is reported as corruption, even by an older release.
         if (this.#failure === null) await this.#commit({})
       } finally {
         this.#journal = null
@@ -167,7 +168,7 @@ export class WalLogStore implements LogStore {
   }
 
   /**
-   * Stores a change as one batch, usually with a single durable write after the last batch. A batch that doesn't fit
+   * Stores a write or compaction as one batch, usually with a single durable write after the last batch. A batch that doesn't fit
    * starts the next segment and carries a checkpoint of the previous state, so that startup reads only that segment.
    *
    * - If the change doesn't fit the log or can't be encoded, it is rejected before anything is modified, and the store
@@ -214,7 +215,7 @@ export class WalLogStore implements LogStore {
     this.#isMarkScheduled = true
     defer.call(this.#files, () => {
       this.#isMarkScheduled = false
-      // The next call reports any failure.
+      // Ignore a failure here: it is recorded, and the store's next call rejects with it.
       if (this.#failure === null) this.#serial.run(() => this.#recordHighWaterMark()).catch(() => undefined)
     })
   }

@@ -15,7 +15,10 @@ import { failureOf } from './smallest-window.js'
 const TIMEOUT_MS = 60_000
 /** Steps between two clock checks. */
 const CLOCK_STEPS = 4_096
-/** Number of steps in the first slice, which is enough for any key with little concurrency. */
+/**
+ * Number of search steps that each key gets in the first round. This is enough to decide any key with few concurrent
+ * operations.
+ */
 const FIRST_SLICE_STEPS = 16_384
 const FIRST_SLICE_STEPS_PER_OPERATION = 64
 const SLICE_GROWTH = 4

@@ -1,4 +1,5 @@
-// The effect of each operation according to the model, as small numbers that the search can look up.
+// Encodes each operation's effect on the model's state (none, overwrites, or depends on the state) as a small number,
+// for fast lookup during the search.
 import type { Operation } from './operation.js'
 import type { LinearizabilityModel } from './model.js'
 

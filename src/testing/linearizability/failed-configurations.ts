@@ -1,8 +1,9 @@
-// The memo of the search: configurations that were fully explored and failed. A configuration is the set of placed
-// operations plus the state, and is compared exactly, never by hash alone. The set is stored in two parts: the
-// still-pending operations among those that may be placed next (sufficient because the return order is known), and the
-// number of placed operations in each optional class. A configuration fails if an otherwise equal one failed with fewer
-// optional operations placed.
+// The memo of the linearizability search: the search configurations that were fully explored without finding a legal
+// order. A configuration is the set of operations ordered so far plus the model's state. It is compared exactly, never
+// by hash alone. The set is stored in two parts: which of the operations that could come next are still unordered
+// (enough, because the return order is known), and how many operations were used from each class of identical optional
+// operations. A configuration is also known to fail if an otherwise equal one failed with fewer optional operations
+// used.
 import { mix32, structuralHash } from './structural.js'
 import type { LinearizabilityModel } from './model.js'
 import type { OptionalOperations } from './optional-operations.js'
@@ -10,11 +11,11 @@ import type { PendingList } from './pending-list.js'
 import { areSame } from './unseen-write.js'
 
 /**
- * Maximum number of 32-bit words across all memos of one check, excluding states. The arrays may grow to twice this
- * size.
+ * Maximum number of 32-bit words that one check uses to memoize failed search configurations, excluding the model's
+ * states. The backing arrays may grow to twice this size.
  */
 const MEMO_WORDS = 16 * 1024 * 1024
-/** Overhead per configuration, in words, in addition to its sets. */
+/** Fixed overhead of each memo entry, in 32-bit words, on top of the operations that it lists. */
 const ENTRY_WORDS = 8
 const FIRST_ENTRIES = 64
 
@@ -40,8 +41,8 @@ export class FailedConfigurations<State> {
   readonly #pending: PendingList
   readonly #budget: MemoBudget
   /**
-   * For each operation, whether any configuration failed while it was the first to return. Most have none and need no
-   * hashing.
+   * For each operation, whether the memo has a failed configuration in which it was the earliest-returning unordered
+   * operation. For most operations it has none, and the lookup can skip hashing.
    */
   readonly #hasAny: Uint8Array
   #heads = new Int32Array(0)
@@ -60,8 +61,8 @@ export class FailedConfigurations<State> {
   }
 
   /**
-   * Returns whether any configuration failed while `target` was the first to return. A fast pre-check, since usually
-   * none did.
+   * Returns whether the memo has a failed configuration in which `target` was the earliest-returning unordered
+   * operation. This is a fast check before `has`, and is usually false.
    */
   hasAny(target: number): boolean {
     return this.#hasAny[target] === 1
@@ -127,8 +128,8 @@ export class FailedConfigurations<State> {
   }
 
   /**
-   * Stores the number of pending operations and their positions, then the number of used classes and a (class, count)
-   * pair for each.
+   * Appends a configuration to the memo's word array: the number of pending operations and their positions, then the
+   * number of optional operation classes in use and a (class, count) pair for each.
    */
   #store({ optional }: Configuration<State>, words: number): void {
     if (this.#wordCount + words > this.#words.length) {
@@ -148,7 +149,10 @@ export class FailedConfigurations<State> {
     this.#wordCount = end
   }
 
-  /** Returns whether the entry has the same pending operations and state, and uses no more operations of any class. */
+  /**
+   * Returns whether a memo entry proves that this configuration fails: the entry has the same pending operations and
+   * state, and used at most as many optional operations of each class.
+   */
   #covers(entry: number, { optional, state }: Configuration<State>): boolean {
     const limit = this.#pending.callLimit[this.#pending.firstReturn] as number
     let offset = this.#offsets[entry] as number

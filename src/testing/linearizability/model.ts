@@ -59,10 +59,10 @@ export interface LinearizabilityFailure<Input, Output> {
   /** The key whose history is illegal; empty if the model has no keys. */
   readonly key: string
   /**
-   * Operations of that key, sorted by invocation time. They have no legal order, even if each of the others may have
-   * happened at any time after its invocation, or never.
+   * The operations on the failing key that show the violation, sorted by invocation time. They have no legal order,
+   * even if every operation outside this list may take effect at any time after its invocation, or never.
    */
   readonly window: readonly Operation<Input, Output>[]
-  /** The window, formatted as a timeline. */
+  /** The operations in `window`, formatted as a readable timeline. */
   readonly text: string
 }

@@ -12,13 +12,16 @@ interface OptionalClass<Input, Output> {
 }
 
 export class OptionalOperations<Input, Output> {
-  /** How many members of each class are placed. */
+  /** For each class of identical optional operations, how many the search has put into its current order. */
   readonly used: Int32Array
   readonly effects: Uint8Array
-  /** Stack of the classes that have a placed member. Only the first `placedCount` items are valid. */
+  /**
+   * Stack of the classes of identical optional operations that the search's current order uses. Only the first
+   * `placedCount` items are valid.
+   */
   readonly placed: Int32Array
   #placedCount = 0
-  /** The classes whose effect depends on the state. */
+  /** The classes of identical optional operations whose effect depends on the model's state. */
   readonly dependent: readonly number[]
   /** Linked list of the classes that are not skipped: the successor of each class. The last item is the list head. */
   readonly #next: Int32Array
@@ -52,7 +55,7 @@ export class OptionalOperations<Input, Output> {
     this.used[number] = (this.used[number] as number) + 1
   }
 
-  /** Undoes the placement of a member of the class that was placed last. */
+  /** Undoes the most recent `place` call, which must have been for class `number`. */
   unplace(number: number): void {
     this.used[number] = (this.used[number] as number) - 1
     if (this.used[number] === 0) this.#placedCount -= 1
@@ -63,23 +66,32 @@ export class OptionalOperations<Input, Output> {
     return this.#next.at(number) as number
   }
 
-  /** Permanently skips the class that follows `number`. */
+  /**
+   * Unlinks the class of optional operations that follows class `number` in the list, so that the search never tries it
+   * again.
+   */
   skipAfter(number: number): void {
     const index = number === -1 ? this.length : number
     this.#next[index] = this.#next[this.#next[index] as number] as number
   }
 
-  /** Returns the earliest-invoked member of a class. */
+  /** Returns the earliest-invoked operation in a class of identical optional operations. */
   first(number: number): Operation<Input, Output> {
     return (this.#classes[number] as OptionalClass<Input, Output>).first
   }
 
-  /** Returns whether the first `limit` operations contain no member of this class or of any later class. */
+  /**
+   * Returns whether all operations of class `number`, and of all later classes, come after the first `limit` optional
+   * operations in invocation order.
+   */
   isBeyond(number: number, limit: number): boolean {
     return ((this.#classes[number] as OptionalClass<Input, Output>).members[0] as number) >= limit
   }
 
-  /** Returns whether the first `limit` operations contain an unplaced member of this class. */
+  /**
+   * Returns whether class `number` has an operation that the search hasn't used yet among the first `limit` optional
+   * operations in invocation order.
+   */
   isAvailable(number: number, limit: number): boolean {
     const { members } = this.#classes[number] as OptionalClass<Input, Output>
     const next = this.used[number] as number

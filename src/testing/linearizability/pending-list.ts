@@ -16,7 +16,7 @@ export class ListMemory {
   take(sizeBytes: number): ArrayBuffer {
     const index = this.#spare.findIndex(({ byteLength }) => byteLength >= sizeBytes)
     const [buffer] = index === -1 ? [] : this.#spare.splice(index, 1)
-    // A little more than needed, because the next key may have a few more operations.
+    // Allocate a little more than needed, so that the buffer can be reused for a key with a few more operations.
     return buffer ?? new ArrayBuffer(Math.ceil(sizeBytes * 1.125))
   }
 
@@ -32,9 +32,9 @@ export class PendingList {
   /** The operations in the order of their returns. */
   readonly byReturn: Int32Array
   /**
-   * For each operation, the number of operations invoked no later than its return. While it is the first to return,
-   * only operations before this limit may be placed next. A return and an invocation at the same time count as
-   * concurrent.
+   * For each operation, the number of operations invoked no later than its return. While it is the earliest-returning
+   * operation in the list, only that many operations (in invocation order) are candidates to be linearized next. A
+   * return and an invocation at the same time count as concurrent.
    */
   readonly callLimit: Int32Array
   readonly #nextCall: Int32Array
@@ -106,7 +106,10 @@ export class PendingList {
     return this.#nextCall[this.length] as number
   }
 
-  /** The operation that returns first, or `length`. It must be placed before any that was invoked after its return. */
+  /**
+   * The operation in the list that returns first, or `length` if the list is empty. It must be linearized before any
+   * operation that was invoked after it returned.
+   */
   get firstReturn(): number {
     return this.#nextReturn[this.length] as number
   }
@@ -117,8 +120,8 @@ export class PendingList {
   }
 
   /**
-   * Returns, for each operation in this list, how many of `called` (sorted by invocation time) were invoked no later
-   * than its return.
+   * For each operation in this list, counts the operations in `called` that were invoked no later than it returned.
+   * `called` must be sorted by invocation time.
    */
   limitsOf(called: readonly Operation<unknown, unknown>[]): Int32Array {
     const limits = this.list(this.length)

@@ -19,21 +19,31 @@ import { ListMemory, PendingList } from './pending-list.js'
 import { mix32 } from './structural.js'
 import { areSame, isUnseenWrite } from './unseen-write.js'
 
-/** The phases of the search at a configuration, in order. The target is the operation that returns first. */
+/**
+ * The phases in which the search tries candidates for the next operation, in order. The target is the
+ * earliest-returning operation that isn't linearized yet, and its helpers are the operations that make its output
+ * possible.
+ */
 const READS = 0
 const TARGET = 1
 const HELPERS_OF_TARGET = 2
 const OPTIONAL_HELPERS = 3
 const OTHERS = 4
 const OPTIONAL_OTHERS = 5
-/** All candidates were tried, and the configuration failed. */
+/** Search phase: no candidate for the next operation is left, so the search must backtrack. */
 const DONE = 6
-/** The memo already records this configuration as failed. */
+/** Search phase: the memo shows that this point was already explored without success, so the search must backtrack. */
 const KNOWN_TO_FAIL = 7
 
-/** Number of attempts to place a write after which it pays to scan all operations for one that may have observed it. */
+/**
+ * Number of times that the search tries a write with an unknown outcome before it checks whether any operation could
+ * have observed that write. The check scans all operations, so it doesn't pay off earlier.
+ */
 const TRIES_BEFORE_SCAN = 16
-/** Sentinel that replaces the attempt count once that scan is done. */
+/**
+ * Value stored instead of a write's attempt count once the search has checked whether any operation could have observed
+ * the write.
+ */
 const SCANNED = 255
 
 interface SearchInput<Input, Output> {
@@ -49,24 +59,30 @@ export class Search<State, Input, Output> {
   readonly #effects: Uint8Array
   readonly #pending: PendingList
   readonly #optional: OptionalOperations<Input, Output>
-  /** How many optional operations were invoked before each required one returned. */
+  /** For each completed operation, how many operations with an unknown outcome were invoked before it returned. */
   readonly #optionalLimit: Int32Array
   /**
-   * Number of attempts for each class of optional operations, or a sentinel once the class has been scanned for
-   * observers.
+   * For each class of identical optional operations, how often the search has tried it. SCANNED once the search has
+   * checked whether any operation could have observed it.
    */
   readonly #tries: Uint8Array
-  /** The required operations that may have observed a write. Computed lazily. */
+  /** The completed operations that aren't blind writes, and so may have observed another write. Computed lazily. */
   #observers: readonly Operation<Input, Output>[] | null = null
   readonly #failed: FailedConfigurations<State>
   readonly #hasEffects: boolean
-  /** The item placed at each depth: a required operation, or an optional class offset by `#pending.length`. */
+  /**
+   * The operation chosen at each search depth: the index of a completed operation, or `#pending.length` plus the number
+   * of a class of optional operations.
+   */
   readonly #placed: Int32Array
   readonly #phases: Uint8Array
   readonly #states: State[]
   #depth = 0
   #phase = READS
-  /** Position among the operations or classes of the current phase; -1 before the first. */
+  /**
+   * The candidate operation (or class of optional operations) that the current search phase tried last; -1 if it has
+   * tried none.
+   */
   #cursor = -1
   #setHash = 0
   #steps = 0
@@ -100,8 +116,8 @@ export class Search<State, Input, Output> {
   }
 
   /**
-   * For an illegal history, the earliest-returning required operation that can't be placed together with all that
-   * returned before it.
+   * For an illegal history, the earliest-returning completed operation that can't be linearized together with all the
+   * operations that returned before it.
    */
   get furthest(): number {
     return this.#pending.byReturn[this.#furthest] as number
@@ -126,7 +142,7 @@ export class Search<State, Input, Output> {
     this.#pending.release()
   }
 
-  /** Places the next operation worth trying at this configuration. Returns false if none is left. */
+  /** Appends the next untried candidate operation to the linearization. Returns false if no candidate is left. */
   #advance(): boolean {
     for (; this.#phase < DONE; this.#phase += 1, this.#cursor = -1) {
       if (this.#tryPhase()) return true
@@ -151,14 +167,15 @@ export class Search<State, Input, Output> {
     }
   }
 
-  /** Tries the operations that leave the state unchanged. */
+  /** Tries to extend the linearization with an operation that leaves the state unchanged, such as a read. */
   #tryReads(): boolean {
     const limit = this.#pending.callLimit[this.#pending.firstReturn] as number
     for (let at = this.#firstOrAfterCursor(); at < limit; at = this.#pending.callAfter(at)) {
       if (this.#hasEffects && this.#effects[at] !== NONE) continue
       const next = this.#stateAfter(at)
       if (next === null || !(this.#hasEffects || Object.is(next, this.#state))) continue
-      // Rule 1: after a known read, no alternative needs to be tried.
+      // Pruning rule 1: if the model declares this operation a read, backtracking needn't try any other operation in
+      // its position.
       this.#place(at, next, this.#hasEffects ? DONE : READS)
       return true
     }
@@ -173,7 +190,10 @@ export class Search<State, Input, Output> {
     return true
   }
 
-  /** Tries the other required operations: first those that make the target possible, then the rest. */
+  /**
+   * Tries to extend the linearization with a completed operation other than the earliest-returning one. Operations that
+   * make the earliest-returning one possible are tried first, and the rest in a later phase.
+   */
   #tryRequired(): boolean {
     const target = this.#pending.firstReturn
     const limit = this.#pending.callLimit[target] as number
@@ -222,7 +242,8 @@ export class Search<State, Input, Output> {
   }
 
   /**
-   * Returns the state after the operation, or null if it can't be placed here or the read phase has already tried it.
+   * Returns the state after the operation. Returns null if the operation can't come next, or if it leaves the state
+   * unchanged, because `#tryReads` has already tried those.
    */
   #changedStateAfter(at: number): State | null {
     if (this.#effects[at] === NONE) return null
@@ -244,7 +265,10 @@ export class Search<State, Input, Output> {
     return next === null || this.#wasThere(next) ? null : this.#unlessReachedBefore(next, operation.input, output)
   }
 
-  /** Rule 2. */
+  /**
+   * Pruning rule 2: returns whether `next` equals the current state, or the state before one of the optional operations
+   * at the end of the current order. An optional operation that leads there is redundant.
+   */
   #wasThere(next: State): boolean {
     for (let depth = this.#depth; ; depth--) {
       if (areSame(this.#model, next, this.#states[depth] as State)) return true
@@ -252,7 +276,10 @@ export class Search<State, Input, Output> {
     }
   }
 
-  /** Rule 3. */
+  /**
+   * Pruning rule 3: returns `next`, or null if the operation reaches the same state without the optional operation just
+   * before it.
+   */
   #unlessReachedBefore(next: State | null, input: Input, output: Output | undefined): State | null {
     if (next === null || !this.#isAfterOptional) return next
     const without = this.#step(this.#states[this.#depth - 1] as State, input, output)
@@ -260,8 +287,9 @@ export class Search<State, Input, Output> {
   }
 
   /**
-   * Returns whether to skip this class from now on. A class that is currently placed is kept, because its list position
-   * serves as a cursor.
+   * Returns whether this class of optional writes can be skipped from now on, because no operation can have observed
+   * it. A class that the current order uses is never skipped, because backtracking resumes from its position in the
+   * list.
    */
   #isUnseen(number: number): boolean {
     this.#steps += 1
@@ -288,7 +316,10 @@ export class Search<State, Input, Output> {
     return next
   }
 
-  /** @param phase - the phase in which the search resumes here if this fails */
+  /**
+   * Appends an operation to the linearization.
+   * @param phase - the search phase to resume in when backtracking undoes this operation
+   */
   #place(placed: number, next: State, phase: number): void {
     this.#placed[this.#depth] = placed
     this.#phases[this.#depth] = phase

@@ -1,7 +1,8 @@
-// Finds the smallest window of an illegal history: operations that have no legal order even if each of the others may
-// or may not have happened. Starts from the shortest illegal prefix by return time, and makes operations optional, in
-// large chunks first, while the rest stays illegal. Removing a write would be wrong, because the read that observed it
-// would become illegal and prove nothing. Reads can be removed, because no operation depends on them.
+// Shrinks an illegal history to a smallest window: a set of operations that has no legal order, whether or not the
+// operations outside it happened. Starts from the shortest illegal prefix by return time. Then makes operations
+// optional, in large chunks first, as long as the history stays illegal. Writes are made optional rather than removed,
+// because a read that observed a removed write would become illegal for the wrong reason. Reads are removed, because no
+// operation depends on them.
 import type { Operation } from './operation.js'
 import { effectsOf, NONE } from './effects.js'
 import { MemoBudget } from './failed-configurations.js'
@@ -16,7 +17,7 @@ const WINDOW_STEPS = 20_000_000
 const TRIAL_STEPS = 1_000_000
 /** Cost of setting up a search, in steps per operation. */
 const SETUP_STEPS = 4
-/** Memo size of each shrinking search, in words. */
+/** Memo size, in 32-bit words, of each search that runs while a failing history is being shrunk. */
 const TRIAL_MEMO_WORDS = 2 * 1024 * 1024
 
 /**
@@ -40,11 +41,11 @@ class WindowSearch<State, Input, Output> {
   readonly #model: LinearizabilityModel<State, Input, Output>
   readonly #culprit: Operation<Input, Output>
   /**
-   * Operations that are optional from the start: those still pending at the culprit's return, or with an unknown
-   * outcome.
+   * Operations that are optional in every shrinking attempt: those with an unknown outcome, and those still in progress
+   * when the failing operation returned.
    */
   readonly #optional: readonly Operation<Input, Output>[]
-  /** Operations that returned before the culprit, in return order. */
+  /** Operations that returned before the failing operation (`#culprit`), in return order. */
   readonly #returned: readonly Operation<Input, Output>[]
   readonly #reads: ReadonlySet<Operation<Input, Output>>
   readonly #memory = new ListMemory()
@@ -62,7 +63,7 @@ class WindowSearch<State, Input, Output> {
     this.#model = model
     this.#culprit = culprit
     this.#isLate = isLate
-    // The same order of returns as that of the search, including ties.
+    // Sort by return time exactly as `Search` does, so that ties are broken in the same way.
     const byReturn = [...required].sort((a, b) =>
       a.returnedMs < b.returnedMs ? -1 : a.returnedMs > b.returnedMs ? 1 : 0,
     )
@@ -96,7 +97,10 @@ class WindowSearch<State, Input, Output> {
     return kept
   }
 
-  /** Scans `kept` from oldest to newest, and drops each chunk that isn't needed. */
+  /**
+   * Goes through the operations in `kept` in chunks of `size`, oldest first, and drops each chunk if the history is
+   * still illegal without it.
+   */
   #withoutPieces(kept: readonly Operation<Input, Output>[], size: number): readonly Operation<Input, Output>[] {
     let rest = kept
     for (let at = 0; at < rest.length; ) {
@@ -107,7 +111,10 @@ class WindowSearch<State, Input, Output> {
     return rest
   }
 
-  /** Returns true only if `kept` is proven to have no legal order, even with all other operations optional. */
+  /**
+   * Returns true only if the operations in `kept` plus the failing operation are proven to have no legal order, even
+   * when all other operations are optional.
+   */
   #isIllegal(kept: readonly Operation<Input, Output>[]): boolean {
     const setupSteps = SETUP_STEPS * (this.#returned.length + this.#optional.length)
     if (this.#stepsLeft <= setupSteps || this.#isLate()) return false

@@ -31,7 +31,7 @@ export function structuralHash(value: unknown, depth = 0): number {
   }
 }
 
-/** Mixes 32 bits bijectively. */
+/** Scrambles a 32-bit integer for hashing. Different inputs give different outputs. */
 export function mix32(value: number): number {
   let mixed = Math.imul(value ^ (value >>> 16), 0x21f0aaad)
   mixed = Math.imul(mixed ^ (mixed >>> 15), 0x735a2d97)
@@ -50,7 +50,7 @@ function hashText(text: string): number {
 function hashObject(value: object, depth: number): number {
   if (Array.isArray(value)) return hashArray(value, depth)
   if (isMap(value) || isSet(value)) return mix32(value.size)
-  // The order of fields doesn't matter for equality, so the sum must not depend on it.
+  // Add up the hashes of the fields, so that equal objects get the same hash whatever their field order.
   const names = Object.keys(value)
   let hash = names.length
   if (names.length > 2 * HASHED_ITEMS) return mix32(hash)

@@ -1,10 +1,12 @@
-// The unique-value shortcut: a write with an unknown outcome is skipped if no operation can have observed its value.
-// Three conditions make this sound for any values: the write overwrites, so it leads to a single state S from every
-// state; no completed operation that may follow it is possible in S, unless it overwrites too; and no other unknown
-// operation changes S, unless it overwrites too. In any legal order that contains the write, the write and the
-// following unknown operations that preserve S are then followed by an overwrite or by nothing, so the order is equally
-// legal without them. A del that returned `true`, or a failed cas, may have observed the write without reading its
-// value. Such an operation is possible in S, so the write is kept.
+// An optimization for the search: skips a write with an unknown outcome if no operation can have observed its value.
+// This is sound for any values if three conditions hold:
+// 1. The write is a blind overwrite, so it leads to the same state S from every state.
+// 2. Every completed operation that may follow the write is either impossible in S or a blind overwrite.
+// 3. Every other operation with an unknown outcome either leaves S unchanged or is a blind overwrite.
+// In a legal order, the write can then be followed only by unknown operations that keep S, and then by an overwrite or
+// by nothing. The order therefore stays legal without the write and those unknown operations. A del that returned
+// `true`, or a failed cas, may have observed the write without reading its value. Such an operation is possible in S,
+// so the write is kept.
 import type { Operation } from './operation.js'
 import { outputOf, OVERWRITES } from './effects.js'
 import type { LinearizabilityModel } from './model.js'
@@ -12,12 +14,15 @@ import type { OptionalOperations } from './optional-operations.js'
 import { structurallyEqual } from './structural.js'
 
 interface WriteContext<Input, Output> {
-  /** The required operations that don't overwrite. */
+  /** The completed operations that aren't blind writes, and so may have observed another write. */
   readonly observers: readonly Operation<Input, Output>[]
   readonly optional: OptionalOperations<Input, Output>
 }
 
-/** Returns whether optional class `number` can be skipped. Always false if the class doesn't overwrite. */
+/**
+ * Returns whether the search can skip class `number` of optional writes, because no operation can have observed them.
+ * Always false unless they are blind overwrites.
+ */
 export function isUnseenWrite<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   { observers, optional }: WriteContext<Input, Output>,

@@ -9,10 +9,13 @@ import type { LinearizabilityModel } from './model.js'
 import type { Partition } from './partition.js'
 import { areSame } from './unseen-write.js'
 
-/** Number of operations that a model is tested with, over all keys. */
+/** Number of operations from the history, across all keys, that are run to validate a model before the check. */
 const TRIED_OPERATIONS = 200
 
-/** Number of outputs from the history that an operation is tested with, to learn what `step` means by undefined. */
+/**
+ * Number of outputs from the history that are passed to the model's `step`, to find out whether a result of undefined
+ * means a state or an impossible output.
+ */
 const TRIED_OUTPUTS = 20
 
 const NULL_STATE =
@@ -96,8 +99,9 @@ interface Ambiguity<State, Input, Output> {
 }
 
 /**
- * Returns the alternative interpretation of the results of `step`, if any. A verdict that depends on the interpretation
- * is unreliable.
+ * Returns a variant of the model that reads ambiguous `step` results (null, undefined or false) the other way: as a
+ * state instead of "impossible", or the reverse. Returns null if nothing is ambiguous. If the variant gives a different
+ * verdict, the verdict is unreliable.
  * @param hasVoid - whether `step` returned undefined or false
  */
 export function ambiguityOf<State, Input, Output>(
@@ -112,7 +116,8 @@ export function ambiguityOf<State, Input, Output>(
   const step = (state: State, input: Input, output: Output | undefined): State | null => {
     const next: unknown = model.step(state, input, output)
     if ((next !== undefined && next !== false) || next === state) return next as State | null
-    // Treat the result as a real state only if the operation yields it for every output.
+    // Treat undefined or false as a real state only if `step` returns it for every output tried. Otherwise it means
+    // that this output is impossible.
     const others = [undefined, state as unknown as Output, ...outputs.slice(0, TRIED_OUTPUTS)]
     return others.every((other) => model.step(state, input, other) === next) ? (next as State) : null
   }
@@ -121,7 +126,10 @@ export function ambiguityOf<State, Input, Output>(
   return { otherwise: withStep(model, step), advice }
 }
 
-/** Returns a model that treats null as a valid state when an operation on the null state can only yield null. */
+/**
+ * Returns a variant of a model whose initial state is null. In that state, a null from `step` means "unchanged" rather
+ * than "impossible" if `step` also returns null for an unknown output.
+ */
 function withNullAsState<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
 ): LinearizabilityModel<State, Input, Output> {

@@ -1,41 +1,48 @@
-// Abstracts time out of the model. The search expires a timer by moving a deadline or contact time into the past, and
-// normalizes time fields so that states that differ only in times are equal. All clocks are frozen at NOW, except in
-// lease models, where they advance together a few steps per run and promises are kept until they expire. The README
-// explains for each field why this is sound for safety.
+// Removes real time from the model checker's states. The search fires a timer by moving its deadline or last-contact
+// time into the past, and normalizes time fields so that states that differ only in times are equal. All clocks are
+// frozen at NOW, except in models with leader leases: there the clocks advance together a few steps per run, and each
+// voter's promise not to vote is kept until it expires. The README explains for each field why this hides no safety
+// violation.
 import type { CoreState } from '../../core/state.js'
 
 /** Initial value of every clock, in ms. Without leases, the clocks never advance. */
 export const NOW = 1_000
 export const ELECTION_TIMEOUT_MS = 100
 export const HEARTBEAT_INTERVAL_MS = 30
-/** Size of one clock step. A lease lasts one election timeout, or two steps, so that it can be half expired. */
+/**
+ * Size of one clock step, in ms. A leader lease lasts one election timeout, which is two steps, so the search also
+ * covers half-expired leases.
+ */
 const TIME_STEP_MS: number = ELECTION_TIMEOUT_MS / 2
 
 /** Selects the time-related fields that normalization preserves. */
 export interface KeptTimes {
-  /** Preserve whether the node has heard from a leader. */
+  /** Whether normalizing a state keeps the fact that the node has recently heard from a leader. */
   readonly contact: boolean
-  /** Preserve lease promises and the leader's view of them. Clients are assumed to issue lease reads continuously. */
+  /**
+   * Whether to keep the lease state: each voter's promise not to vote during the leader's lease, and the leader's
+   * record of those promises. Clients are assumed to issue lease reads continuously.
+   */
   readonly leases: boolean
   /**
-   * Preserve each peer's latest known boot, because a response from an earlier boot may come from a different program
-   * version.
+   * Whether to keep the latest known boot number (restart count) of each peer. It matters because a response sent
+   * before the peer restarted may come from a different program version.
    */
   readonly boots: boolean
   /**
-   * Preserve whether a peer has acknowledged a heartbeat. Only then do heartbeats to it report that an entry of their
-   * term is committed.
+   * Whether to keep the fact that a peer has acknowledged a heartbeat. Only after that do the leader's heartbeats tell
+   * the peer that an entry of the leader's term is committed.
    */
   readonly echoes: boolean
 }
 
-/** Normalizes all time fields that affect only timers and freshness. */
+/** Resets to fixed values all time fields that affect only timers and how up to date a node considers itself. */
 export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   const { now } = state
   state.wallTime = 0
   state.wallAheadMs = 0
   state.wallSteadySince = now
-  // Without a wall clock all entries have the timestamp 0.
+  // The model has no wall clock, so every log entry gets the timestamp 0.
   state.logTimeAt = now
   state.logAheadMs = 0
   state.isLogTimeKnown = false
@@ -44,7 +51,8 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   state.prng = 1
   state.electionDeadline = now + 2 * ELECTION_TIMEOUT_MS
   state.heartbeatDeadline = now + HEARTBEAT_INTERVAL_MS
-  // A commit broadcast is always deferred to the next heartbeat, which may be due at any time.
+  // Make the leader always announce a new commit index with its next heartbeat, never in a separate message. The search
+  // can fire that heartbeat at any time.
   state.burstAfter = Number.NEGATIVE_INFINITY
   state.committedAt = now
   state.newsDeadline = Number.POSITIVE_INFINITY
@@ -74,13 +82,16 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   }
 }
 
-/** Drops expired lease promises. A message sent more than one lease ago no longer promises anything. */
+/**
+ * Clears a voter's promise not to vote during the leader's lease once that promise has expired. A promise made more
+ * than one lease duration ago has no effect.
+ */
 function normalizeLeases(state: CoreState, isKept: boolean): void {
   if (state.promisedUntil <= state.now) state.promisedUntil = Number.NEGATIVE_INFINITY
   state.leaseWantedUntil = isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
 }
 
-/** Advances this node's clock. */
+/** Advances the node's clock by one step, which is half a lease. */
 export function passTime(state: CoreState): void {
   state.now += TIME_STEP_MS
 }

@@ -45,8 +45,8 @@ const LOCAL_ACTIONS: readonly LocalAction[] = [
 ]
 
 /**
- * Maximum number of values of an action's parameter: a read id (from 1), or the position of a node, a change or an
- * earlier disk.
+ * Maximum number of distinct values of an action's parameter. The parameter is a read id (starting at 1), or the index
+ * of a node, of a membership change, or of an earlier disk state to roll back to.
  */
 export const PARAMETERS = 16
 
@@ -73,8 +73,8 @@ export type Action =
       readonly type: 'deliver'
       readonly packet: Packet
       /**
-       * Whether the delivery follows a delay: the leader contact has expired, or a heartbeat interval passed without a
-       * response.
+       * Whether the packet arrives after a delay, in which the receiver's last contact with its leader expired, or a
+       * leader waited a heartbeat interval without a response.
        */
       readonly isLate: boolean
     }

@@ -1,6 +1,6 @@
-// Computes a canonical hash of a cluster, independent of node names. For each permutation, the hash is the XOR of the
-// hashes of all parts. One permutation is chosen in a way that doesn't depend on which of the equivalent clusters was
-// found first.
+// Computes a hash of a cluster state that doesn't depend on node names. For a given renaming (permutation) of the
+// nodes, the hash is the XOR of the hashes of the node states, packets and history. The permutation is chosen so that
+// all states that differ only in node names get the same hash, whichever of them the search finds first.
 import { HASH_WORDS, type HashTable } from './symmetry.js'
 
 /** A cluster state, represented by the ids of its interned parts. */
@@ -24,9 +24,9 @@ export class Canonical {
   readonly words: Uint32Array<ArrayBuffer> = new Uint32Array(HASH_WORDS)
   readonly #hashes: Hashes
   readonly #candidate = new Uint32Array(HASH_WORDS)
-  /** One word of the nodes' hash for each permutation. */
+  /** For each permutation of node names, one 32-bit word of the combined hash of the node states. */
   readonly #nodeWords: Uint32Array<ArrayBuffer>
-  /** Cached hash of the base packets for each permutation. */
+  /** For each permutation of node names, the cached hash of the packets passed to `begin`. */
   readonly #baseWords: Uint32Array<ArrayBuffer>
   readonly #isBaseKnown: boolean[] = []
   #base: readonly number[] = []
@@ -37,15 +37,22 @@ export class Canonical {
     this.#baseWords = new Uint32Array(hashes.permutations.length * HASH_WORDS)
   }
 
-  /** Sets the packets that many upcoming clusters start with, so that their part of the hash is computed only once. */
+  /**
+   * Sets the packets that the next cluster states to be hashed have in common, so that the hash of those packets is
+   * computed only once.
+   */
   begin(packets: readonly number[]): void {
     this.#base = packets
     this.#isBaseKnown.length = 0
   }
 
-  /** Hashes the cluster into `words`. @param extendsBase - whether its packets start with those passed to `begin` */
+  /**
+   * Computes the hash of a cluster state and stores it in `this.words`.
+   * @param extendsBase - whether the state's packet list starts with the packets passed to `begin`
+   */
   hash(cluster: Cluster, extendsBase = false): void {
-    // One word of the nodes' hash chooses the permutation. The whole cluster is compared only if there is a tie.
+    // Choose the permutation of node names that gives the smallest hash word for the node states. Compare full cluster
+    // hashes only to break a tie.
     const smallest = this.#smallestNodesWord(cluster)
     let isFirst = true
     this.#nodeWords.forEach((word, permutation) => {

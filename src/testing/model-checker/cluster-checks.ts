@@ -53,8 +53,9 @@ export class ClusterChecks {
   }
 
   /**
-   * Checks a step and returns the id of the resulting history, or the violation. Returns null if the run is pruned
-   * because a disk rollback coincided with a second failure.
+   * Checks the invariants after a step. Returns the id of the resulting history, or the violation. Returns null if the
+   * run is abandoned because it combines a disk rollback with a second failure, which the core doesn't claim to
+   * tolerate.
    * @param nodes - state id of each node after the step
    * @param packets - the packets in the network before the step
    */
@@ -79,8 +80,8 @@ export class ClusterChecks {
     const before = this.#tables.histories[number] as History
     const stepped = facts[step.node] as NodeFacts
     const leaders = leadersAfter(before, stepped, step.node)
-    // An acknowledgement from before a rollback may arrive after a later leader committed a different entry. In that
-    // case, check that election first.
+    // An old leader may commit using an acknowledgement sent before a disk rollback, after a newer leader has committed
+    // a different entry. So first check whether the newer leader's election was legitimate.
     const mayCommitLate = step.transition.commits.length > 0 && facts.some(hasRolledBackDisk)
     if (mayCommitLate && !this.#checkLeaders(facts, committedAfter(NO_HISTORY, stepped, step))) return null
     const committed = committedAfter(before, stepped, step)
@@ -102,7 +103,10 @@ export class ClusterChecks {
     return isSame ? number : this.#tables.history({ crashes, changes, leaders, committed, asked })
   }
 
-  /** Checks completeness for all current leaders and all recorded leaderships. Returns false if the run is pruned. */
+  /**
+   * Checks Leader Completeness for all current leaders and all recorded past leaders. Returns false if the run is
+   * abandoned because it combines a disk rollback with a second failure.
+   */
   #checkLeaders(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
     let areComplete = true
     for (const node of facts) {
@@ -116,8 +120,9 @@ export class ClusterChecks {
   }
 
   /**
-   * Checks that a leader holds every entry committed in an earlier term. Returns false if a second failure explains a
-   * missing entry.
+   * Checks that a leader holds every entry committed in an earlier term. Returns false, instead of throwing, if an
+   * entry is missing because of a disk rollback combined with a second failure, which the core doesn't claim to
+   * tolerate.
    */
   #checkCompleteness(leader: Holder, facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
     const { term, terms, state } = leader

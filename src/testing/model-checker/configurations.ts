@@ -24,7 +24,10 @@ export function initialConfiguration(model: Model): Configuration {
   return bootstrapConfiguration(specs)
 }
 
-/** Returns a configuration with exactly these voters. @param voters - node positions */
+/**
+ * Returns a cluster configuration with exactly these voters.
+ * @param voters - the index of each voter in the model's list of nodes
+ */
 export function configurationOf(voters: readonly number[]): Configuration {
   return bootstrapConfiguration(voters.map((node) => ({ id: nodeId(node), address: nodeId(node) })))
 }
@@ -61,7 +64,7 @@ export function configurationsText(held: readonly HeldConfiguration[], name: Nam
   return text
 }
 
-/** Returns both halves of a quorum as bit sets of node positions. */
+/** Returns the incoming and outgoing voters of a (possibly joint) quorum as bit sets, with one bit per node. */
 export function quorumSets({ incoming, outgoing }: Quorum): { readonly incoming: number; readonly outgoing: number } {
   const setOf = (ids: readonly NodeId[]): number => ids.reduce((set, id) => set | (1 << nodeNumber(id)), 0)
   return { incoming: setOf(incoming), outgoing: setOf(outgoing) }

@@ -23,7 +23,10 @@ export interface PendingWrite {
   /** The configuration entries of the write, in index order. */
   readonly configurations: readonly HeldConfiguration[]
   readonly epoch: number
-  /** Longest lease promise; undefined if there is none. */
+  /**
+   * The longest time, in ms, for which the node has promised a leader not to vote; undefined if this write doesn't
+   * update it.
+   */
   readonly leasePromiseMs?: number | undefined
   /** Messages to send once the write is durable. */
   readonly waiting: readonly Envelope[]
@@ -31,7 +34,10 @@ export interface PendingWrite {
 
 export interface Disk {
   readonly hardState: HardState
-  /** Longest lease ever promised, in ms. It is persisted before the promise is sent. */
+  /**
+   * The longest time, in ms, for which the node has ever promised a leader not to vote. It is persisted before such a
+   * promise is sent.
+   */
   readonly leasePromiseMs: number
   /** The newest snapshot; null for none. */
   readonly snapshot: Snapshot | null
@@ -45,7 +51,7 @@ export interface Disk {
   readonly configurations: readonly HeldConfiguration[]
   /** The in-flight write. */
   readonly running: PendingWrite | null
-  /** The next write; null if there is nothing to write. */
+  /** The write that is queued to start after the in-flight one; null if there is none. */
   readonly next: PendingWrite | null
   /** The snapshot being installed. A crash aborts the install. */
   readonly installing: Snapshot | null
@@ -53,7 +59,10 @@ export interface Disk {
   readonly isWiped: boolean
 }
 
-/** Decides whether the responses in an Output must wait for the disk. A seeded bug can replace it. */
+/**
+ * Decides whether the responses in the core's Output must wait for pending disk writes. Tests replace this function to
+ * inject a bug.
+ */
 export type AnswersWait = (position: {
   readonly writes: boolean
   readonly hasEarlierWrites: boolean
@@ -83,8 +92,8 @@ const NOTHING: PendingWrite = { hardState: null, first: 0, terms: [], configurat
 type Handed = Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist' | 'leasePromiseMs'>
 
 /**
- * Submits the writes of an Output, starting with any lease promise. Returns the new disk and the messages that may be
- * sent immediately.
+ * Queues the disk writes that the core's Output requests, starting with the lease duration if it must be persisted.
+ * Returns the new disk and the messages that may be sent immediately.
  */
 export function submit(
   before: Disk,

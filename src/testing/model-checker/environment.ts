@@ -62,7 +62,8 @@ export class Environment {
     if (core.role === 'leader') {
       actions.push('quorumLost')
       const isLastTerm = core.currentTerm >= maxTerm
-      // Versions are requested along with a heartbeat, even if the heartbeat is lost.
+      // In models with state machine versions, a due heartbeat matters even if heartbeats are lost, because the leader
+      // asks for its peers' versions at the same time.
       const hasEffect = heartbeats === 'any' || programs.length > 0
       if (hasEffect || (heartbeats === 'beforeLastTerm' && !isLastTerm)) actions.push('heartbeatDue')
       if (core.log.lastIndex < maxEntries) actions.push('propose')
@@ -87,8 +88,8 @@ export class Environment {
   }
 
   /**
-   * Returns whether the node may bootstrap, which requires all other stores to be empty. A wiped node would find
-   * non-empty peers.
+   * Returns whether the node may bootstrap the cluster, which requires all other nodes' stores to be empty. A node
+   * whose disk was wiped may not, because its peers already have data.
    */
   #mayBootstrap(node: number, { log }: CoreState, { isWiped }: disks.Disk): boolean {
     return this.model.start.type === 'unfounded' && node === 0 && !isWiped && log.configurations.length === 0
@@ -108,16 +109,18 @@ export class Environment {
   }
 
   /**
-   * Returns the receiver's durable term at or above which the packet is removed from the network. No packet is removed
-   * if a removed guard alters incoming events, because the core might then not ignore it, or if the receiver's durable
-   * term may decrease.
+   * Returns the term from which the packet is obsolete: it is removed from the network once the receiver's durable term
+   * reaches that value. Returns Infinity if the receiver's disk may be rolled back to a lower term, or if an injected
+   * bug alters incoming events, because the core might then act on the packet.
    */
   deadFromTerm(packet: Packet): Term {
     const isKept = this.#guard.changeEvent !== undefined || this.model.oldDisks.includes(packet.to)
     return isKept ? Number.POSITIVE_INFINITY : deadFromTerm(packet)
   }
 
-  /** Returns whether a late delivery can have a different effect from an immediate one. */
+  /**
+   * Returns whether delivering this packet after a timeout can have a different effect from delivering it immediately.
+   */
   mayBeLate({ message }: Packet): boolean {
     const { type } = message
     if (type === 'heartbeatResponse') return this.model.resends
@@ -138,15 +141,16 @@ export class Environment {
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error
       const broken: BrokenInvariant = { invariant: 'core assertion', detail: error.message }
-      // A node that stops on an assertion does no harm, so an ignored assertion leads to no new state.
+      // If this assertion failure is configured to be ignored, return the unchanged state. A real node would stop here,
+      // and a stopped node can't violate safety.
       return { state, sent: [], reads: [], commits: [], broken: isReported(this.#guard, broken) ? broken : null }
     }
     return this.model.oldDisks.length === 0 ? run.result() : this.#withGhostState(state, action, run.result())
   }
 
   /**
-   * Records the step in the node's ghost state. A step that would be a second failure on top of a disk rollback is
-   * discarded.
+   * Records the step in the node's ghost state (the checker's own bookkeeping). Discards the step if it would add a
+   * second failure to a disk rollback, which the core doesn't claim to tolerate.
    */
   #withGhostState(before: NodeState, action: Action, stepped: StepResult): StepResult {
     const { state: after, sent, broken } = stepped
@@ -181,7 +185,10 @@ export class Environment {
     return silentStep(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, ghost: ghostAfterRestart(ghost) }))
   }
 
-  /** @param moment - index into the node's earlier disk states */
+  /**
+   * Rolls the node's disk back to an earlier state and restarts the node.
+   * @param moment - index into the node's earlier disk states
+   */
   #rollBack({ node, boot, disk, ghost, core: { now } }: NodeState, moment: number): StepResult {
     const earlier = recovered(ghost.earlierDisks[moment] as disks.Disk)
     const life = { node, boot: this.#bootAfter(boot), now }
@@ -227,7 +234,7 @@ export class Environment {
   }
 }
 
-/** Returns the result of a step that sends nothing. */
+/** Builds the result of a step that leads to `state` and produces no packets, reads or commits. */
 function silentStep(state: NodeState): StepResult {
   return { state, sent: [], reads: [], commits: [], broken: null }
 }

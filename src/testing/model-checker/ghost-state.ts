@@ -9,7 +9,7 @@ import { nodeId } from './model.js'
 import type { Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
-/** The commit position that leaders have reported to a node since its last start. */
+/** The highest commit index, and its term, that a node has learned from leaders since it last started. */
 interface ReportedCommit {
   readonly index: LogIndex
   /** The latest term whose leader reported an entry of that term as committed; 0 if none. */
@@ -41,16 +41,18 @@ export interface GhostState {
   readonly earlierDisks: readonly Disk[]
   /** The term on the disk just before the rollback; null if there was no rollback. */
   readonly termBefore: Term | null
-  /** The latest term whose leader the node has heard from since the rollback; 0 if none. */
+  /** The latest term in which the node has heard from a leader since its disk was rolled back; 0 if none. */
   readonly heardTerm: Term
   readonly reported: ReportedCommit
   readonly votes: readonly Vote[]
   /**
-   * Each term that the node has led, with its log at election time. Kept after it steps down, because an earlier leader
-   * may still commit using an acknowledgement from before a rollback.
+   * Each term in which the node was leader, with its log at election time. Kept after the node steps down, because a
+   * leader of an earlier term may still commit an entry later, using an acknowledgement sent before a disk rollback.
    */
   readonly led: readonly Leadership[]
-  /** Position of the peer that reported to this leader that it lacks entries it had acknowledged; null if none. */
+  /**
+   * Index of the peer that told this leader that it has lost entries which it had acknowledged; null if no peer has.
+   */
   readonly denier: number | null
 }
 
@@ -90,7 +92,10 @@ export function ghostAfterStep(ghost: GhostState, { before, after, received, sen
   }
 }
 
-/** Returns the ghost state after a restart, which clears what was reported to the node. */
+/**
+ * Returns the checker's bookkeeping for a node after a restart. The node forgets the commit index that leaders sent it,
+ * and any peer's report of lost entries.
+ */
 export function ghostAfterRestart(ghost: GhostState): GhostState {
   return { ...ghost, reported: NO_REPORTED_COMMIT, denier: null }
 }
@@ -115,14 +120,18 @@ function withReceived(ghost: GhostState, { from, message }: Packet, { currentTer
   if (message.term < currentTerm) return ghost
   if (message.type === 'heartbeatResponse' && message.index < 0) return { ...ghost, denier: from }
   if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return ghost
-  // A leader echoes a peer's clock only once an entry of its own term is committed.
+  // A leader fills in `echoMs` only once an entry of its own term is committed, so such a heartbeat tells the receiver
+  // the term of a committed entry.
   const namesTerm = message.type === 'heartbeat' && message.echoMs >= 0
   const index = Math.max(ghost.reported.index, message.leaderCommit)
   const reported = { index, term: namesTerm ? message.term : ghost.reported.term }
   return { ...ghost, reported, heardTerm: ghost.termBefore === null ? 0 : message.term }
 }
 
-/** Only the first copy of a vote is recorded, because it alone can elect the candidate. */
+/**
+ * Adds the vote in a sent packet, if any, to `votes`. A resent vote is ignored, because its first copy is enough to
+ * elect the candidate.
+ */
 function withVote(votes: readonly Vote[], { from, to, message }: Packet, ghost: GhostState): readonly Vote[] {
   const isGrant = message.type === 'requestVoteResponse' && message.voteGranted
   if (!isGrant && message.type !== 'requestVote') return votes

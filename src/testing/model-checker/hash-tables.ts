@@ -22,7 +22,7 @@ export class VisitedSet {
   /** Adds a hash, and returns whether it was new. */
   add(first: number, second: number, third: number): boolean {
     if (this.#size >= (this.#mask + 1) * MAX_LOAD) this.#grow()
-    // A slot of zeros is free; only one hash in 2^96 is all zeros.
+    // An all-zero slot means empty. An all-zero hash therefore can't be stored, but only one hash in 2^96 is all zeros.
     if (!this.#place(first, second, third)) return false
     this.#size += 1
     return true

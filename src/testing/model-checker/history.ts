@@ -1,5 +1,6 @@
-// History that the invariants need but no node stores: the leader of each term, every committed entry and its commit
-// term, the index that each read must observe, and the number of crashes. It is immutable and part of every state.
+// Facts about a run that the invariants need but no node stores: the leader of each term, every committed entry and the
+// term in which it was committed, the index that each read must observe, and the number of crashes. This history is
+// immutable and is part of every cluster state.
 import type { LogIndex, Term } from '../../core/types.js'
 import type { Permutation } from './symmetry.js'
 

@@ -48,8 +48,8 @@ export function checkDisk(before: Disk, after: Disk): BrokenInvariant | null {
 }
 
 /**
- * Checks that the node's vote, its entries and the applied entries are on disk whenever the core treats them as
- * durable.
+ * Checks that whatever the core considers durable is really on the node's disk: its term and vote, its lease promise,
+ * and its log entries.
  */
 export function checkDurable({ core, disk }: NodeState): BrokenInvariant | null {
   const invariant = 'what the core takes for durable is durable'
@@ -70,7 +70,10 @@ export function checkDurable({ core, disk }: NodeState): BrokenInvariant | null 
   return null
 }
 
-/** Checks that no promise is sent before it is durable, and that no message carries a term that a crash would undo. */
+/**
+ * Checks that a vote, acknowledgement or lease promise is sent only after it is durable, and that no message carries a
+ * term that a crash would undo.
+ */
 export function checkSent(
   { from, to, message }: Packet,
   { hardState, terms, leasePromiseMs }: Disk,
@@ -80,7 +83,8 @@ export function checkSent(
   if (message.type === 'preVote') return message.term - 1 <= currentTerm ? null : broken()
   if (message.type === 'preVoteResponse' && message.voteGranted) return null
   if (message.term > currentTerm) return broken()
-  // The write was merged with one from a later term, so the promise is void and harmless.
+  // The disk already has a later term, because this message's write was merged with a later one. A message from an old
+  // term is harmless.
   if (message.term < currentTerm) return null
   const votedForNumber = votedFor === null ? -1 : nodeNumber(votedFor)
   if (message.type === 'requestVote') return votedForNumber === from ? null : broken()

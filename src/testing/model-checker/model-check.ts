@@ -24,7 +24,10 @@ export interface ModelCheckOptions {
   voters: number
   /** Highest term for which an election may start. */
   maxTerm: number
-  /** Log length at which a leader stops accepting commands. The no-op that opens each term may still be appended. */
+  /**
+   * Log length at which a leader stops accepting commands. A new leader may still append its initial no-op entry beyond
+   * this length.
+   */
   maxEntries: number
   /**
    * Maximum number of crashes in one run, across all nodes. With crashes, writes take time and may be lost.
@@ -56,7 +59,10 @@ export interface ModelCheckOptions {
 }
 
 const DEFAULT_MAX_STATES = 5_000_000
-/** Number of clock steps in a lease, so that a lease granted at the start has expired by the end. */
+/**
+ * Number of clock steps in a run with leader leases. It equals one lease duration, so a lease granted at the start of
+ * the run has expired by its end.
+ */
 const LEASE_STEPS = 2
 
 /**
@@ -114,7 +120,7 @@ function modelOf(options: ModelCheckOptions): Model {
   }
 }
 
-/** Returns the memberships that result from removing one voter, or all but one. */
+/** Returns every voter set that results from removing either one voter, or all voters except one. */
 function smallerMemberships(voters: number): readonly (readonly number[])[] {
   const all = Array.from({ length: voters }, (_, node) => node)
   const alone = all.map((node) => [node])

@@ -13,11 +13,12 @@ export interface StartDisk {
 
 /**
  * The initial state of all runs.
- * - `disks`: every node starts with its disk. Nodes beyond the end of the list start with an empty one.
- * - `led`: the first node leads term 1, all others follow it and hold its committed entries, and its next heartbeats
- *   are in flight.
- * - `elected`: like `disks`, but `leader` has just won an election among `voters` (given by position), and its first
- *   entry is in flight.
+ * - `disks`: each node starts with its disk from the `disks` list. Nodes beyond the end of the list start with an empty
+ *   disk.
+ * - `led`: the first node is the leader of term 1. All other nodes follow it and hold its committed entries, and its
+ *   next heartbeats are in flight.
+ * - `elected`: like `disks`, but `leader` has just won an election among `voters` (node indexes), and its first entry
+ *   is in flight.
  * - `unfounded`: every store is empty, and the first node may bootstrap the cluster.
  */
 export type Start =
@@ -43,11 +44,14 @@ export interface Model {
   /** Highest term for which an election may start. */
   readonly maxTerm: number
   /**
-   * If false, entries from the leader of `maxTerm` are never delivered. Missing entries are still detected at its
-   * election.
+   * Whether the leader of the last term (`maxTerm`) replicates its entries. Even if false, the checker detects at that
+   * leader's election whether it lacks a committed entry.
    */
   readonly lastTermReplicates: boolean
-  /** Log length at which a leader stops accepting commands. The no-op that opens a term may still be appended. */
+  /**
+   * Log length at which a leader stops accepting commands. A new leader may still append its initial no-op entry beyond
+   * this length.
+   */
   readonly maxEntries: number
   /** Maximum number of crashes in one run, across all nodes. */
   readonly crashes: number
@@ -60,15 +64,16 @@ export interface Model {
   readonly wipes: boolean
   /**
    * The nodes whose disk may be rolled back to any earlier state; at most one rollback happens per run. Requires
-   * `instant` disks, because a voter's knowledge is recorded when its vote is sent.
+   * `disks: 'instant'`, because the checker records the commit index that a voter knows when the vote is sent, which a
+   * slow disk would delay.
    */
   readonly oldDisks: readonly number[]
   /** Maximum number of linearizable reads in one run, on any node. */
   readonly reads: number
   /**
-   * Number of steps, each half a lease, that all clocks take together in one run. If above 0, leaders request lease
-   * promises, a leader with a lease may be asked to read any number of times, and `reads` use the lease if there is
-   * one.
+   * Number of times that all clocks advance together in one run, each time by half a lease duration. A value above 0
+   * enables leader leases: leaders request them from voters, a leader with a lease may serve any number of lease reads,
+   * and the reads counted by `reads` use the lease if there is one.
    */
   readonly leases: number
   /** The voter sets that may be requested from any leader. At most 16. */
@@ -86,24 +91,27 @@ export interface Model {
    * pre-vote immediately, with no stickiness, which allows every election that PreVote could allow.
    */
   readonly preVote: 'real' | 'assumed'
-  /** `slow`: a write becomes durable at any later moment, or is lost in a crash. `instant`: within the step. */
+  /**
+   * When a disk write becomes durable. `slow`: at any later moment, unless a crash loses it first. `instant`: in the
+   * same step that issues it.
+   */
   readonly disks: 'slow' | 'instant'
   /**
-   * Which heartbeats are delivered. `any`: a heartbeat may be due at any time. `beforeLastTerm`: all except those of
-   * `maxTerm`, whose leader cannot be replaced. `lost`: none.
+   * Which heartbeats are delivered. `any`: all, and a leader may send one at any time. `beforeLastTerm`: only those of
+   * terms below `maxTerm`, since the leader of `maxTerm` can't be replaced anyway. `lost`: none.
    */
   readonly heartbeats: 'any' | 'beforeLastTerm' | 'lost'
   /** Whether a leader resends after waiting long enough for a response. */
   readonly resends: boolean
   /**
-   * Whether a heartbeat or response that changes no node's state is sent before any other action. No node state is
-   * missed, because the packet may still arrive late or never. This greatly reduces the number of packet sets, but adds
-   * unnecessary steps to counterexamples.
+   * An optimization: if a node can send a heartbeat or response without changing its state, the search takes that step
+   * before any other. No node state is missed, because the packet may still arrive late or never. This greatly reduces
+   * the number of distinct network states, but adds unnecessary steps to counterexamples.
    */
   readonly sendsEagerly: boolean
   /** Maximum number of entries in one AppendEntries. */
   readonly appendEntries: number
-  /** Maximum number of ranges in flight to one peer. */
+  /** Maximum number of unacknowledged AppendEntries messages to one peer. */
   readonly inflightMessages: number
   /** Number of states at which the search gives up. */
   readonly maxStates: number

@@ -22,7 +22,10 @@ import { installMessage, receivedSnapshot, resetLog, snapshotOf } from './snapsh
 import { checkRaised, checkRising } from './version-checks.js'
 import { NO_REPORTED_VERSIONS, reportedAfter, type ReportedVersions, versionOfIncarnation } from './versions.js'
 
-/** Id used for lease reads, which complete immediately and need no tracking. */
+/**
+ * The read id shared by all reads served from a leader lease. They complete immediately, so they need no individual
+ * ids.
+ */
 export const LEASED_READ = 0
 
 /** A leader's commit up to `index`, and the quorum that it used. */
@@ -77,7 +80,10 @@ export class NodeRun {
     this.#report(checkVoteRequest(wasLed, this.#state, packet, this.#sent))
   }
 
-  /** @param parameter - see `localCode` */
+  /**
+   * Performs a local action, such as a timeout or a client request, on this node.
+   * @param parameter - the read id, the transfer target, or the index of the membership change; 0 for other actions
+   */
   act(action: LocalAction, parameter: number): void {
     const { now } = this.#state
     switch (action) {
@@ -133,10 +139,12 @@ export class NodeRun {
     }
   }
 
-  /** Runs the automatic follow-up events and the single-node checks. */
+  /**
+   * Ends the step: applies newly committed entries, normalizes the node's state, and checks the single-node invariants.
+   */
   finish(): void {
     const state = this.#state
-    // Applying affects only freshness, so it can happen immediately.
+    // Apply committed entries immediately. The timing of an apply affects only how up to date the node is, not safety.
     const index = Math.min(state.commitIndex, state.persistedIndex)
     if (index > state.lastApplied) this.#event({ type: 'applied', now: state.now, index })
     normalizeState(state, this.#model)
@@ -181,7 +189,8 @@ export class NodeRun {
     const state = this.#state
     const event = this.#guard.changeEvent?.(original, state) ?? original
     const before = summarize(state)
-    // A leader counts acknowledgements for a commit before the next configuration takes effect.
+    // Capture the quorum before the step, because a leader commits with the current quorum before a new configuration
+    // takes effect.
     const { quorum } = state
     const output = this.#core.step(event, new Output())
     this.#guard.tampers?.(state)
@@ -229,7 +238,10 @@ export class NodeRun {
     return { from: this.#before.node, to: nodeNumber(to), message: normalizeMessage(message) }
   }
 
-  /** Takes a snapshot, which is durable immediately. No peer counts as active, so the compaction waits for none. */
+  /**
+   * Takes a snapshot, which is durable immediately. All peers are first marked as unresponsive, so that the leader
+   * doesn't delay log compaction for them.
+   */
   #takeSnapshot(): void {
     const snapshot = snapshotOf(this.#state, this.#disk)
     this.#disk = { ...this.#disk, snapshot }
@@ -238,7 +250,10 @@ export class NodeRun {
     this.#event({ type: 'snapshotTaken', now: this.#state.now, lastIncludedIndex, compactableIndex: lastIncludedIndex })
   }
 
-  /** Passes a snapshot that arrived in a single message to the core, which decides whether to install it. */
+  /**
+   * Passes a received snapshot to the core, which decides whether to install it. In the model, a whole snapshot arrives
+   * in one message.
+   */
   #receiveSnapshot(from: string, message: InstallSnapshot): void {
     const { term, addedAt, transfer, meta } = message
     this.#event({ type: 'snapshotReceived', now: this.#state.now, source: { from, term, addedAt, transfer }, meta })
@@ -246,8 +261,9 @@ export class NodeRun {
   }
 
   /**
-   * Commits the snapshot on the first call. The second resets the log to it and ends the install, since nothing
-   * observable happens between those two.
+   * Installs a received snapshot in two steps. The first call makes the snapshot durable. The second call resets the
+   * log and notifies the core in one step, because nothing observable can happen between the reset and the
+   * notification.
    */
   #install(): void {
     const { installing, snapshot } = this.#disk
@@ -282,7 +298,10 @@ export class NodeRun {
   }
 }
 
-/** Returns whether the violation is reported while this guard is removed. */
+/**
+ * Returns whether a violation should be reported, which it is unless the removed safety guard lists that invariant in
+ * `ignores`.
+ */
 export function isReported({ ignores = [] }: Partial<RemovedGuard>, { invariant }: BrokenInvariant): boolean {
   return !ignores.includes(invariant)
 }
@@ -296,29 +315,37 @@ export function coreOptions(model: Model, node: number, boot: number): CoreOptio
   return { id: nodeId(node), ...timings, seed: 1, boot, maxClockDriftRatio: 0, ...ranges, stateVersion }
 }
 
-/** Returns the time-related fields that the model depends on. */
+/** Returns which time-related fields of a node's state matter in this model, and so must not be normalized away. */
 export function keptTimes({ preVote, leases, programs, oldDisks }: Model): time.KeptTimes {
   return { contact: preVote === 'real', leases: leases > 0, boots: programs.length > 0, echoes: oldDisks.length > 0 }
 }
 
-/** Resets counters that only distinguish one attempt from an earlier one, and normalizes times. See the README. */
+/**
+ * Normalizes a node's state so that equivalent states compare equal. Resets times, and counters that only distinguish a
+ * retry from an earlier attempt, such as the pre-vote round. See the README.
+ */
 function normalizeState(state: CoreState, model: Model): void {
   time.normalizeTime(state, keptTimes(model))
   state.preVoteRound = 0
-  // This field is used only to name a leader in reports.
+  // Clear `knownCommitFrom`, which only names a leader in diagnostics and doesn't affect behaviour.
   state.knownCommitFrom = null
   if (model.oldDisks.length === 0) {
-    // A known commit can only forbid a vote or a campaign, and a restart loses it, so without disk rollbacks safety
-    // must not depend on it. Clearing it allows more elections, and stops it from masking a bug in the paper's rules.
+    // The commit position learned from leaders only ever stops a node from voting or campaigning, and it is lost on
+    // restart. Without disk rollbacks, safety must therefore not depend on it. Clearing it lets the search explore more
+    // elections, and keeps it from masking a bug in the standard Raft rules.
     state.knownCommitIndex = 0
     state.knownCommitTerm = 0
   }
   if (model.reads > 0) return
-  // No node waits for a commit, so it doesn't matter which peers know of it.
+  // Without reads, no node waits to learn the commit index, so it doesn't matter which commit index each peer was last
+  // sent.
   for (const progress of state.progress.values()) progress.toldCommit = 0
 }
 
-/** Normalizes epochs, which matter only as current or stale, and deduplicates responses that would be sent together. */
+/**
+ * Normalizes the epoch of each pending write, since it only matters whether the epoch is current or stale. Also removes
+ * duplicates from the responses waiting for each write.
+ */
 function normalizeEpochs(disk: disks.Disk, state: CoreState): disks.Disk {
   const { epoch } = state
   state.epoch = 0

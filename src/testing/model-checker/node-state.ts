@@ -94,7 +94,8 @@ function progressText({ state, nextIndex, matchIndex, inflight, probeSent, ...re
 }
 
 /**
- * Formats the repair state. With intact disks nothing is denied and echoes are normalized, so it adds no states there.
+ * Formats a leader's state for repairing a peer that lost acknowledged entries. In models without disk rollbacks these
+ * fields don't vary, so they add no states to the search.
  */
 function repairText(progress: Pick<Progress, 'session' | 'deniedIndex' | 'lostEntries' | 'peerSentMs'>): string {
   const { session, deniedIndex, lostEntries: lost, peerSentMs } = progress
@@ -155,6 +156,7 @@ function writeText(write: PendingWrite | null, name: (id: NodeId | null) => stri
 }
 
 function envelopeText({ to, message }: Envelope, name: (id: NodeId | null) => string): string {
-  // A range never waits, because its sender is a leader, whose term is durable.
+  // In practice an `appendRange` message never waits for a disk write, because only a leader sends it, and a leader's
+  // term is already durable.
   return `${name(to)} ${message.type === 'appendRange' ? JSON.stringify(message) : messageText(message, name)}`
 }

@@ -20,8 +20,8 @@ export interface Packet {
 const NO_DATA = new Uint8Array(0)
 
 /**
- * Builds the entry at `index`. A command needs no payload: its position identifies it, because each term has one leader
- * and opens with a no-op.
+ * Builds the log entry at `index`. Commands need no payload, because index and term identify them: each term has one
+ * leader, whose first entry is a no-op.
  */
 function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
   const common = { index, term: termAt(log, index) ?? 0, timestamp: 0 } as const
@@ -31,8 +31,8 @@ function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
 }
 
 /**
- * Returns the packet for an outgoing message. A range is filled from the current log, with the latest commitIndex, as
- * Outbound does.
+ * Returns the packet for an outgoing message. An `appendRange` is turned into an AppendEntries with entries from the
+ * current log and the latest commitIndex, as the real node's `Outbound` does.
  */
 export function packetOf(
   from: number,
@@ -137,7 +137,10 @@ function transferText({ transfer, term, addedAt }: { transfer: number; term: Ter
   return `transfer ${transfer}, term ${term}${session({ addedAt })}`
 }
 
-/** Formats the session number that identifies stale messages; empty for an initial member that has denied nothing. */
+/**
+ * Formats the replication session number, by which a leader recognizes stale messages. Empty for session 0: an initial
+ * member that has never reported lost entries.
+ */
 function session({ addedAt }: { readonly addedAt: LogIndex }): string {
   return addedAt === 0 ? '' : `, session ${addedAt}`
 }
@@ -147,7 +150,7 @@ function bootText({ boot }: { readonly boot: number }): string {
   return boot === 0 ? '' : `, boot ${boot}`
 }
 
-/** Formats the term of an entry and, for a configuration, its members. */
+/** Formats a log entry as its term, followed by the members if it is a configuration entry. */
 function entryText({ type, term, data }: LogEntry, name: NameOf): string {
   const configuration = type === 'configuration' ? decodeConfiguration(data) : null
   return configuration === null ? String(term) : `${term}${configurationText(configuration, name)}`
@@ -158,8 +161,8 @@ function position({ lastLogIndex, lastLogTerm }: { lastLogIndex: LogIndex; lastL
 }
 
 /**
- * Returns the receiver's durable term at or above which the packet has no effect, or Infinity if it always has one.
- * Only packets with no effect are removed from the network.
+ * Returns the term from which the packet is obsolete: once the receiver's durable term reaches that value, the packet
+ * has no effect and can be removed from the network. Infinity if the packet can always have an effect.
  */
 export function deadFromTerm({ message }: Packet): Term {
   const { type, term } = message

@@ -14,29 +14,35 @@ import type { SecondFailure } from './rollback-checks.js'
 import { recovered } from './snapshots.js'
 
 export interface RemovedGuard {
-  /** What goes wrong without the guard. */
+  /** Describes the faulty behaviour that results when this safety guard is removed. */
   readonly description: string
-  /** The hazard that the guard prevents. */
+  /** Id of the hazard that this safety guard prevents, such as H5. */
   readonly hazard: string
   /** Name of the model that finds the counterexample; null if unknown. */
   readonly model: string | null
-  /** The invariant that is violated; null if unknown. */
+  /** The invariant that is violated when this safety guard is removed; null if unknown. */
   readonly breaks: Invariant | null
-  /** Checks that would fire earlier. They are disabled so that the counterexample shows the actual damage. */
+  /**
+   * Invariants to ignore while this safety guard is removed. They would fail first and hide the real safety violation
+   * that the counterexample should show.
+   */
   readonly ignores?: readonly Invariant[]
-  /** A second failure whose runs are searched too, instead of being pruned. */
+  /**
+   * Runs that combine a disk rollback with a second failure are normally skipped. Runs with this kind of second failure
+   * are searched anyway.
+   */
   readonly admits?: SecondFailure
   readonly rules?: Partial<Rules>
   readonly answersWait?: AnswersWait
   /** Whether a node with an empty disk uses its bootstrap list as its configuration. */
   readonly listIsConfiguration?: boolean
-  /** Replaces the recovery of a disk. */
+  /** Replaces the function that recovers a node's disk after a crash. */
   readonly recovered?: (disk: Disk) => Disk
-  /** Replaces an event of the core. */
+  /** Rewrites each event before the Raft core handles it. */
   readonly changeEvent?: (event: CoreEvent, state: CoreState) => CoreEvent
-  /** Changes the state of the core after each step. */
+  /** Modifies the Raft core's state after each step, to inject the bug. */
   readonly tampers?: (state: CoreState) => void
-  /** Returns extra events to feed to the core right after an Output. */
+  /** Returns extra events to feed to the Raft core right after it has handled `event` and produced `output`. */
   readonly eventsAfter?: (event: CoreEvent, output: Output, state: CoreState) => readonly CoreEvent[]
 }
 
@@ -334,7 +340,10 @@ function transferVotePersisted(
   return [{ type: 'persisted', now, hardState, index: 0, epoch: 0 }]
 }
 
-/** A pre-vote isn't a vote: a candidate that counts pre-votes as votes wins without any. */
+/**
+ * Injected bug: makes a candidate count granted pre-votes as real votes, so that it can win an election without any
+ * real votes.
+ */
 function preVoteAsVote(event: CoreEvent, { role }: CoreState): CoreEvent {
   if (event.type !== 'receive' || role !== 'candidate') return event
   const { message } = event
@@ -371,8 +380,8 @@ export function removedGuardNames(): readonly string[] {
 }
 
 /**
- * Returns the guard with this name, or the simulator's seeded bug of that name if it replaces a rule of the core or the
- * log writer. Returns null for any other name.
+ * Looks up a bug to inject by name: either a removable safety guard, or one of the simulator's seeded bugs that
+ * replaces a rule of the core or the log writer. Returns null for any other name.
  */
 export function guardNamed(name: string): RemovedGuard | null {
   const own = REMOVED_GUARDS[name]

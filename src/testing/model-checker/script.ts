@@ -10,14 +10,14 @@ export interface ScriptStep {
   /** Position of the node. */
   readonly node: number
   readonly code: number
-  /** State ids of the nodes after the step. */
+  /** For each node, the id of its interned state after the step. */
   readonly nodes: readonly number[]
   readonly sent: readonly number[]
 }
 
-/** The header lines of a script. */
+/** The data shown at the top of a printed counterexample. */
 interface ScriptHead {
-  /** The model's name and the removed guard. */
+  /** The model's name, and a description of the removed safety guard if there is one. */
   readonly title: string
   /** State ids of the nodes before the first step. */
   readonly first: readonly number[]

@@ -30,7 +30,7 @@ export interface SearchResult {
 
 interface SearchOptions {
   readonly guard?: RemovedGuard | null
-  /** Called after each depth. */
+  /** Progress callback, called each time the breadth-first search finishes a depth level. */
   readonly onDepth?: ((depth: number, states: number) => void) | undefined
 }
 
@@ -61,7 +61,9 @@ interface Taken {
 
 interface PacketsAfter {
   readonly packets: readonly number[]
-  /** Whether all earlier packets are still there. */
+  /**
+   * Whether the step removed no packets from the network, so that `packets` starts with the previous state's packets.
+   */
   readonly extendsBase: boolean
 }
 
@@ -88,7 +90,9 @@ export class Search {
   readonly #steps = new NumberList()
   #frontier = new NumberList()
   #nextFrontier = new NumberList()
-  /** For each packet, the last expansion whose state contained it. */
+  /**
+   * For each packet id, the value of `#expansion` when the search last expanded a state that had this packet in flight.
+   */
   #heldAt = new Uint32Array(1_024)
   #expansion = 0
   #violation: SearchResult['violation'] = null
@@ -163,7 +167,10 @@ export class Search {
     }
   }
 
-  /** Finds a step that only adds packets. Everything that could happen without that step can still happen after it. */
+  /**
+   * Finds a step that sends new packets without changing any node's state. Taking it first is safe, because everything
+   * that could happen without that step can still happen after it.
+   */
   #stepThatOnlySends({ nodes, packets }: Cluster): Omit<Taken, 'transition'> | undefined {
     const { tables } = this
     const onlySends = (node: number, code: number): boolean => {
@@ -287,8 +294,8 @@ export class Search {
 }
 
 /**
- * Returns the invariants to ignore: the guard's, plus quorum durability if disks can be wiped, since fewer nodes then
- * hold an entry.
+ * Returns the invariants that the search must not check: those that the removed safety guard ignores and, if disks can
+ * be wiped, that committed entries are durable on a quorum, because a wipe destroys one copy.
  */
 function ignoredBy({ wipes }: Model, guard: RemovedGuard | null): readonly Invariant[] {
   return [...(guard?.ignores ?? []), ...(wipes ? (['committed is durable on a quorum'] as const) : [])]

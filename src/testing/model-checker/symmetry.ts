@@ -2,7 +2,7 @@
 // interned value has one hash per permutation, and a cluster's hash is the smallest over all permutations.
 import { hash } from 'node:crypto'
 
-/** The new position of each node. */
+/** A renaming of the nodes: item i is the new index of node i. */
 export type Permutation = readonly number[]
 
 /** Number of 32-bit words in a hash. */
@@ -19,7 +19,10 @@ export function permutationsOf(count: number): readonly Permutation[] {
   )
 }
 
-/** Hashes of interned values: HASH_WORDS words for each value and permutation. */
+/**
+ * Stores the hashes of interned values. Each value has one hash of HASH_WORDS 32-bit words for each permutation of node
+ * names.
+ */
 export class HashTable {
   /** The hash of value i under permutation p starts at (i * permutations + p) * HASH_WORDS. */
   words: Uint32Array<ArrayBuffer>

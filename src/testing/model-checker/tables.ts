@@ -15,7 +15,7 @@ import { messageText, namesNodes, type Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 import { HashTable, type Permutation } from './symmetry.js'
 
-/** Frequently needed properties of a node's state. */
+/** Cached properties of a node's state that the search reads often. */
 export interface NodeFacts {
   readonly state: NodeState
   readonly isLeader: boolean
@@ -43,7 +43,7 @@ export interface Transition {
   /** Ids of the packets sent. */
   readonly sent: readonly number[]
   readonly reads: readonly ReadOutcome[]
-  /** The commits that the node made as leader. */
+  /** Each advance of the commit index that the node made as leader during this action. */
   readonly commits: readonly Commit[]
   readonly broken: BrokenInvariant | null
   /** Whether the action changes nothing and sends nothing. */
@@ -54,7 +54,10 @@ export class Tables {
   readonly permutations: readonly Permutation[]
   readonly nodes: NodeFacts[] = []
   readonly packets: Packet[] = []
-  /** For each packet, the receiver, and the durable term of the receiver at or above which the packet has no effect. */
+  /**
+   * Indexed by packet id: `receivers` holds the receiving node, and `deadFrom` the term from which that node ignores
+   * the packet, once the term is durable.
+   */
   readonly receivers: number[] = []
   readonly deadFrom: number[] = []
   readonly mayBeLate: boolean[] = []

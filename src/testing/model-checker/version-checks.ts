@@ -7,8 +7,8 @@ import { nodeId, nodeNumber } from './model.js'
 import type { ReportedVersions } from './versions.js'
 
 /**
- * Checks that a leader raises the version only after every member, in its latest incarnation known to the leader, has
- * reported support for it.
+ * Checks that a leader raises the state machine version only after every member has reported support for it. A report
+ * counts only if the member hasn't restarted since, as far as the leader knows.
  */
 export function checkRaised(
   before: CoreState,

@@ -5,7 +5,10 @@ import type { NodeId } from '../../core/types.js'
 import { type Model, nodeId } from './model.js'
 import type { Packet } from './packet.js'
 
-/** A peer's latest incarnation known to the leader, and the version that it reported supporting; 0 if none yet. */
+/**
+ * A peer's latest boot number (restart count) known to the leader, and the state machine version that the peer reported
+ * supporting in that boot; 0 if it has reported none yet.
+ */
 interface ReportedVersion {
   readonly boot: number
   readonly version: number
@@ -16,7 +19,10 @@ export type ReportedVersions = ReadonlyMap<number, ReportedVersion>
 
 export const NO_REPORTED_VERSIONS: ReportedVersions = new Map()
 
-/** Returns the newest version that an incarnation's program supports, or undefined if versions aren't used. */
+/**
+ * Returns the newest state machine version that a node supports in its `boot`-th start, or undefined if the model
+ * doesn't use versions.
+ */
 export function versionOfIncarnation({ programs }: Pick<Model, 'programs'>, boot: number): number | undefined {
   return programs[boot - 1] ?? programs.at(-1)
 }

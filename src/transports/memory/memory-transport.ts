@@ -21,7 +21,7 @@ export interface Exchange {
 const MAX_MESSAGE_BYTES = 8 * 1024 * 1024
 /** Maximum bytes in flight from one node to another. Further messages are dropped, as by a full queue. */
 const MAX_QUEUED_BYTES = 16 * 1024 * 1024
-/** Time after a refused hello before the next attempt, ms. */
+/** Time to wait after a refused handshake before trying again, in ms. */
 const REFUSED_RETRY_MS = 100
 
 /** The connection state between this transport and one incarnation of a peer. */
@@ -74,7 +74,7 @@ export class MemoryTransport implements Transport {
     link.queuedBytes += bytes.byteLength
     const lane = messageLane(message)
     const delayMs = links.latencyMs()
-    // A message after a delayed one is delayed too.
+    // If an earlier message in this lane was delayed, delay this one too, so that it can't overtake.
     const isDelayed = delayMs > 0 || link.lastDueMs[lane] > 0
     const dueAtMs = !isDelayed ? 0 : Math.max(link.lastDueMs[lane], monotonicNow() + delayMs)
     link.lastDueMs[lane] = dueAtMs
@@ -115,7 +115,8 @@ export class MemoryTransport implements Transport {
   #linkTo(peer: MemoryTransport): Link {
     const known = this.#links.get(peer.#id)
     if (known?.peer === peer) return known
-    // The previous incarnation's stop was missed because it was unreachable, so report the reset now.
+    // The peer has restarted, and this node missed its stop because it was unreachable then. Report the connection
+    // reset now.
     if (known?.state === 'met') this.#reportLater(peer.#id, 'reset')
     const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, lastDueMs: { control: 0, bulk: 0 } }
     this.#links.set(peer.#id, link)

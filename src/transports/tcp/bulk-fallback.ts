@@ -1,6 +1,7 @@
-// Flow control for bulk messages on a connection that is shared with control messages. It limits the bulk bytes in
-// flight, so that control is never delayed for long (H94). It also holds back bulk messages on another connection until
-// these have arrived, because a leader rejects a forwarded proposal that overtook an earlier one (H115).
+// Flow control for bulk messages, such as log entries, while they share a connection with control messages, such as
+// heartbeats. It limits the bulk bytes in flight, so that control messages are never delayed for long (H94). It also
+// keeps bulk messages from switching to another connection until those on the shared one have arrived, because a leader
+// rejects a forwarded proposal that overtook an earlier one (H115).
 import type { Connection } from './connection.js'
 import { MAX_SHARED_BULK_BYTES, BULK_SWITCH_TIMEOUT_MS } from './limits.js'
 
@@ -20,19 +21,21 @@ export class BulkFallback {
   }
 
   /**
-   * Whether no bulk data is in flight on a shared connection: the peer has confirmed it, or the connection has ended.
+   * Whether all bulk messages sent on a connection shared with control messages are done: either the peer has confirmed
+   * receiving them, or the connection has ended.
    */
   get isDrained(): boolean {
     return this.#bytes === 0 || this.#connection === null || !this.#connection.isEstablished
   }
 
   /**
-   * Returns whether a message of this size may be sent on the connection `connection` now. `isShared` means that control
-   * messages use it too.
+   * Returns whether a bulk message of this size may be sent on `connection` now. `isShared` means that control messages
+   * use that connection too.
    */
   admits(connection: Connection, bytes: number, isShared: boolean): boolean {
     if (this.isDrained) return true
-    // An unresponsive connection must not block a newer one indefinitely.
+    // Wait for the data on the old connection only up to a timeout, so that an unresponsive connection can't block its
+    // replacement forever.
     if (this.#connection !== connection) return this.#now() - this.#askedAtMs > BULK_SWITCH_TIMEOUT_MS
     return !isShared || this.#bytes + bytes <= MAX_SHARED_BULK_BYTES
   }

@@ -146,7 +146,7 @@ export class ConnectionManager implements ConnectionOwner {
     let answer: ProbeResult = { id: null, reason: 'this node has stopped' }
     for (const securityMode of gate.modes) {
       if (this.#isStopped) break
-      // The credentials have changed since the previous attempt.
+      // Skip a security mode that is no longer allowed because the credentials changed during the previous attempt.
       if (!gate.modes.includes(securityMode)) continue
       const socket = gate.dial(this.platform.connect(place), securityMode)
       const asked = probe(socket, target, this)
@@ -180,14 +180,16 @@ export class ConnectionManager implements ConnectionOwner {
       this.#closeOtherIncarnations(connection, { id, run: incarnationOf(hello) })
       return id
     }
-    // The node that responded has proven its identity, so remember this address for it until a better one is known.
+    // A different node than expected responded, but it has proven its identity. Remember this address as one of that
+    // node's until a better one is known.
     this.#peer(id).foundAt(connection.remote)
     throw identityError(`the node at ${connection.remote} is '${id}', not '${expected}': check the addresses of both`)
   }
 
   /**
-   * Closes this peer's connections from any other store, so that their messages aren't attributed to the new store
-   * (H19). Also closes those from an earlier boot of the peer, which might never be detected as dead (H95).
+   * Closes this peer's connections that belong to another incarnation. If the peer's store id changed, messages on them
+   * must not be attributed to the new store (H19). If the peer merely restarted, they are dead but might never be
+   * detected as such (H95).
    */
   #closeOtherIncarnations(
     connection: Connection,
@@ -228,8 +230,9 @@ export class ConnectionManager implements ConnectionOwner {
     this.#remove(connection)
     const id = connection.peer ?? connection.dialled?.id ?? null
     const peer = id === null ? undefined : this.#peers.get(id)
-    // A failed announcement isn't retried, so it must not make a much later dial start with a weaker security mode. It
-    // gets no warning either, because after a full cluster restart the first node finds no peers.
+    // A dial that only announces this node, with no messages to send, isn't retried. Its failure must therefore not
+    // make a much later dial start with a weaker security mode. It causes no warning either, because the first node to
+    // start after a full cluster restart finds no peers.
     const isWanted = peer?.isWanted !== false
     const hasFallbackMode = isWanted && this.#hasFallbackMode(connection, counter)
     if (counter === 'failedDials' && !isWanted) this.#counters.record(counter)
@@ -250,7 +253,8 @@ export class ConnectionManager implements ConnectionOwner {
     if (dialled === null || securityMode === null || wasEstablished || counter === null) return false
     if (counter !== 'rejectedHellos')
       return this.#modeFallback.failed(dialled.address, securityMode, this.#context.gate.modes)
-    // The security mode worked, but the wrong node responded.
+    // The handshake reached a node, though not the expected one. The security mode works at this address, so don't fall
+    // back to a weaker one.
     this.#modeFallback.reached(dialled.address)
     return false
   }

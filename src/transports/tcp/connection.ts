@@ -50,7 +50,10 @@ export interface ConnectionOwner {
 /** Error codes for a network failure, as opposed to a deliberate close by the peer. */
 const NETWORK_ERRORS: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN'])
 
-/** Refusal code for a change of credentials. An earlier release reports it like an error code. */
+/**
+ * Code sent when a connection is closed because this node's credentials changed. Older releases don't know it and
+ * report it as an ordinary error code.
+ */
 const CREDENTIALS_CHANGED = 'CREDENTIALS_CHANGED'
 
 /** Refusal code for a node whose address probe reached the node itself. The probe ends with this code as its reason. */
@@ -88,7 +91,7 @@ export class Connection {
   #pongsHeard = 0
   /** Number of pongs deferred until the send queue shrinks. The peer counts them, so none may be skipped. */
   #pongsOwed = 0
-  /** Pending `whenReceived` callbacks, each with the pong count that triggers it. */
+  /** Pending `whenReceived` callbacks. Each runs once the total number of pongs received reaches its `pongs` value. */
   #receiptWaiters: { readonly pongs: number; readonly onReceived: () => void }[] = []
 
   constructor(socket: TcpSocket, dialled: DialTarget | null, owner: ConnectionOwner) {
@@ -160,9 +163,9 @@ export class Connection {
   }
 
   /**
-   * Calls back once the peer has received everything sent so far, or never if the connection ends first. Sends a ping
-   * and waits for as many pongs as pings. That is safe because peers respond in order, even though the first release
-   * skips some pongs.
+   * Calls back once the peer has received everything sent so far, or never if the connection ends first. It sends a
+   * ping and waits until every ping so far has been answered by a pong. Peers respond in order, so the callback never
+   * runs early. This library's first release skips some pongs, which can only delay it.
    */
   whenReceived(onReceived: () => void): void {
     this.#ping()
@@ -176,8 +179,8 @@ export class Connection {
     this.#wasHeard = false
     this.#muteSweeps += 1
     this.#answerPings()
-    // A side that only receives also pings. On a slow link the sender's own pings queue after its data, so it needs
-    // this sign that its bytes are arriving.
+    // Ping even while only receiving. On a slow link, the sender's own pings are stuck behind its data, so our ping is
+    // its only evidence that the connection is alive.
     const owesPing = this.#silentSweeps === 0 && this.#owner.platform.rules.notifiesOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
@@ -302,7 +305,8 @@ export class Connection {
   }
 
   #onFrameOfPeer(kind: FrameKind, payload: Uint8Array): void {
-    // The first frame confirms our hello and doesn't count as the response to a ping.
+    // The peer's first frame only confirms that it accepted our hello. Even if that frame is a pong, it doesn't answer
+    // any ping.
     if (this.#state === 'confirming') this.#establish()
     else if (kind === 'pong') this.#onPong()
     if (kind === 'message') this.#owner.onMessage(this, decodeReceived(payload))
@@ -367,7 +371,8 @@ export class Connection {
   }
 
   #onRefused(payload: Uint8Array): void {
-    // A refusal is invalid here, because this node hasn't sent its hello yet.
+    // On an incoming connection, a refusal frame at this point is a protocol error, because this node hasn't sent a
+    // hello that could be refused.
     if (this.dialled === null && this.#state === 'hello') return this.#reject('a refusal came before the hello')
     const code = new TextDecoder().decode(payload).replace(/[^A-Z_]/g, '?')
     if (code === CREDENTIALS_CHANGED) return this.#onPeerCredentialsChanged()

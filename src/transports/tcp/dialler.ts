@@ -1,5 +1,6 @@
-// Dials a peer for one lane, trying its addresses with the most likely first. An unresponsive address delays the next
-// attempt only briefly, and the first attempt that succeeds cancels the others.
+// Dials a peer for one lane (control or bulk traffic), starting with the address that is most likely to work. An
+// unresponsive address delays the attempt on the next address only briefly, and the first attempt that succeeds cancels
+// the others.
 import type { Connection } from './connection.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { NEXT_ADDRESS_MS } from './limits.js'

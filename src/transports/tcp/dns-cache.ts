@@ -36,8 +36,8 @@ export class DnsCache {
   }
 
   /**
-   * Looks up a name. Calls for one host differ only in `options.all`, because they come from `net.connect` with our
-   * options or from `all`.
+   * Looks up a host name. The cache key is just the host and `options.all`, because the two callers, `net.connect` and
+   * this class's `all` method, otherwise pass the same options.
    */
   lookup(host: string, options: LookupOptions, done: Done, patienceMs: number = UNCACHED_LOOKUP_TIMEOUT_MS): void {
     const key = options.all === true ? `all of ${host}` : host

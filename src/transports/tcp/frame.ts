@@ -9,7 +9,7 @@ import { RaftError } from '../../errors.js'
 export type FrameKind = 'controlHello' | 'bulkHello' | 'message' | 'ping' | 'pong' | 'refused'
 
 export const FRAME_HEADER_BYTES = 12
-/** "HR" in ASCII. */
+/** Magic number at the start of every frame: "HR" in ASCII. */
 const MAGIC = 0x4852
 /** The first bytes of a TLS handshake. */
 const TLS_MAGIC = 0x1603

@@ -9,7 +9,10 @@ export class HalfOpen {
   /** The addresses that members most recently connected from. */
   readonly #known = new Set<string>()
   #count = 0
-  /** Slots in cooldown, in order of release. */
+  /**
+   * Connection slots that stay occupied for a while after a failed TLS handshake, in the order in which they will be
+   * freed.
+   */
   #coolingDown: { readonly address: string; readonly untilMs: number }[] = []
 
   /**
@@ -36,7 +39,10 @@ export class HalfOpen {
     else this.#byAddress.set(address, sameAddress - 1)
   }
 
-  /** Releases the slot of a connection that proved to be a member's, and remembers its address. */
+  /**
+   * Frees the handshake slot of a connection that turned out to come from a cluster member. Remembers the member's
+   * address, so that it is admitted even when all slots are taken.
+   */
   releaseForMember(address: string): void {
     this.release(address)
     this.#known.delete(address)

@@ -42,15 +42,17 @@ export class Lane {
   #queuedBytes = 0
   #lastUsedMs = 0
   /**
-   * Whether frames were sent on the lane's own connection. That path skips the clock, so `#lastUsedMs` is updated only
-   * when the connection ends.
+   * Whether frames were sent on the lane's own connection. That fast path doesn't read the clock, so `#lastUsedMs` is
+   * updated only when the connection ends.
    */
   #isInUse = false
   /** Version of the peer's addresses that the connections were last checked against. */
   #addressesVersion = 0
   /** Time since which the lane has had frames to send but no connection of its own; null if it has one. */
   #wantingSinceMs: number | null = null
-  /** Whether an established connection of this lane has ended, possibly because large packets get lost. */
+  /**
+   * Whether this lane has ever lost an established connection. That may be a sign that the network drops large packets.
+   */
   #hasLostOne = false
 
   constructor(context: LaneContext) {
@@ -68,7 +70,7 @@ export class Lane {
     return this.#heard ?? this.#active
   }
 
-  /** Whether the lane has had frames to send and has had no connection of its own since. */
+  /** Whether this lane needs a connection: it had frames to send, and hasn't had a connection of its own since then. */
   get isWanted(): boolean {
     return this.#wantingSinceMs !== null || this.#isWaiting
   }
@@ -128,7 +130,8 @@ export class Lane {
   /** Sends a frame on `connection`, or drops it if that connection's queue is full. */
   sendOn(connection: Connection, frame: Uint8Array): void {
     const { name, maxQueuedBytes, other } = this.#context
-    // On a shared connection, the other lane's queued bytes count against that lane's limit, so allow the sum of both.
+    // If the control and bulk lanes share this connection, its queue holds both lanes' frames, so the limit is the sum
+    // of the two lanes' limits.
     const isShared = connection.lane !== name || other().borrows(connection)
     const limit = maxQueuedBytes + (isShared ? other().#context.maxQueuedBytes : 0)
     if (connection.queuedBytes + frame.byteLength > limit) this.#context.onDropped(1)
@@ -154,8 +157,9 @@ export class Lane {
   }
 
   /**
-   * Removes a closed connection or failed attempt. If no attempt remains, the queued frames are dropped as stale. With
-   * `hasFallbackMode`, the same address is redialled immediately in another security mode.
+   * Removes a closed connection or a failed dial. If there is no other connection or dial in progress, the queued
+   * frames are dropped as stale. If `hasFallbackMode` is true, the same address is redialled immediately in another
+   * security mode.
    */
   ended(connection: Connection, hasFallbackMode: boolean): void {
     if (this.#isInUse) this.#lastUsedMs = this.#context.platform.now()
@@ -253,9 +257,9 @@ export class Lane {
   }
 
   /**
-   * Returns whether a frame should wait for this lane's own connection instead of borrowing one. A large frame would
-   * block the other lane, and a new attempt usually succeeds quickly. A frame that wedged this lane's connection would
-   * also wedge the one for heartbeats (H132).
+   * Returns whether a large frame should wait for this lane to connect instead of using the other lane's connection. It
+   * would block the other lane, and a new dial usually succeeds quickly. Also, if this frame is what stalled this
+   * lane's last connection, it would stall the connection that carries heartbeats too (H132).
    */
   #isWorthWaiting({ byteLength }: Uint8Array): boolean {
     if (byteLength <= (this.#hasLostOne ? ONE_PACKET_BYTES : MAX_SHARED_BULK_BYTES) || this.#wantingSinceMs === null)

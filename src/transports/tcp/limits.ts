@@ -6,7 +6,10 @@
  */
 export const MAX_HALF_OPEN: number = 64
 export const MAX_HALF_OPEN_PER_ADDRESS: number = 8
-/** Minimum cooldown of a slot after a failed TLS handshake, in ms. This allows about 100 attempts a second in total. */
+/**
+ * Minimum time that a connection slot stays occupied after a failed TLS handshake, in ms. This limits failed handshakes
+ * to about 100 a second in total.
+ */
 export const REFUSED_COOLDOWN_MS: number = 100
 /** Maximum number of incoming connections: two lanes for each of 64 members, doubled for connections being replaced. */
 export const MAX_ACCEPTED: number = 256
@@ -29,14 +32,17 @@ export const PING_SWEEPS: number = 4
 export const MUTE_SWEEPS: number = 3
 /** Idle time after which the peer is presumed dead: 6 s. */
 export const SILENT_SWEEPS: number = 12
-/** TCP keepalive idle time, in ms. The pings above are faster; keepalive catches the cases that they miss. */
+/**
+ * TCP keepalive idle time, in ms. The transport's own pings detect a dead peer sooner; keepalive is a fallback for the
+ * cases that they miss.
+ */
 export const KEEP_ALIVE_MS: number = 15_000
 /** Grace period for flushing queued data on stop, in ms. */
 export const STOP_GRACE_MS: number = 500
 /** Time after which a peer without connections is evicted, in ms. */
 export const EVICT_AFTER_MS: number = 60_000
 
-/** How often credential files are checked, ms. */
+/** How often credential files are checked for changes, in ms. */
 export const CREDENTIAL_POLL_MS: number = 1000
 
 /** DNS lookup timeout for a cached name, in ms. After it, the cached addresses are used. */
@@ -54,29 +60,31 @@ export const MAX_KNOWN_NAMES: number = 256
 export const MAX_ADDRESSES_OF_NAME: number = 32
 
 /**
- * Maximum unconfirmed bulk bytes on a connection shared with control messages; a single message may be larger. A
- * control message therefore waits for at most this much data or one bulk message (H94).
+ * Maximum bytes of bulk messages in flight on a connection that also carries control messages, such as heartbeats. A
+ * single bulk message may exceed it. A control message therefore waits behind at most this much data or one bulk
+ * message (H94).
  */
 export const MAX_SHARED_BULK_BYTES: number = 64 * 1024
 /** Frame size that fits into one packet on any network, in bytes. */
 export const ONE_PACKET_BYTES: number = 500
 /**
- * Maximum time that bulk waits for the peer to confirm data sent on the other lane before it switches connections, in
- * ms.
+ * Maximum time, in ms, that bulk messages are held back from a new connection while the peer hasn't confirmed the
+ * earlier ones sent on the control lane's connection.
  */
 export const BULK_SWITCH_TIMEOUT_MS: number = 1000
 
 /** Maximum number of addresses tried for one peer. Those listed first are kept. */
 export const MAX_PEER_ADDRESSES: number = 8
 /**
- * Maximum number of addresses remembered because the peer responded there when another node was dialled. The most
- * recent are kept.
+ * Maximum number of discovered addresses kept per peer, newest first. An address is discovered when this node dials it
+ * to reach another node and this peer responds instead.
  */
 export const MAX_DISCOVERED_ADDRESSES: number = 2
 /** Time to wait for one address to respond before also dialling the next, in ms. */
 export const NEXT_ADDRESS_MS: number = 500
 /**
- * Window in which an outgoing and an incoming connection count as a simultaneous dial, in ms. A peer dials only when a
- * lane has no connection, and gives up after the hello timeout, so any older connection must be dead at its end.
+ * If an incoming connection arrives within this many ms of an outgoing one, both sides are assumed to have dialled
+ * simultaneously. An older outgoing connection must be dead on the peer's side, because a peer dials only when it has
+ * no connection, and gives up after the handshake timeout.
  */
 export const SIMULTANEOUS_DIAL_MS: number = 6000

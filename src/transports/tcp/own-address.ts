@@ -7,15 +7,19 @@ import { refuse } from '../../option-checks.js'
 import { DnsCache } from './dns-cache.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
-/** How long to wait for a missing name or route, as during boot, and the polling interval, in ms. */
+/**
+ * How long to wait, in ms, for a member's host name to resolve or a network route to appear, for example while the
+ * machine boots. PAUSE_MS is the polling interval.
+ */
 const ROUTE_TIMEOUT_MS = 30_000
 const PAUSE_MS = 500
 /** Source addresses that the system uses to reach its own loopback interface. */
 const OWN_LOOPBACK: readonly string[] = ['127.0.0.1', '::1']
 
 /**
- * Resolves to a `host:0` to listen on, or null if the members are on loopback. If no member resolves or has a route, a
- * machine with one address uses that address, and a machine with several waits.
+ * Finds the local address to listen on. Resolves to `host:0`, or to null if all members are on loopback. If no member's
+ * address can be resolved and routed to, a machine with only one address uses that one, and a machine with several
+ * keeps retrying.
  * @param members - member addresses; values that are not `host:port` are skipped here and rejected by the node
  * @throws RaftError RAFT_INVALID_OPTION after waiting for half a minute
  */

@@ -8,7 +8,10 @@ export class PeerAddresses {
   readonly #platform: Pick<TcpPlatform, 'now' | 'random'>
   #address: string | null = null
   #others: readonly string[] = []
-  /** Addresses at which the peer responded when another node was dialled, newest first. */
+  /**
+   * Addresses discovered by accident, newest first: this node dialled them to reach another node, and this peer
+   * responded instead.
+   */
   #found: readonly string[] = []
   #foundAtMs = Number.NEGATIVE_INFINITY
   /** The address at which the peer was last reached. */
@@ -37,7 +40,7 @@ export class PeerAddresses {
     return [...new Set([this.#lastReached, ...peerAddresses])]
   }
 
-  /** Changes whenever the result of `has` changes. */
+  /** A counter that increases whenever the peer's set of candidate addresses changes. */
   get version(): number {
     return this.#version
   }
@@ -46,7 +49,7 @@ export class PeerAddresses {
     return address === this.#address || this.#others.includes(address) || this.#found.includes(address)
   }
 
-  /** Records that the peer responded at `address` when another node was dialled. */
+  /** Adds a discovered address: this node dialled `address` to reach another node, and this peer responded instead. */
   found(address: string): void {
     this.#found = [address, ...this.#found.filter((each) => each !== address)].slice(0, MAX_DISCOVERED_ADDRESSES)
     this.#foundAtMs = this.#platform.now()
@@ -72,7 +75,10 @@ export class PeerAddresses {
     this.#backoffs.clear()
   }
 
-  /** Returns whether this state can be evicted, because no address was discovered recently. */
+  /**
+   * Returns whether this peer's address list can be discarded, which is the case if no address was discovered within
+   * EVICT_AFTER_MS.
+   */
   isEvictable(nowMs: number): boolean {
     return nowMs - this.#foundAtMs > EVICT_AFTER_MS
   }

@@ -34,7 +34,10 @@ export class Peer {
     this.#lanes = { control: lane('control', MAX_CONTROL_QUEUED_BYTES), bulk: lane('bulk', maxQueuedBytes) }
   }
 
-  /** Whether either lane has needed a connection to send something and has none. */
+  /**
+   * Whether a connection to this peer is needed: the control or bulk lane had frames to send and still has no
+   * connection of its own.
+   */
   get isWanted(): boolean {
     return this.#lanes.control.isWanted || this.#lanes.bulk.isWanted
   }
@@ -47,7 +50,8 @@ export class Peer {
       lane.send(frame)
       return true
     }
-    // The response to entries is a control message, but the peer that sent them may have opened only the bulk lane.
+    // Fall back to the other lane's connection. For example, an AppendEntries response belongs on the control lane, but
+    // the leader may have opened only a bulk connection.
     const connection = lane.replyConnection ?? this.#other(name).replyConnection
     if (connection === null) return false
     lane.sendOn(connection, frame)
@@ -59,7 +63,7 @@ export class Peer {
     this.#lanes.control.connect()
   }
 
-  /** Records that this peer responded at `address` when another node was dialled there. */
+  /** Adds a discovered address: this node dialled `address` to reach another node, and this peer responded instead. */
   foundAt(address: string): void {
     this.#addresses.found(address)
     this.#eachLane((lane) => lane.onAddressesChanged())
@@ -76,7 +80,8 @@ export class Peer {
   }
 
   /**
-   * Records a message on a connection. Returns whether it brought the peer back up after another connection was lost.
+   * Records that a message arrived on `connection`, and marks the peer as up. Returns whether the peer had been marked
+   * as down, which happens when another of its connections is lost.
    */
   heardOn(lane: LaneName, connection: Connection): boolean {
     this.#lanes[lane].heardOn(connection)
@@ -84,8 +89,8 @@ export class Peer {
   }
 
   /**
-   * Handles a closed connection, and returns whether it took the peer down. With `hasFallbackMode`, the same address is
-   * redialled immediately.
+   * Handles a closed connection, and returns whether the peer's status changed from up to down. If `hasFallbackMode` is
+   * true, the same address is redialled immediately in another security mode.
    */
   ended(lane: LaneName, connection: Connection, hasFallbackMode: boolean): boolean {
     this.#lanes[lane].ended(connection, hasFallbackMode)

@@ -24,7 +24,10 @@ export interface TcpSocket {
   readonly closed: boolean
   /** Bytes written that the kernel has not yet accepted. */
   readonly writableLength: number
-  /** The listener may keep the chunk. */
+  /**
+   * Subscribes to incoming data. The socket never reuses a chunk's memory, so the listener may keep the chunk without
+   * copying it.
+   */
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown
   on(event: 'error', listener: (error: NodeJS.ErrnoException) => void): unknown
   once(event: 'connect' | 'end' | 'close', listener: () => void): unknown

@@ -6,7 +6,10 @@ import { MUTE_SWEEPS } from './limits.js'
 export interface TcpRules {
   /** Returns whether a lane without a connection may send on the other lane's connection. */
   readonly mayBorrow: () => boolean
-  /** Returns the peer id for a connection that was dialled to reach `dialled`, but whose hello names `said`. */
+  /**
+   * Decides which peer a connection belongs to when this node dialled the node `dialled`, and the responder identified
+   * itself as `said`.
+   */
   readonly whoAnswered: (said: NodeId, dialled: NodeId) => NodeId
   /** Returns whether a side that is receiving data should ping, after sending nothing for this many sweeps. */
   readonly notifiesOfArrival: (muteSweeps: number) => boolean

@@ -26,7 +26,7 @@ interface TtlState {
   readonly value: string | null
   /** Expiry time. Infinity means never, and NaN means that it is unknown because the time of the set is unknown. */
   readonly expiresAtMs: number
-  /** Lower bound on the current log time. */
+  /** Lower bound on the current log time (the replicated clock in log entries), in ms. */
   readonly nowMs: number
 }
 
@@ -76,11 +76,14 @@ function stepSet({ nowMs }: TtlState, value: string, expiresAtMs: number): TtlSt
   return { value, expiresAtMs, nowMs }
 }
 
-/** Returns the state if the value may still exist, otherwise null. `readMs` is the log time, if known. */
+/**
+ * Returns the state if its value may still be unexpired, otherwise null. `readMs` is the replicated clock's time at the
+ * operation, if known.
+ */
 function withValue(state: TtlState, readMs: number | undefined): TtlState | null {
   const { value, expiresAtMs, nowMs } = state
-  // If the time is unknown, log time may not have advanced, so only the lower bound can prove that the value has
-  // expired.
+  // If the operation's time is unknown, the clock may not have advanced. The value has then certainly expired only if
+  // it expired by the latest known time.
   return value === null || expiresAtMs <= (readMs ?? nowMs) ? null : state
 }
 

@@ -23,7 +23,8 @@ export function problemOfName(certificate: X509Certificate, { nodeId, clusterId 
   })
   if (isNamed) return null
   if (uris.length === 0 && names.some(({ kind, value }) => kind === 'DNS' && value === nodeId)) return null
-  // Suggest the simpler DNS form, unless the certificate already uses a URI.
+  // In the error message, suggest a DNS name, which is simpler, unless the certificate already identifies nodes by
+  // `raft://` URIs.
   const wanted = uris.length === 0 ? `DNS:${nodeId}` : `raft://${clusterId === '' ? 'CLUSTER_ID' : clusterId}/${nodeId}`
   return `its certificate names ${(certificate.subjectAltName ?? 'nobody').slice(0, MAX_SHOWN)} and not '${wanted}'`
 }

@@ -38,8 +38,8 @@ export interface TcpTlsOptions {
   /** @deprecated Use `revoked`. */
   withdrawn?: readonly string[] | undefined
   /**
-   * Returns the ids of the nodes that a certificate is valid for, replacing the rule above.
-   * @defaultValue the rule above
+   * Returns the ids of the nodes that a certificate is valid for. Overrides how node ids are read from the certificate.
+   * @defaultValue the ids in its `raft://CLUSTER_ID/NODE_ID` URIs or, if it has none, its DNS names
    */
   nodeIds?: ((certificate: X509Certificate) => readonly string[]) | undefined
 }

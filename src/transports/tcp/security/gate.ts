@@ -73,7 +73,8 @@ export class Gate {
   dial(raw: TcpSocket, securityMode: SecurityMode): TcpSocket {
     if (this.#acceptor === null) return raw
     const guarded = new GuardedSocket(raw)
-    // If the credentials are replaced during the handshake, `check` uses the new ones.
+    // The whole handshake uses the credentials captured here. If they are replaced in the meantime, `check` later
+    // validates the peer against the new ones.
     const credentials = this.#credentials
     raw.once('connect', () => {
       guarded.beginHandshake(securityMode)
@@ -136,8 +137,9 @@ function encrypt(
 }
 
 /**
- * Returns the identity in a hello for checking against a certificate. Null for other modes, which don't identify a
- * single node. The hello's cluster id is used only if this node doesn't know its own.
+ * Returns the node id and cluster id that the peer's certificate must match, taken from the peer's hello. This node's
+ * own cluster id is used instead if it is known. Returns null if the peer didn't use a certificate, because other
+ * security modes don't identify a node.
  */
 function claimIn({ securityMode }: Proof, hello: Uint8Array, ownClusterId: string): Claim | null {
   if (securityMode !== 'certificate') return null

@@ -11,7 +11,10 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   #socket: TcpSocket
   #proof: Proof | null = null
   #securityMode: SecurityMode | null = null
-  /** True while the owner is being notified of a refusal, so that its `destroy` doesn't cut off the final frame. */
+  /**
+   * True while the socket's owner is being notified that the peer was refused. `destroy` calls are ignored meanwhile,
+   * so that the refusal frame still reaches the peer.
+   */
   #isLeaving = false
 
   constructor(raw: TcpSocket) {
@@ -60,7 +63,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.#socket.destroySoon()
   }
 
-  /** Records that the peer was reached and is about to authenticate in the mode `way`. */
+  /** Records that the peer was reached and is about to authenticate in `securityMode`. */
   beginHandshake(securityMode: SecurityMode): void {
     this.#securityMode = securityMode
   }

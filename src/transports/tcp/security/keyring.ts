@@ -97,8 +97,8 @@ export class Keyring {
   async #poll(): Promise<void> {
     this.#warnOfExpiry()
     const options = this.#options
-    // Read outside the queue and one check at a time, so that a stalled disk neither piles up checks nor blocks
-    // explicit updates.
+    // Read the credential files outside the update queue, and only one read at a time. A stalled disk then neither
+    // blocks explicit credential updates nor piles up reads.
     if (this.#polling === options || !hasFiles(options)) return
     this.#polling = options
     const reading = readCredentials(options)
@@ -119,7 +119,7 @@ export class Keyring {
       const found = JSON.stringify(texts)
       if (found !== this.#currentTexts) {
         const credentials = await Credentials.of(this.#options, texts)
-        // The keyring was closed in the meantime.
+        // Discard the new credentials if `close` was called while they were being loaded.
         if (this.#credentials === null) return
         this.#change(credentials)
         this.#use(credentials, found)
