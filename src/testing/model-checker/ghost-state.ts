@@ -9,7 +9,7 @@ import { nodeId } from './model.js'
 import type { Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
-/** The highest commit index, and its term, that a node has learned from leaders since it last started. */
+/** What a node has learned from leaders about committed entries since it last started. */
 interface ReportedCommit {
   readonly index: LogIndex
   /** The latest term whose leader reported an entry of that term as committed; 0 if none. */
