@@ -34,7 +34,7 @@ const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
  * deadline, until the cluster responds. If the node fails permanently, for instance because its disk is full, everything
  * this process holds is aborted, and the error is thrown as an uncaught exception unless `node` has a `fatal` listener.
  * @throws RaftError RAFT_INVALID_OPTION; RAFT_LOCKED if this process already has the folder open, or another process keeps it for `aliveMs`; and
- *   as `start` of a RaftNode
+ *   the errors of `RaftNode.start`
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
  * import { openCluster } from 'helios-raft/cluster'

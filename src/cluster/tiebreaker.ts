@@ -1,6 +1,6 @@
-// The tiebreaker that `helios-raft vote` runs: an ordinary member that does no work. It can't apply an application's
-// states, and as a member it would block their use, since they wait until all members support them. So it refuses to
-// join such a cluster, or leaves it.
+// The tiebreaker that `helios-raft vote` runs: an ordinary member that votes but runs no application code. It can't
+// apply an application's own state machines, and those stay unusable until every member supports them. So it refuses to
+// join a cluster that has any, or leaves it.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Configuration } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
@@ -48,8 +48,9 @@ export async function runTiebreaker(options: ClusterOptions, print: (line: strin
 }
 
 /**
- * Returns a transport that vets the cluster before joining. The first response to a join request lists the members, and
- * the node is added only if it receives that response and asks again.
+ * Returns a transport that stops the tiebreaker from joining an incompatible cluster. Joining takes two requests: the
+ * response to the first lists the members, and only then does the node send the second. The transport inspects that
+ * response, and drops it if the cluster is incompatible.
  */
 function vettingTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTransport {
   return class extends TcpTransport {
@@ -64,7 +65,7 @@ function vettingTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTr
         if (refusal === null) local.receive(from, message)
         else onRefusal(refusal)
       }
-      // Use a proxy instead of a copy, because the `hello` of `local` changes over time.
+      // Use a proxy instead of a copy, because the `local.hello` property changes over time and a copy would go stale.
       return super.start(new Proxy(local, { get: (_, key) => (key === 'receive' ? receive : Reflect.get(local, key)) }))
     }
   }
@@ -76,18 +77,19 @@ const OLDER_VERSION = 2
 function refusalBeforeJoin({ members, stateVersion = 1 }: Configuration): RaftError | null {
   const [states] = members.flatMap((member) => tagsOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
-  // The versions of all parts are summed, so an older release with one application state has the same version as this
-  // release with queues.
+  // A cluster's version is the sum of its state machines' versions. So an older release with one application state
+  // machine reports the same version as this release without any, and needs a lower threshold.
   const isOlder = members.every((member) => tagsOf(member) === null)
   if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
-  // An older release doesn't advertise its states, so the message names both possible causes.
+  // An older release doesn't advertise the application's state machines, so the cause of the high version is unknown.
+  // The message names both possibilities.
   const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
   return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${ALTERNATIVE_HINT}`)
 }
 
 /**
- * Returns the application's states only once every server has them, because the tiebreaker is needed most during a
- * rolling restart.
+ * Returns the names of the application's state machines, but only once every server advertises them. The tiebreaker
+ * leaves when they appear, and must not do so during the rolling restart that adds them, when it is needed most.
  */
 function statesOfAllIn({ members }: Configuration): string | undefined {
   const voterTags = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))

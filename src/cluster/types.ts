@@ -68,7 +68,7 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Runs the task in the first process that claims `key`, and in no other until `forMs` has passed, even if the task
    * fails or its process ends. The task's signal also aborts after `forMs`. Until then no other process gets the job,
-   * even if log time jumps. Resolves when the task has ended, with true if it ran in this process. Use a `forMs` of at least 5 s:
+   * even if the cluster's replicated clock jumps. Resolves when the task has ended, with true if it ran in this process. Use a `forMs` of at least 5 s:
    * a call may wait that long for the cluster, and would then find the key free and run the job again.
    * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the time of the call
    * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER (no majority responded within `forMs`, 5 s at least and 30 s at
@@ -143,13 +143,13 @@ export interface Cluster extends AsyncDisposable {
    */
   health(): Health
   /**
-   * Waits for running queue jobs to finish, for up to their worker's `closeMs`. Then it aborts everything this process
-   * holds, releases it all in one step, passes its vote to a spare if there is one, and stops the node. Tasks get one
-   * second to finish; after that, others may start even if these are still running. Pending calls reject with
-   * RAFT_STOPPED.
-   * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the others could not continue, and nothing was
-   *   closed. RAFT_TIMEOUT: it is closed, and may still be a member. RAFT_STOPPED: it was already closed without
-   *   `leave`
+   * Closes this process's part in the cluster. It first waits for running queue jobs to finish, for up to their
+   * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, lets a non-voting
+   * member replace it as a voter if there is one, and stops the node. Aborted tasks get one second to finish; after
+   * that, other processes may take over even if the tasks are still running. Pending calls reject with RAFT_STOPPED.
+   * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the remaining members could not continue, and
+   * nothing was closed. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was already
+   * closed without `leave`
    */
   close(options?: CloseOptions): Promise<void>
 }
@@ -191,9 +191,9 @@ export interface Health {
   /** The voters that aren't responding. */
   readonly missing: readonly string[]
   /**
-   * For a readiness probe. It becomes true when this process has caught up and, if it may vote, the cluster can
-   * tolerate another failure, so a rollout stops the next process only when that is safe. It then stays true as long as
-   * the cluster serves this process.
+   * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up and, if it is
+   * eligible to vote, the cluster can tolerate another failure. A rolling deployment therefore stops the next process
+   * only when that is safe. It then stays true as long as the cluster acknowledges this process's heartbeats.
    */
   readonly ready: boolean
   /** Present once `close` has been called. This process is then not `ready`. */
@@ -210,20 +210,24 @@ export interface Grant {
    */
   readonly token: number
   /**
-   * Aborts when the hold ends, and before any other process can take over. `aborted` and `throwIfAborted()`
-   * read the clock, so they are correct even after the process was busy or stopped and no timer has fired yet. Check
-   * right before a write. Only `token` covers a pause that stops the clocks, such as that of a virtual machine.
+   * Aborts when the lock, role or job is released or lost, before any other process can take over. `aborted` and
+   * `throwIfAborted()` read the clock, so they are correct even if the process was busy or suspended and no timer has
+   * fired yet. Check the signal right before a write. It can't detect a pause that also stops the clocks, such as a
+   * suspended virtual machine; only the fencing `token` protects against that.
    */
   readonly signal: AbortSignal
 }
 
-/** A run of a `once` job. It is retained for `forMs`, and for a while afterwards. */
+/**
+ * The record of one run of a `cluster.once` job. It is kept for at least the job's `forMs`, and is evicted some time
+ * after that.
+ */
 export interface JobRun {
   /** The id of the process that claimed the job. */
   readonly id: string
   /** The token that the task was given. */
   readonly token: number
-  /** When the job was claimed, in log time (ms since the epoch). */
+  /** When the job was claimed, according to the cluster's replicated clock, in ms since the epoch. */
   readonly takenAt: number
   /**
    * `failed`: the task threw, or didn't finish within `forMs`. `broken`: its process exited, or missed its heartbeats
@@ -297,7 +301,7 @@ export interface ClusterPart<Command, Result> {
 
 /** Options of `ReplicatedMap.set`. */
 export interface SetOptions {
-  /** The key expires after this time, ms. @defaultValue never */
+  /** Time after which the key expires, in ms. @defaultValue never */
   readonly ttlMs?: number | undefined
   /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number | undefined

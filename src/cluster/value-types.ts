@@ -9,8 +9,8 @@
 export type Frozen<V> = V
 
 /**
- * Resolves to `Then` if `V` may be plain data or is generic. Otherwise it resolves to a message that describes the
- * problem, which the compiler shows in its error.
+ * Evaluates to `Then` unless values of type `V` certainly can't be stored; a generic `V` passes. For an unstorable
+ * type, it evaluates to a string literal that describes the problem, which the compiler shows in its error.
  */
 export type IfPlain<V, Then> =
   | { 0: Then }[[Fault<V>] extends [never] ? 0 : never]
@@ -24,7 +24,7 @@ export type Plain<V, Given = V> = V & (IfPlain<Given, unknown> | (Given extends 
 
 type Leaf = string | number | boolean | null | undefined | Uint8Array
 
-/** The reason why no `V` can be stored; `never` if some `V` can. */
+/** A message that explains why no value of type `V` can be stored, or `never` if some value of that type can. */
 type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V
   ? never
   : Depth['length'] extends 6
@@ -33,7 +33,10 @@ type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V
       ? never
       : Extract<Verdicts<V, Depth>, string>
 
-/** One verdict for each member of a union. */
+/**
+ * Evaluates to `'fits'` if `V` can be stored, or else to a description of the problem. A union gives one result per
+ * member.
+ */
 type Verdicts<V, Depth extends 0[]> = V extends Leaf
   ? 'fits'
   : V extends bigint

@@ -73,7 +73,8 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
   })
   hasReturned = true
   if (isThenable(returned)) {
-    // Suppress the promise's rejection: the function's later calls will throw, and the error below explains why.
+    // The function passed to `write` is async, so its calls after an `await` will throw. Suppress that rejection,
+    // because the error below explains the mistake.
     returned.then(undefined, () => {})
     refuse('the function of write is async: await what you need beforehand, and make all its calls synchronously')
   }

@@ -11,7 +11,7 @@ export interface TakeOptions {
   /** Whether to queue for the lock. If false, the call acquires it immediately or gives up. */
   readonly waits: boolean
   readonly timeoutMs: number
-  /** Cancels the wait. Once the lock or role is granted, it aborts the holder's signal instead. */
+  /** Cancels the wait for the lock or role. After the grant, aborting it also aborts the holder's signal. */
   readonly signal?: AbortSignal | undefined
   /** Called once the cluster has responded, with whether the lock was free. May be called more than once. */
   readonly onAsked?: ((isFree: boolean) => void) | undefined

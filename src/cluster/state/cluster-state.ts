@@ -1,6 +1,6 @@
-// The replicated state of `helios-raft/cluster`: the live processes, and the parts that depend on them. It routes each
-// command to its part and rejects commands from incarnations that have ended. It is deterministic; notifications for
-// the local node go through `events`.
+// The replicated state machine of `helios-raft/cluster`: the live processes, plus one part for each feature (locks,
+// maps, queues and so on). It routes each command to its part, and rejects commands from a process whose registration
+// has ended. It is deterministic; notifications for the local node go through `events`.
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
@@ -20,15 +20,15 @@ import { Writes } from './writes.js'
 
 interface Parts {
   readonly locks: Locks
-  /** For `lead`. */
+  /** The roles requested with `cluster.lead`, stored as locks. */
   readonly roles: Locks
   readonly maps: Maps
-  /** For `once`. */
+  /** The jobs claimed with `cluster.once`. */
   readonly orders: OnceJobs
   readonly queues: Queues
   readonly bullmq: BullQueues
   readonly writes: Writes
-  /** For `rateLimitStore`. */
+  /** The counters behind `rateLimitStore`. */
   readonly rates: Rates
 }
 
@@ -55,28 +55,28 @@ export type CommandOf<Name extends PartName> = Parts[Name] extends StatePart<inf
 export type AnswerOf<Name extends PartName> = Parts[Name] extends StatePart<never, infer Answer> ? Answer : never
 
 /**
- * Commands are compact tuples, because every operation writes one to the log. A part's command includes the incarnation
- * that proposed it.
+ * Commands are compact tuples, because every operation writes one to the log. A command for a feature (locks, maps and
+ * so on) includes the incarnation number of the process that proposed it.
  */
 export type ClusterCommand =
   | readonly ['processes', ProcessCommand]
-  /** A no-op that advances log time. */
+  /** A no-op command that only advances the replicated clock. */
   | readonly ['tick']
   | { readonly [Name in PartName]: readonly [Name, Incarnation, CommandOf<Name>] }[PartName]
 
 export type ClusterAnswer =
   | ProcessAnswer
   | AnswerOf<PartName>
-  /** The proposing incarnation has ended, so the command had no effect. */
+  /** The command had no effect, because the registration of the process that proposed it has ended. */
   | { readonly type: 'ended' }
   | { readonly type: 'none' }
 
-/** The shortest time between two entries that is reported as a `gap`, ms. */
+/** Threshold for the `gap` event: how far apart the timestamps of two consecutive log entries must be, in ms. */
 const GAP_MS = 1_000
 
 /**
- * The version 1 command with which a process requests queues: a `once` claim that never expires, under a key that no
- * caller can use.
+ * The command that requests an upgrade to the state machine version that supports queues. So that version 1 members can
+ * apply it, it is an ordinary `once` claim. The claim never expires, and its key is one that applications can't use.
  */
 export const QUEUES_VERSION_REQUEST: CommandOf<'orders'> = {
   type: 'claim',
@@ -85,7 +85,10 @@ export const QUEUES_VERSION_REQUEST: CommandOf<'orders'> = {
   by: '',
   forMs: MAX_SPAN_MS,
 }
-/** The command that requests version 3, like `QUEUES_VERSION_REQUEST`. Its key is longer than any caller's can be. */
+/**
+ * The command that requests an upgrade to state machine version 3. It works like `QUEUES_VERSION_REQUEST`, with a key
+ * that is too long for applications to use.
+ */
 export const THIRD_VERSION_REQUEST: CommandOf<'orders'> = { ...QUEUES_VERSION_REQUEST, key: 'version 3'.padEnd(1_025) }
 
 interface StateRoot {
@@ -104,14 +107,14 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   #logTime = 0
   #versionInForce = 1
 
-  /** Timestamp of the last entry, ms since 1970. */
+  /** The replicated clock: the timestamp of the last applied entry, in ms since the epoch. */
   get logTime(): number {
     return this.#logTime
   }
 
   /**
-   * The state version to activate. It increases only after a process has requested a newer version, so until then an
-   * application can roll back to an older release.
+   * The state machine version that the cluster should upgrade to. It increases only after a process has requested a
+   * newer version, so until then an application can roll back to an older release of this library.
    */
   get wantedVersion(): number {
     const { orders } = this.parts
@@ -119,7 +122,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return Math.max(this.#versionInForce, orders.get(QUEUES_VERSION_REQUEST.key) === undefined ? 1 : QUEUES_VERSION)
   }
 
-  /** The active state version, as of the last entry. */
+  /** The state machine version that was active at the last applied entry. */
   get versionInForce(): number {
     return this.#versionInForce
   }
@@ -153,7 +156,10 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
   }
 
-  /** Returns the earliest log time at which something expires, or null if nothing does. */
+  /**
+   * Returns the earliest time on the replicated clock at which anything in the state is due to expire, or null if
+   * nothing is.
+   */
   nextDue(): number | null {
     let first = Number.POSITIVE_INFINITY
     for (const part of this.#root.all) first = Math.min(first, part.nextDue() ?? first)
@@ -213,7 +219,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   #contextOf({ index, term, timestamp, version }: ApplyContext): PartContext {
     const root = this.#root
     const nextToken = (): number => {
-      // Basing tokens on log time keeps them increasing across a restored backup or a re-created cluster.
+      // Fencing tokens are at least the entry's timestamp, so that they keep increasing after a backup is restored or
+      // the cluster is re-created.
       root.lastToken = Math.max(root.lastToken + 1, Math.floor(timestamp))
       return root.lastToken
     }
@@ -222,8 +229,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 }
 
 /**
- * Yields the snapshot's records. Each section starts with its name. The last token comes at the very end, so that a
- * truncated stream is detected.
+ * Yields the snapshot's records. Each section starts with its name. The final record is the last fencing token issued,
+ * which also serves as an end marker, so that a truncated stream is detected.
  */
 function* recordsOf(sections: readonly (readonly [string, Iterable<object>])[], lastToken: number): Iterable<unknown> {
   for (const [name, records] of sections) {

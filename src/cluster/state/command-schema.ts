@@ -1,5 +1,5 @@
-// The schema of cluster commands, which guards against code that proposes directly through the node. A command that a
-// part can't read would crash every node that applies it, and again on each restart.
+// The schema of cluster commands. It catches malformed commands from code that bypasses the cluster API and proposes
+// directly on the Raft node. Such a command would crash every node that applies it, and again on each restart.
 import { isBytes } from '../../values.js'
 import { ON_FAILURE } from './bullmq/commands.js'
 import { BULL_LIMITS } from './bullmq/limits.js'
@@ -17,7 +17,7 @@ const optional =
   (value) =>
     value === undefined || test(value)
 
-/** A duration small enough that adding it to log time still gives a valid date. */
+/** Accepts a duration small enough that adding it to an entry's timestamp still gives a valid date. */
 const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
 const listOf =
   (part: string, types: readonly string[]): Test =>
@@ -25,9 +25,9 @@ const listOf =
     Array.isArray(value) &&
     value.every((each) => matchesSchema(part, each) && types.includes((each as { type: string }).type))
 
-/** Three thousand years. */
+/** The longest duration that a command may contain, in ms: about three thousand years. */
 export const MAX_SPAN_MS = 1e14
-/** The ClusterState version that adds rate limits and BullMQ queues. */
+/** The version of the cluster's state machine that adds rate limits and BullMQ queues. */
 export const THIRD_VERSION = 3
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }

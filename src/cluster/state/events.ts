@@ -9,13 +9,16 @@ import type { Schedule } from './queues/queue-table.js'
 export interface StateEvents {
   /** A process registered or sent a heartbeat. */
   heard: (process: Incarnation) => void
-  /** An incarnation ended, and everything it held was released. */
+  /** A process's registration ended, and all of its locks, roles and jobs were released. */
   ended: (process: Incarnation) => void
   /** The process with this id closed cleanly. */
   closed: (id: string) => void
   /** A waiting ticket was granted its lock or role. */
   granted: (process: Incarnation, ticket: number) => void
-  /** The `once` job claimed with this token never started, and can be claimed again. */
+  /**
+   * The claim with this token on a `cluster.once` job was withdrawn before the job started, so the job can be claimed
+   * again.
+   */
   withdrawn: (key: string, token: number) => void
   /** The named map changed and now has this version. A null key means that its history was reset. */
   changed: (map: string, key: string | null, version: number) => void
@@ -25,15 +28,21 @@ export interface StateEvents {
   cancelled: (job: Job) => void
   /** These BullMQ queues changed, and these jobs were assigned to clients. */
   bullmq: (queues: readonly string[], given: readonly BullJob[]) => void
-  /** A schedule needs the date of its next run. */
+  /** A recurring job's schedule is waiting for a process to compute the date of its next run. */
   undated: (schedule: Schedule) => void
-  /** A schedule was removed or switched to an interval, so processes are no longer asked for its dates. */
+  /**
+   * A recurring job's schedule was removed or changed to a fixed interval, so processes no longer need to compute its
+   * run dates.
+   */
   unruled: (schedule: Schedule) => void
-  /** A process reported that it supports a version that isn't active yet. */
+  /** A process reported that it supports a newer state machine version than the active one. */
   knows: (process: Incarnation, version: number) => void
   /** A newer state version became active. */
   raised: () => void
-  /** The next entry has this timestamp, more than a second after the last one. Emitted before it is applied. */
+  /**
+   * The next log entry's timestamp, passed as the argument, is more than a second after the previous entry's. Emitted
+   * before that entry is applied.
+   */
   gap: (timestamp: number) => void
   /** The whole state was replaced: anything waiting for an event may have missed it. */
   restored: () => void

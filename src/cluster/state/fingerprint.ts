@@ -21,8 +21,8 @@ const PRIME = 0x01000193
 const LOW_HALF = 1e8
 
 /**
- * Hashes the fields' text, separated by zeros, with 32-bit FNV-1a. A final mixing step makes the sums of similar
- * records differ.
+ * Hashes the fields as text, separated by zero bytes, with 32-bit FNV-1a. A final mixing step is needed because the
+ * hashes are summed: without it, sets of similar records could have equal sums.
  */
 function hashOf(fields: readonly (string | number)[]): number {
   let hash = 0x811c9dc5 | 0

@@ -7,11 +7,11 @@ import type { PartContext, Incarnation, StatePart } from './part.js'
 
 export type LockCommand =
   /**
-   * `ticket` is a number that the process never used before. `waits` is false for a caller that wants the lock
-   * immediately or not at all.
+   * Requests a lock. `ticket` identifies the request, and is a number that the process has never used before. `waits`
+   * is false for a caller that wants the lock immediately or not at all.
    */
   | { readonly type: 'ask'; readonly lock: string; readonly ticket: number; readonly waits: boolean }
-  /** Releases the lock, or stops waiting. */
+  /** Releases the lock if this request holds it; otherwise removes the request from the wait queue. */
   | { readonly type: 'leave'; readonly ticket: number }
 
 export type LockAnswer =
@@ -39,8 +39,8 @@ interface LockState {
 }
 
 /**
- * Policy for choosing the next holder: the first requester or, for roles, the first requester among the processes that
- * hold the fewest.
+ * Policy for choosing a lock's next holder. `first`: the earliest requester. `fewest`, used for roles: the earliest
+ * requester among the processes that hold the fewest roles.
  */
 export type NextHolder = 'first' | 'fewest'
 
@@ -77,7 +77,8 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
       if (known !== undefined) this.#leave(known, context)
       return { type: 'left' }
     }
-    // A retry of a request whose result was lost.
+    // A known ticket means that the process is retrying a request whose result was lost, so return the request's
+    // current status.
     if (known !== undefined) return known.token > 0 ? { type: 'held', token: known.token } : { type: 'waiting' }
     const state = this.#locks.get(command.lock)
     if (state !== undefined && !command.waits) return { type: 'taken' }
@@ -108,7 +109,9 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     this.#add(record as Ticket)
   }
 
-  /** Adds a ticket. A lock's first ticket becomes its holder. */
+  /**
+   * Adds a request (ticket) for a lock. It becomes the holder if the lock is free, and otherwise joins the wait queue.
+   */
   #add(ticket: Ticket): void {
     const { lock, process, token } = ticket
     const state = this.#locks.get(lock)

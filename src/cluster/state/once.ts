@@ -1,12 +1,15 @@
-// Jobs that run once per key: which process claimed each job, until when the claim lasts, and the outcome. Once a job
-// has stopped running, its claim expires by log time, because the caller specified a duration. Nothing has to happen at
-// expiry, so no ticks are proposed for it.
+// The state of `cluster.once` jobs, which run once per key: which process claimed each job, until when the claim lasts,
+// and the outcome. After a job has stopped running, its claim expires on the replicated clock, at the end of the
+// duration that the caller gave. Expiry requires no action, so the leader appends no log entry for it.
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 
 export type OnceCommand =
-  /** `ticket` is a number that the process has never used before, and `by` is the process's id. */
+  /**
+   * Claims a `once` job. `ticket` identifies the claim, and is a number that the process has never used before. `by` is
+   * the process's id.
+   */
   | {
       readonly type: 'claim'
       readonly key: string
@@ -14,7 +17,7 @@ export type OnceCommand =
       readonly by: string
       readonly forMs: number
     }
-  /** Reports that the task has finished. */
+  /** Reports that a claimed job's task has ended; `isDone` is false if it failed. */
   | { readonly type: 'finish'; readonly key: string; readonly ticket: number; readonly isDone: boolean }
   /** Reports that the task never started, so other processes may claim the job. */
   | { readonly type: 'withdraw'; readonly key: string; readonly ticket: number }
@@ -32,19 +35,22 @@ export interface OnceJob {
   readonly ticket: number
   readonly by: string
   readonly token: number
-  /** Start and end of the claim, in log time. */
+  /** When the job was claimed and when the claim expires, on the replicated clock. */
   readonly claimedAt: number
   readonly until: number
   readonly outcome: OnceOutcome
 }
 
 const MAX_ONCE_JOBS = 100_000
-/** Number of jobs checked for expiry on each claim, and when the table is full. Expired jobs are evicted. */
+/**
+ * How many stored jobs each new claim checks, evicting those that have expired. The larger number applies when the job
+ * limit has been reached.
+ */
 const SWEPT = 2
 const SWEPT_WHEN_FULL = 64
 
 export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
-  /** Jobs by key, with the most recently swept last. */
+  /** Jobs by key. A job moves to the end when it has been checked for expiry. */
   readonly #jobs = new Map<string, OnceJob>()
   /** Keys of the running jobs, by process. */
   readonly #running = new Map<Incarnation, Set<string>>()
@@ -55,7 +61,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     this.#queueEvent = queueEvent
   }
 
-  /** May return an expired job. */
+  /** Returns the job with this key, even if its claim has expired. */
   get(key: string): OnceJob | undefined {
     return this.#jobs.get(key)
   }
@@ -67,7 +73,8 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   apply(command: OnceCommand, process: Incarnation, context: PartContext): OnceAnswer {
     if (command.type === 'claim') return this.#claim(command, process, context)
     const job = this.#jobs.get(command.key)
-    // After `until`, another process may have claimed the key.
+    // Ignore the command if the claim is no longer this caller's: it may have expired, and another process may have
+    // claimed the key.
     if (job?.process !== process || job.ticket !== command.ticket) return { type: 'noted' }
     if (command.type === 'withdraw') {
       this.#delete(job)
@@ -105,10 +112,11 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     const { timestamp } = context
     this.#sweep(SWEPT, timestamp)
     const before = this.#jobs.get(key)
-    // A retry of a claim whose result was lost.
+    // The same process and ticket mean that this is a retry of a claim whose result was lost, so return the same
+    // result.
     if (before?.process === process && before.ticket === ticket) return { type: 'claimed', token: before.token }
-    // A running job never expires, because log time may have jumped. Only its process, or the end of that process, can
-    // finish it.
+    // The claim on a running job never expires, because the replicated clock may have jumped forward. The job stops
+    // running only when its process reports an outcome or ends.
     const isTaken = before?.outcome === 'running' || (before !== undefined && timestamp < before.until)
     if (isTaken) return { type: 'taken' }
     if (before !== undefined) this.#delete(before)

@@ -8,23 +8,31 @@ import type { ApplyContext } from '../../interfaces/state-machine.js'
  */
 export type Incarnation = number
 
-/** The position of an entry in the log, for a part that is applying it. */
+/** Information about the log entry being applied, passed to each part of the state machine (locks, maps and so on). */
 export interface PartContext extends ApplyContext {
-  /** Returns a new fencing token, greater than all earlier ones from any part. */
+  /** Returns a new fencing token, greater than all earlier tokens for locks, roles and `once` jobs. */
   nextToken(): number
 }
 
 export interface StatePart<Command, Answer> {
-  /** Applies a command. `process` is the incarnation that proposed it, and is alive. */
+  /**
+   * Applies a command. `process` identifies the process that proposed it, which is guaranteed to still be registered.
+   */
   apply(command: Command, process: Incarnation, context: PartContext): Answer
-  /** Releases everything tied to this incarnation. `isClosed` is true if it closed cleanly. */
+  /**
+   * Releases everything held by a process whose registration has ended. `isClosed` is true if the process shut down
+   * cleanly.
+   */
   processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void
   /**
-   * Returns the earliest log time at which something expires, or null if nothing does. The leader makes sure that log
-   * time reaches it, even without writes.
+   * Returns the earliest time on the replicated clock at which an item expires, or null if none does. The leader
+   * appends an entry at that time if there are no other writes, so that the clock advances.
    */
   nextDue(): number | null
-  /** Expires what is due by `context.timestamp`, up to a fixed number per entry. Called before each command. */
+  /**
+   * Processes the items that are due by `context.timestamp`, such as expired keys, up to a fixed number per log entry.
+   * Called before each command is applied.
+   */
   takeDue(context: PartContext): void
   /**
    * A hash that is equal for equal states, and almost always differs otherwise. It is maintained incrementally, since
@@ -37,6 +45,8 @@ export interface StatePart<Command, Answer> {
    * applied.
    */
   save(): Iterable<object>
-  /** Loads the next object from `save` into a new part. */
+  /**
+   * Restores one record from a snapshot. Called on a new, empty instance, once for each object that `save` returned.
+   */
   load(record: object): void
 }

@@ -6,8 +6,8 @@ import type { Incarnation } from './part.js'
 
 export type ProcessCommand =
   /**
-   * Starts an incarnation. `after` is the latest incarnation of this id that the process knows of, so that a delayed
-   * `hello` has no effect.
+   * Registers a process, which gives it a new incarnation number. `after` is the latest incarnation that the process
+   * knows of for its id. The command is ignored unless that is still current, so a delayed duplicate has no effect.
    */
   | {
       readonly type: 'hello'
@@ -18,19 +18,25 @@ export type ProcessCommand =
       readonly foundingId: string
     }
   /**
-   * A heartbeat. While an upgrade is pending, `knows` is the newest version that the process supports; it changes no
-   * state.
+   * A process's heartbeat. While a version upgrade is pending, `knows` is the newest state machine version that the
+   * process supports; that field is only reported as an event, not stored.
    */
   | { readonly type: 'beat'; readonly process: Incarnation; readonly knows?: number | undefined }
   /** The process has closed the cluster. */
   | { readonly type: 'bye'; readonly process: Incarnation }
-  /** Declares a process dead after heartbeat number `beats`. Has no effect if another heartbeat was applied first. */
+  /**
+   * Declares a process dead. `beats` is how many heartbeats the leader had seen from it; the command has no effect if
+   * another heartbeat was applied since.
+   */
   | { readonly type: 'silent'; readonly process: Incarnation; readonly beats: number }
 
 export type ProcessAnswer =
   | { readonly type: 'alive'; readonly process: Incarnation }
   | { readonly type: 'ended' }
-  /** `after` didn't match. `process` is the id's current incarnation, or 0 if it has none. */
+  /**
+   * The registration was rejected because its `after` field was out of date. `process` is the current incarnation
+   * number for that id, or 0 if there is none.
+   */
   | { readonly type: 'other'; readonly process: Incarnation }
   | { readonly type: 'full' }
 
@@ -62,7 +68,7 @@ export class Processes {
     return this.#byKey.get(process)
   }
 
-  /** Returns the live incarnation with this id, if any. */
+  /** Returns the record of the registered process with this id, if any. */
   of(id: string): ProcessRecord | undefined {
     return this.#byId.get(id)
   }
@@ -80,7 +86,10 @@ export class Processes {
     return command.type === 'hello' && command.foundingId !== this.#foundingId
   }
 
-  /** Applies a command. Calls `end` for an incarnation that it ends, after removing that incarnation. */
+  /**
+   * Applies a registration, heartbeat or deregistration command. If the command ends a process's registration, its
+   * record is removed first, and then `end` is called.
+   */
   apply(command: ProcessCommand, end: (process: Incarnation) => void): ProcessAnswer {
     if (command.type === 'hello') return this.#hello(command, end)
     const held = this.#byKey.get(command.process)
@@ -117,7 +126,8 @@ export class Processes {
     const before = this.#byId.get(id)
     const last = before?.process ?? 0
     if (last !== after) return { type: 'other', process: last }
-    // Only one process can run on a store, so this `hello` proves that the previous incarnation is gone.
+    // Only one process at a time can use a node's storage, so a new registration for this id proves that the previous
+    // process is gone.
     if (before !== undefined) this.#end(before, end)
     if (this.#byKey.size >= MAX_PROCESSES) return { type: 'full' }
     this.#lastKey += 1

@@ -1,34 +1,37 @@
-// The replicated rate-limit counters: how many sequence numbers have been reserved for each key in its current window.
-// No number is issued twice, and none is freed when a process ends. Windows expire by log time; nothing has to happen
-// at expiry, so no ticks are proposed for them.
+// The replicated rate-limit counters. Processes reserve one sequence number per request, and each counter records how
+// many were reserved for a key in its current window. No number is issued twice, and none is freed when a process ends.
+// Windows expire on the replicated clock; expiry requires no action, so the leader appends no log entry for it.
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
 
-/** These limits are part of the format, because all nodes must reject and evict identically. */
+/**
+ * These limits are fixed, not configurable, because all nodes must reject the same commands and evict the same
+ * counters.
+ */
 export const RATE_LIMITS = {
   /** Maximum number of limiters that have counters. */
   names: 1_000,
   /** Maximum number of counters across all limiters. */
   counters: 100_000,
   keyLength: 64,
-  /** Maximum numbers reserved by one `draw` command. */
+  /** Maximum count of request sequence numbers that one `draw` command can reserve. */
   want: 1_000_000,
-  /** Counters of one limiter that expire per log entry. The rest expire at later entries. */
+  /** Maximum number of expired counters removed per rate limiter and log entry. Later entries remove the rest. */
   endsAtOnce: 1_000,
 } as const
 
 export type RateCommand = { readonly name: string; readonly key: string } & (
-  | /** Reserves `want` numbers. `windowMs` is used only if this starts a new window. */
+  | /** Reserves `want` request sequence numbers from the key's counter. `windowMs` is used only if this starts a new rate-limit window. */
   { readonly type: 'draw'; readonly want: number; readonly windowMs: number }
-  /** Refunds one request of the given window. */
+  /** Subtracts one request from the key's counter, if `window` is still its current rate-limit window. */
   | { readonly type: 'refund'; readonly window: number }
   | { readonly type: 'reset' }
 )
 
 export type RateAnswer = Drawn | { readonly type: 'noted' } | { readonly type: 'full' }
 
-/** The result of a `draw`. The reserved numbers are `first..first + want - 1`. */
+/** The result of a `draw` command, which reserves `want` consecutive request numbers starting at `first`. */
 export interface Drawn {
   readonly type: 'drawn'
   readonly window: number
@@ -38,13 +41,16 @@ export interface Drawn {
   readonly crowded?: string
 }
 
-/** A key's counter. The object keeps its identity for the whole window, unless a snapshot replaces the state. */
+/**
+ * The rate-limit counter of one key. The same object is updated in place for the whole window, unless a snapshot
+ * replaces the state.
+ */
 export interface Counter {
   readonly name: string
   readonly key: string
   /** Index of the entry that began the window. */
   readonly window: number
-  /** End of the window, in log time. */
+  /** When the rate-limit window ends, on the replicated clock. */
   readonly endsAt: number
   drawn: number
 }
@@ -63,7 +69,10 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   /** Lower bound on the earliest expiry. Only an optimization: it doesn't affect which counters expire. */
   #firstEnd = Number.POSITIVE_INFINITY
 
-  /** May return an expired counter, since log time advances only with entries. */
+  /**
+   * Returns the key's counter. Its window may already be over, because counters expire only when a log entry is
+   * applied.
+   */
   get(name: string, key: string): Readonly<Counter> | undefined {
     return this.#limiters.get(name)?.byKey.get(key)
   }
@@ -127,8 +136,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   /**
-   * Evicts a counter from the limiter that has the most, so that a flood of keys on one limiter doesn't disable the
-   * others. Returns that limiter's name.
+   * Evicts a counter from the rate limiter that has the most counters, so that a flood of keys on one limiter doesn't
+   * disable the other limiters. Returns that limiter's name.
    */
   #evictOne(): string {
     let [largest, most] = ['', 0]

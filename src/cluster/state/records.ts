@@ -3,7 +3,7 @@
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 
-/** Target chunk size. A chunk is emitted after the record that reaches it. */
+/** Target size of a snapshot chunk, in bytes. Records aren't split, so a chunk may be larger. */
 const CHUNK_BYTES = 64 * 1024
 const LENGTH_BYTES = 4
 

@@ -61,7 +61,10 @@ export function bytesOfKept(kept: KeptBytes): Uint8Array {
   return scratch.subarray(0, kept.length)
 }
 
-/** Returns a copy. Short copies share a buffer, because allocating one each would dominate the cost of a snapshot. */
+/**
+ * Returns a copy of the stored bytes. Short copies share one buffer, because a separate allocation for each would
+ * dominate the cost of a snapshot.
+ */
 export function copyOfKept(kept: KeptBytes): Uint8Array {
   if (kept.length === 0) return NO_BYTES
   return chunks.copy(bytesOfKept(kept))

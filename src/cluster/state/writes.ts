@@ -7,15 +7,15 @@ import type { Queues } from './queues/queues.js'
 
 export interface WriteCommand {
   readonly type: 'write'
-  /** At most one change per key. */
+  /** The map changes, with at most one change per key. */
   readonly changes: readonly MapCommand[]
   readonly jobs: readonly AddCommand[]
 }
 
 export type WriteAnswer =
   /**
-   * More compact than the results of `add`, and without caller-supplied ids, because one retained result may cover a
-   * thousand jobs.
+   * The write succeeded. Each job is reported as a compact tuple without its id, because nodes keep this result in
+   * memory for retries, and it may cover a thousand jobs.
    */
   | { readonly type: 'written'; readonly jobs: readonly (readonly [number: number, isNew: boolean])[] }
   /** A key's version doesn't match. */

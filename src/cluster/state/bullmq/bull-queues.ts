@@ -51,7 +51,10 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     this.#settle()
   }
 
-  /** Needs no timer: workers request due jobs by their own clocks, and cleanup can wait for the next heartbeat. */
+  /**
+   * Always null, because BullMQ queues need no timer: workers request due jobs by their own clocks, and expired data
+   * can be removed when the next heartbeat is applied.
+   */
   nextDue(): null {
     return null
   }

@@ -20,7 +20,7 @@ export interface Parent extends JobName {
 
 export interface Deduplication {
   readonly id: string
-  /** Lifetime of the key; 0 means until the job finishes. */
+  /** Lifetime of the deduplication key, in ms; 0 means until its job finishes. */
   readonly ttlMs: number
   readonly extends: boolean
   readonly replaces: boolean
@@ -66,11 +66,14 @@ export interface ClientPlan {
 /** Fields common to the commands that end a run. */
 export interface OfRun {
   readonly id: string
-  /** The run number that the caller has locked: 0 if it has no lock, omitted to match any holder. */
+  /**
+   * Number of the job run whose lock the caller holds. 0 if the caller holds no lock; omitted to end the run whichever
+   * worker holds the lock.
+   */
   readonly run?: number | undefined
   /** The client that fetches its next job in the same log entry. */
   readonly next?: number | undefined
-  /** If true, this run's worker is assigned no more jobs until it fetches again. */
+  /** If true, the worker that ran this job is assigned no more jobs until it next asks for one. */
   readonly rests?: boolean | undefined
   readonly failedReason?: string | undefined
   readonly stacktrace?: string | undefined
@@ -100,14 +103,14 @@ export interface Schedule extends Template {
   readonly data: string
   /** The scheduler's display-only fields, as JSON. */
   readonly shown: string
-  /** The repeat interval, or 0 if the caller has computed `dueAt`. */
+  /** The scheduler's repeat interval in ms, or 0 if the caller has computed the next due time (`dueAt`) itself. */
   readonly everyMs: number
   readonly dueAt: number
   readonly offsetMs: number
   readonly startAt: number
 }
 
-/** Schedules a scheduler's next job, once its job `after` has started. */
+/** Adds a job scheduler's next job. Sent when the scheduler's previous job, whose id is `after`, has started. */
 export interface Repeat extends Template {
   readonly type: 'repeat'
   readonly id: string
@@ -122,8 +125,8 @@ export type BullRequest =
   | { readonly type: 'add'; readonly jobs: readonly NewJob[] }
   | ({ readonly type: 'open' } & ClientPlan)
   /**
-   * With `room` (capacity), the client is assigned jobs whenever it has fewer than that. Without it, the client fetches
-   * one job.
+   * Requests jobs. With `room` (the client's capacity), the client is assigned jobs whenever it has fewer than `room`
+   * of them. Without `room`, it fetches one job.
    */
   | { readonly type: 'take'; readonly client: number; readonly room?: number | undefined }
   /** Stops assigning jobs to the client, and returns the jobs of these runs, which never started, to the queue. */
@@ -154,7 +157,10 @@ export type BullRequest =
   | { readonly type: 'remove'; readonly id: string; readonly withChildren: boolean }
   /** `prune` removes the job's unprocessed children; `detach` removes the job from its parent. */
   | { readonly type: 'prune' | 'detach'; readonly id: string }
-  /** Removes the jobs that the caller has chosen, if they are still at these positions. */
+  /**
+   * Removes the listed jobs. A job is kept if it has moved since the caller selected it, that is, if its position no
+   * longer matches `places`.
+   */
   | { readonly type: 'drop'; readonly ids: readonly string[]; readonly places: readonly number[] }
   | { readonly type: 'obliterate'; readonly isForced: boolean }
   /** Removes a deduplication key; with `id`, only if that job holds it. */

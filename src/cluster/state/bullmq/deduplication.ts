@@ -1,5 +1,5 @@
 // Deduplication keys: while a job holds a key, other jobs with that key aren't added. A key is removed when its job
-// finishes, or expires by log time.
+// finishes, or when its TTL expires on the replicated clock.
 import type { Deduplication, JobName } from './commands.js'
 import type { BullJob } from './job.js'
 import { enqueue, toDelayed } from './moves.js'
@@ -30,8 +30,8 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   const { jobId } = key
   const holder = table.jobs.get(jobId)
   if (rule.replaces && holder?.stage === 'delayed') {
-    // As on Redis, a parent that the replaced job has gained keeps waiting, because it must not start without that
-    // work.
+    // If the replaced job has a parent job, the parent keeps waiting, as it does on Redis, because it must not start
+    // without that child's work.
     store.remove(holder)
     store.emitOf(holder, 'removed', 'prev', 'delayed')
     emitDeduplicated(job, holder)

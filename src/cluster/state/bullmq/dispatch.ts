@@ -1,6 +1,6 @@
-// Assigns jobs to clients. A client either fetches one job or advertises its capacity, in which case the entry that
-// makes a job ready also assigns it, as with `cluster.queue`. A job stays with its client until the process releases it
-// or ends; it never expires by log time.
+// Assigns jobs to BullMQ workers (clients). A client either fetches one job or advertises its capacity. In the second
+// case, the log entry that makes a job ready also assigns it, as with `cluster.queue`. An assignment has no timeout in
+// the replicated state: it lasts until the client's process releases the job or ends.
 import { MAX_SPAN_MS } from '../command-schema.js'
 import type { Incarnation } from '../part.js'
 import type { Asked, Outcome } from './commands.js'
@@ -27,8 +27,8 @@ export function clientOf(store: Store, table: BullTable, process: Incarnation, n
 }
 
 /**
- * Handles a fetch, and returns the remaining rate-limit delay. BullMQ's worker sleeps through that delay, so its
- * capacity is 0 until it fetches again.
+ * Handles a worker's request for jobs, and returns the remaining rate-limit delay. If there is a delay, BullMQ's worker
+ * sleeps through it, so the worker is assigned no jobs until it asks again.
  */
 export function take(store: Store, client: Client, room?: number): number {
   const { table } = client
@@ -86,18 +86,19 @@ export function processEnded(store: Store, process: Incarnation, isClosed: boole
 }
 
 /**
- * Assigns jobs until there are no more runnable jobs or no more clients with spare capacity.
- * @param author - the process that proposed this entry. Any other process may be dead by now
+ * Assigns jobs until there are no more runnable jobs or no more workers with spare capacity.
+ * @param author - the process that proposed the current log entry, which is the only process known to be alive
  */
 export function settle(store: Store, table: BullTable, author: Incarnation | null): void {
   for (let client = table.free.first; client !== undefined; client = table.free.first) {
     const job = table.next
     if (job === undefined) return
     const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
-    // A job assigned to a dead process is counted as stalled although it never ran. Such stalls must neither accumulate
-    // nor fail the job.
+    // Another process may have died unnoticed, and a job assigned to it would count as stalled although it never ran.
+    // So if the job has already stalled, or one stall would fail it, wait for that worker to ask for it.
     const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
-    // A live process notices that its client's capacity was reset, and fetches again.
+    // Reset the worker's capacity to 0 instead of assigning the job. If its process is alive, it notices this and asks
+    // for jobs again.
     if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
     else assign(store, job, client)
   }

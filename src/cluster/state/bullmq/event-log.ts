@@ -8,7 +8,7 @@ const MAX_SIZE = 33_554_432
 export interface BullEvent {
   readonly queue: string
   readonly number: number
-  /** Alternating names and values. */
+  /** The event's fields, as a flat list of alternating names and values. */
   readonly fields: readonly string[]
 }
 

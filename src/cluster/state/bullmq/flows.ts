@@ -15,7 +15,10 @@ export function countOf(store: Store, parent: JobName, kind: Kind): number {
   return familyOf(store, parent)?.[kind].size ?? 0
 }
 
-/** Returns the kind under which the parent lists this child, or undefined if it isn't listed. */
+/**
+ * Returns the status (unprocessed, processed, ignored or failed) that the parent job has recorded for this child, or
+ * undefined if there is none.
+ */
 export function kindOf(store: Store, child: BullJob): Kind | undefined {
   const family = child.parent === null ? undefined : familyOf(store, child.parent)
   if (family === undefined) return undefined
@@ -23,12 +26,16 @@ export function kindOf(store: Store, child: BullJob): Kind | undefined {
   return KINDS.find((kind) => family[kind].has(key))
 }
 
-/** Moves a child to the given kind in its parent's lists. Null removes it from all of them. */
+/**
+ * Records a child job's status (unprocessed, processed, ignored or failed) with its parent job. Null removes the
+ * parent's record of the child.
+ */
 export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
   const parent = store.job(child.parent)
   if (parent === undefined) return
   const [family, key] = [ensureFamily(store.touch(parent.queue), parent.id), keyOf(child)]
-  // Count the key twice: once whole, and once as its queue and id.
+  // The child's key counts twice towards the size, because it is stored both as one string and split into queue name
+  // and job id.
   const size = RECORD_SIZE + 2 * key.length
   let { familySize } = parent
   for (const each of KINDS) {

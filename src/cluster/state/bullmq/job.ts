@@ -21,15 +21,18 @@ export interface BullJob extends JobName {
   readonly parent: Parent | null
   /** The job's deduplication key. */
   readonly key: string | null
-  /** The scheduler that created the job, and the job's initial delay. */
+  /** The id of the job scheduler that created this job, and the job's initial delay; null for other jobs. */
   readonly scheduler: readonly [id: string, delay: number] | null
   readonly stage: Stage
   /**
-   * Sort key within the stage: the priority, or the time at which the job is due, began waiting for children, or
-   * finished.
+   * Sort key among the jobs in the same state. Depending on the state, it is the job's priority, its due time, the time
+   * it began waiting for children, or the time it finished.
    */
   readonly rank: number
-  /** Tie-breaker within a rank. Reassigned on each move, and negative for a job pushed to the front. */
+  /**
+   * Orders jobs that have the same `rank`. Reassigned each time that the job moves, and negative for a job pushed to
+   * the front of the queue.
+   */
   readonly place: number
   /** Number of changes to this job, for the digest. */
   readonly revision: number
@@ -38,11 +41,14 @@ export interface BullJob extends JobName {
   readonly attemptsMade: number
   readonly attemptsStarted: number
   readonly stalls: number
-  /** Whether the last run ended because its process did. The next worker reports the stall. */
+  /**
+   * Whether the job's last run was interrupted because its process ended. The next worker to get the job reports it as
+   * stalled.
+   */
   readonly isOrphan: boolean
   readonly processedOn: number | null
   readonly processedBy: string
-  /** In these string fields, an empty string means not set. */
+  /** In `progress` and the string fields that follow it, an empty string means not set. */
   readonly progress: string
   readonly result: string
   readonly failedReason: string

@@ -1,4 +1,5 @@
-// Transitions into the stages in which a job waits. Each assigns the job a new position in its stage.
+// Moves a BullMQ job into one of the states in which it waits, such as waiting or delayed. Each move gives the job a
+// new position among the jobs in that state.
 import type { BullJob } from './job.js'
 import type { Store } from './store.js'
 
@@ -9,7 +10,7 @@ interface MoveOptions {
   readonly from?: string
 }
 
-/** Puts a job in the `wait` or `prioritized` stage without emitting an event. */
+/** Moves a job to BullMQ's `wait` state, or to `prioritized` if it has a priority, without emitting an event. */
 export function pushWaiting(store: Store, job: BullJob, isFirst: boolean): void {
   const { priority } = job
   const place = isFirst ? -store.number() : store.number()

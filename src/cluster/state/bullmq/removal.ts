@@ -66,8 +66,8 @@ export function obliterate(store: Store, table: BullTable, isForced: boolean): O
 }
 
 /**
- * Removes a job without emitting an event. A parent that was waiting only for this job is also removed if it is in the
- * same queue, and is unblocked otherwise.
+ * Removes a job without emitting an event. If its parent job was waiting only for this child, the parent is removed too
+ * when both are in the same queue, and becomes ready to run when they aren't.
  */
 export function drop(store: Store, first: BullJob, { keepsKey = false }: { readonly keepsKey?: boolean } = {}): void {
   for (let job: BullJob | undefined = first; job !== undefined; ) {
@@ -80,7 +80,10 @@ export function drop(store: Store, first: BullJob, { keepsKey = false }: { reado
   }
 }
 
-/** Removes a finished job without emitting an event. Its parent stops waiting for it to be retried. */
+/**
+ * Removes a finished job without emitting an event. If it is a failed child, its parent job stops waiting for it to be
+ * retried.
+ */
 export function removeFinished(store: Store, job: BullJob): void {
   leaveParent(store, job)
   store.remove(job)

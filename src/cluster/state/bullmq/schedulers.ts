@@ -26,7 +26,8 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   if (isTaken(dueAt) && everyMs > 0) return { refused: 'slotsTaken' }
   if (isTaken(dueAt) && replaced === undefined) return { refused: 'idTaken' }
   let jobId = jobIdOf(id, dueAt)
-  // The job for that date was promoted manually and may still be running, so use another id. Redis would overwrite it.
+  // The job for this due time was promoted manually and may still be running, so give the new job a different id.
+  // BullMQ on Redis would overwrite the old job instead.
   while (isTaken(dueAt) && table.jobs.has(jobId)) jobId = `${jobIdOf(id, dueAt)}-${store.number()}`
   if (replaced !== undefined) drop(store, replaced)
   const ownOffsetMs = everyMs > 0 ? first % everyMs : 0

@@ -11,8 +11,8 @@ import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
 import { BullTable, type Head, type Key, type Scheduler } from './table.js'
 
 /**
- * Number of events that a queue keeps by default (as in BullMQ), and the minimum, which gives readers a chance to see
- * them.
+ * The default number of events that a queue keeps (as in BullMQ), and the minimum number. The minimum gives readers a
+ * chance to see events before they are dropped.
  */
 const KEPT_EVENTS = 10_000
 const MIN_EVENTS = 100
@@ -36,7 +36,10 @@ export class Store {
   readonly #failed = { jobs: new SortedBlocks(byPlace), size: 0 }
   readonly #fingerprint = new Fingerprint()
   lastNumber = 0
-  /** The current entry's log time and its proposer's wall-clock time, in whole ms. */
+  /**
+   * `logTime` is the timestamp of the log entry being applied, and `now` is the wall-clock time of the process that
+   * proposed it. Both are in whole ms.
+   */
   logTime = 0
   now = 0
 
@@ -142,8 +145,8 @@ export class Store {
   }
 
   /**
-   * Recreates the events of the jobs that finished after event number `after`. Call it right after loading a snapshot.
-   * It changes no replicated state.
+   * Recreates the `completed` and `failed` events of the jobs that finished after event number `after`, since snapshots
+   * contain no events. Call it right after loading a snapshot. It changes no replicated state.
    */
   rebuildFinishEvents(after: number): void {
     const ended = [this.#completed, this.#failed].flatMap(({ jobs }) => {
@@ -177,7 +180,8 @@ export class Store {
     const { lastId, meta, begun, windowEnd, completed, failed } = table.head
     this.open.size += by * POINT_SIZE * ((completed?.points.length ?? 0) + (failed?.points.length ?? 0))
     const numbers = [lastId, meta.size, begun, windowEnd, completed?.count ?? 0, failed?.count ?? 0]
-    // Skip an all-zero head: a new table's head was never added to the fingerprint.
+    // Leave the queue-wide counters out of the state hash while they are all zero, because a new queue's initial
+    // counters were never added to it.
     if (numbers.some((number) => number !== 0)) this.#fingerprint[by === 1 ? 'add' : 'remove'](...numbers)
   }
 

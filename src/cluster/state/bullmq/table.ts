@@ -22,7 +22,7 @@ export interface Scheduler extends JobName {
   readonly name: string
   readonly data: string
   readonly shown: string
-  /** The repeat interval, or 0 if the workers supply the dates, since they know the cron pattern and the time zone. */
+  /** The scheduler's repeat interval in ms. 0 for a cron pattern, whose due times the workers compute and supply. */
   readonly everyMs: number
   readonly offsetMs: number | null
   /** The id and due time of the scheduler's latest job. */
@@ -37,7 +37,7 @@ export interface Key {
   readonly queue: string
   readonly key: string
   readonly jobId: string
-  /** Log time at which the key expires, or 0 if it lasts until its job finishes. */
+  /** When the deduplication key expires on the replicated clock, or 0 if it lasts until its job finishes. */
   readonly until: number
   readonly number: number
   /** A held-back duplicate, which is added when the job that holds the key finishes. */
@@ -52,7 +52,10 @@ export interface Child extends JobName {
   readonly value: string
 }
 
-/** One job's children, by kind and then by job key, in the order in which they entered that kind. */
+/**
+ * A parent job's children, grouped by status and then keyed by job key. Each group is in the order in which the
+ * children reached that status.
+ */
 export type Family = Readonly<Record<Kind, Map<string, Child>>>
 
 interface Metrics {
@@ -68,7 +71,7 @@ interface Metrics {
 export interface Head extends Readonly<Record<EndStage, Metrics | null>> {
   readonly lastId: number
   readonly meta: ReadonlyMap<string, string>
-  /** The number of jobs started in the current rate-limit window, and the log time at which the window ends. */
+  /** The number of jobs started in the current rate-limit window, and when that window ends on the replicated clock. */
   readonly begun: number
   readonly windowEnd: number
 }

@@ -7,7 +7,7 @@ import type { Incarnation } from '../part.js'
 /** Identifies the map that an entry belongs to. */
 export interface MapName {
   readonly name: string
-  /** Sequence number, in order of map creation. */
+  /** The map's sequence number. Maps are numbered in the order in which they were created. */
   readonly number: number
 }
 
@@ -16,9 +16,12 @@ export interface EntryFields {
   readonly key: string
   /** The map's version when the key was set. */
   readonly version: number
-  /** Expiry in log time (ms since the epoch); 0 for never. */
+  /** When the key expires on the replicated clock, in ms since the epoch; 0 for never. */
   readonly endsAt: number
-  /** The incarnation whose end deletes this entry; 0 for none. */
+  /**
+   * For an ephemeral key, the incarnation number of the process that set it; the key is deleted when that process ends.
+   * 0 for other keys.
+   */
   readonly owner: Incarnation
 }
 

@@ -1,5 +1,5 @@
-// The replicated maps: keys with byte values, and a version counter per map. The last write to a key also determines
-// when it expires: by log time, when a process ends, or never. `map.ts` reads them.
+// The state of the replicated maps: keys with byte values, and a version counter per map. The last write to a key also
+// determines when the key expires: after a TTL, when the writing process ends, or never. `map.ts` implements the reads.
 import { DueQueue } from '../../../state-machines/due-queue.js'
 import { isBytes } from '../../../values.js'
 import type { StateEmitter } from '../events.js'
@@ -19,11 +19,11 @@ interface SetCommand {
   readonly value: Uint8Array
   /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number
-  /** Time to live in log time, in whole ms. */
+  /** The key's time to live, in whole ms, measured on the replicated clock. */
   readonly ttlMs?: number
   /** The key is deleted when the process that set it ends. */
   readonly whileAlive?: true
-  /** The key keeps its previous expiry. */
+  /** If set, the write leaves the key's existing expiry unchanged. */
   readonly keepsEnd?: true
 }
 
@@ -46,8 +46,8 @@ export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
 type Ending = 'delete' | 'expire'
 
 /**
- * When the cluster is re-created, versions continue from log time in µs, because another cluster may have kept counting
- * from the same backup.
+ * When a cluster is re-created from a backup, map versions jump ahead to the current timestamp in µs. This avoids
+ * reusing version numbers that another cluster with the same data may have issued since the backup.
  */
 const COUNTS_PER_MS = 1_000
 
@@ -61,7 +61,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   #bytes = 0
   /** Sum of the versions of all maps, modulo 2^32. */
   #versions = 0
-  /** The map that `load` fills. */
+  /** The map that is currently being restored from a snapshot. */
   #loading: MapTable | null = null
 
   constructor(queueEvent: StateEmitter['queueEvent']) {
@@ -125,8 +125,8 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   /**
-   * Advances all map versions and clears their histories. A watcher from another cluster that started with the same
-   * data then gets a reset instead of missing changes.
+   * Advances all map versions and clears their change histories. A watcher that resumes from a version issued by
+   * another cluster with the same initial data then gets the map's full contents, instead of silently missing changes.
    */
   onClusterRecreated({ timestamp }: PartContext): void {
     for (const table of this.#tables.values()) {

@@ -47,9 +47,9 @@ export type RunEnd =
   | { readonly how: 'done'; readonly result?: Uint8Array | undefined }
   /** The job threw. With `isFinal`, it fails regardless of its remaining attempts. */
   | { readonly how: 'failed'; readonly error?: string; readonly stack?: string; readonly isFinal?: boolean }
-  /** The worker stopped, which doesn't count against the job. */
+  /** The job was returned to the queue because its worker stopped. This doesn't count as a failure or a stall. */
   | { readonly how: 'returned' }
-  /** The process lost contact with the cluster, possibly because of the job. */
+  /** The process running the job lost contact with the cluster, possibly because the job crashed or blocked it. */
   | { readonly how: 'stalled' }
 
 type FinishCommand = { readonly type: 'finish' } & OfRun & RunEnd
@@ -58,7 +58,9 @@ export interface ScheduleCommand extends JobTemplate {
   readonly type: 'schedule'
   readonly queue: string
   readonly name: string
-  /** If omitted, the proposing process holds the rule and is asked for each date. */
+  /**
+   * The schedule's fixed interval, in ms. If omitted, the proposing process is asked to compute the date of each run.
+   */
   readonly everyMs?: number | undefined
 }
 
@@ -71,11 +73,14 @@ export type QueueCommand =
   | { readonly type: 'cancel' | 'retry'; readonly queue: string; readonly id: string }
   | { readonly type: 'pause'; readonly queue: string; readonly isPaused: boolean }
   | ScheduleCommand
-  /** `knows` registers a new incarnation as holding the schedule's rule, and changes nothing else. */
+  /**
+   * `unschedule` removes a schedule. `knows` only records that the proposing process, which has just registered again,
+   * can compute the schedule's run dates.
+   */
   | { readonly type: 'unschedule' | 'knows'; readonly queue: string; readonly name: string }
   /**
-   * Supplies the next run's date in response to request number `question`. `dueAt` is omitted if there are no more
-   * runs.
+   * Supplies the date of a schedule's next run. `question` is the number of the cluster's request for that date.
+   * `dueAt` is omitted if there are no more runs.
    */
   | {
       readonly type: 'date'
@@ -97,6 +102,6 @@ export interface Added {
 export type QueueAnswer =
   | Added
   | { readonly type: 'room'; readonly room: number }
-  /** Whether the command changed anything. */
+  /** `yes` if the command changed the state, `no` if it had no effect. */
   | { readonly type: 'yes' | 'no' }
   | { readonly type: 'full'; readonly limit: QueueLimit }

@@ -14,14 +14,14 @@ export interface Run {
   /** The last reported progress; empty if there is none. */
   readonly progress: KeptBytes
   /**
-   * Set when the run has been cancelled. `replaced` means that the id was then added again, and this record describes
-   * the new job.
+   * Set when the run has been cancelled. `replaced` means that a new job with the same id was added afterwards, so the
+   * enclosing job record already describes the new job.
    */
   readonly recall: 'cancelled' | 'replaced' | null
   /**
-   * Set if the job has stalled before and this process hasn't yet confirmed that it started. Until it does, the
-   * process's end doesn't count as a stall, because when several processes die together the job passes from one dead
-   * worker to the next.
+   * Set if the job has stalled before and its new process hasn't yet confirmed starting it. If that process dies before
+   * confirming, no stall is counted. Otherwise, when several processes die together, the job would collect a stall from
+   * each dead worker that it is passed to.
    */
   readonly isPending?: true
 }
@@ -29,24 +29,24 @@ export interface Run {
 export interface Job {
   readonly queue: string
   readonly id: string
-  /** Distinguishes this job from earlier and later jobs with the same id. */
+  /** A unique number that distinguishes this job from other jobs that had, or will have, the same id. */
   readonly number: number
   readonly data: KeptBytes
   readonly attempts: number
   readonly retryMs: number
-  /** 0 means no timeout. */
+  /** Time limit for one run of the job, in ms; 0 for no limit. */
   readonly timeoutMs: number
   readonly priority: number
   /** Empty if the job has no group. */
   readonly group: string
-  /** Log time, ms since 1970. */
+  /** When the job was added, on the replicated clock, in ms since the epoch. */
   readonly addedAt: number
   readonly state: JobStage
   /**
    * Tie-breaker between otherwise equal jobs. It is kept while the job runs, so a returned job goes back to the front.
    */
   readonly place: number
-  /** Log time at which a delayed job is due, or at which the job ended. */
+  /** When a delayed job is due, or when a finished job ended, on the replicated clock. */
   readonly at: number
   readonly failures: number
   readonly stalls: number
@@ -58,7 +58,7 @@ export interface Job {
   readonly error: { readonly message: string; readonly stack: string } | null
 }
 
-/** A point in time: log time in whole ms, and a strictly increasing sequence number. */
+/** A point in time: the replicated clock in whole ms, and a strictly increasing sequence number. */
 export interface Moment {
   readonly now: number
   readonly number: number
@@ -69,7 +69,7 @@ const LOW_HALF: number = 36 ** LOW_DIGITS
 
 /** Generates the id of a job that was added without one. */
 export function idOf(number: number): string {
-  // Convert in two halves, because V8 stringifies a number above 2^31 twenty times more slowly.
+  // Convert the number to text in two halves, because V8 is twenty times slower at stringifying numbers above 2^31.
   const high = Math.floor(number / LOW_HALF)
   const low = (number - high * LOW_HALF).toString(36)
   return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')

@@ -36,7 +36,8 @@ export class Jobs {
   /** Returns the next finished job to evict, because of its age or the size limit. */
   firstToEvict(now: number): Job | undefined {
     const [done, failed] = [this.#done, this.#failed]
-    // Evict from whichever kind takes more space, so that a flood of one kind doesn't push out the other.
+    // Evict a completed or a failed job, whichever group takes more space, so that a flood of completed jobs doesn't
+    // push out the failed ones, or vice versa.
     if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes)
       return (done.bytes >= failed.bytes ? done : failed).jobs.first
     if ((done.jobs.first?.at ?? now) + RETENTION_MS.done <= now) return done.jobs.first
@@ -49,7 +50,7 @@ export class Jobs {
     this.#queueEvent('job', job)
   }
 
-  /** Like `put`, but emits no event. */
+  /** Stores the job, like `put`, but doesn't emit a `job` event. */
   load(table: QueueTable, job: Job): void {
     const before = table.jobs.get(job.id)
     if (before !== undefined) this.#count(table, before, -1)

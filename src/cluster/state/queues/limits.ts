@@ -16,11 +16,14 @@ export const QUEUE_LIMITS = {
   endedBytes: 67_108_864,
   /** Maximum size of a job's data or result, chosen so that its command fits the default `limits.commandBytes`. */
   valueBytes: 1_000_000,
-  /** Maximum size of a job's progress in bytes, and of its error in characters. */
+  /** Maximum size of a job's progress value (in bytes) and of its error text (in characters). */
   noteSize: 8_192,
   /** Maximum number of concurrent jobs per process, which bounds the cleanup work when a process ends. */
   jobsOfProcess: 1_000,
-  /** Maximum number of due items of each kind handled per log entry. Later entries handle the rest. */
+  /**
+   * Maximum number of delayed jobs, of due schedules and of evictions that one log entry handles, counted separately.
+   * Later entries handle the rest.
+   */
   dueAtOnce: 1_000,
   /** A job fails once its process has ended this many times while running it. */
   stalls: 3,
@@ -39,11 +42,14 @@ export const RETENTION_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
  */
 export const ENDED_JOB_BYTES = 400
 
-/** Numbers continue from log time in µs, so that ids and tokens keep increasing across a restored backup. */
+/**
+ * Sequence numbers are at least the current timestamp in µs, so that job ids and fencing tokens keep increasing after a
+ * backup is restored.
+ */
 export const NUMBERS_PER_MS = 1_000
 /**
- * Cap on time-based numbers, reached in the year 2223. With a later clock, numbers only increment, because beyond 2^53
- * adding 1 has no effect.
+ * Cap on sequence numbers derived from the timestamp, reached in the year 2223. If the clock is later than that, the
+ * numbers just increase by 1. This keeps them below 2^53, beyond which adding 1 has no effect.
  */
 const LAST_TIMED_NUMBER = 8e15
 

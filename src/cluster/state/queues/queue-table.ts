@@ -23,16 +23,20 @@ export interface Schedule {
   readonly queue: string
   readonly name: string
   readonly template: JobTemplate
-  /** The interval, or 0 if a process supplies the dates. */
+  /** The schedule's fixed interval in ms, or 0 if a process computes the date of each run. */
   readonly everyMs: number
-  /** Number of the current date request. It is renewed on each change, so that stale responses are ignored. */
+  /**
+   * Identifies the cluster's current request for the next run date. It changes whenever the schedule does, so that
+   * stale responses are ignored.
+   */
   readonly question: number
-  /** The next run is the first one after this log time. */
+  /** The schedule's next run is its first date after this time on the replicated clock. */
   readonly after: number
-  /** Log time of the next run; 0 while the date is being requested from a process. */
+  /** When the next run is due, on the replicated clock; 0 while waiting for a process to compute that date. */
   readonly dueAt: number
   /**
-   * The processes that hold the schedule's rule. The first declared it most recently, and is the one asked for dates.
+   * The processes that have the function that computes this schedule's run dates. The first in the list declared the
+   * schedule most recently, and is asked for each date.
    */
   readonly knownTo: readonly Incarnation[]
   /** The id of the schedule's latest job; empty if there is none. */

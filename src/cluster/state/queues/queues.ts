@@ -1,6 +1,7 @@
-// The replicated queues. As with locks, jobs are dispatched while entries are applied: by the entry that adds the job,
-// or by the one that frees a worker. So a job costs two entries, nothing polls, and no wake-up can be lost. A running
-// job belongs to its process's incarnation, and never expires by log time, which may jump.
+// The state of the replicated queues. A job is assigned to a worker while a log entry is applied: either the entry that
+// adds the job, or the one that frees a worker. So a job costs two entries (add and finish), nothing polls, and no
+// wake-up can be lost. A running job stays with its process while that process is registered; the assignment has no
+// timeout, because the replicated clock may jump.
 import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
@@ -29,13 +30,13 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   /** Tables changed by the current entry. They may have jobs to dispatch, or have become empty. */
   readonly #touched = new Set<QueueTable>()
   /**
-   * The queues' own sequence counter. If they shared the lock tokens' counter, a busy queue would push those far ahead
-   * of log time.
+   * The queues' own sequence counter. They don't share the counter for lock fencing tokens, because a busy queue would
+   * push those tokens far ahead of the timestamps that they normally track.
    */
   #lastNumber = 0
-  /** Log time of the entry being applied, in whole ms. */
+  /** Timestamp of the log entry being applied, in whole ms. */
   #now = 0
-  /** The queue that `load` fills. */
+  /** The queue that is currently being restored from a snapshot. */
   #loading = new QueueTable('')
 
   constructor(queueEvent: StateEmitter['queueEvent']) {
@@ -53,7 +54,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return this.#tables.values()
   }
 
-  /** Returns the jobs that this incarnation is running, in order of assignment. */
+  /** Returns the jobs that the given process is running, in order of assignment. */
   jobsOf(process: Incarnation): readonly Job[] {
     const all = this.#workers
       .of(process)
@@ -61,7 +62,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return all.sort((one, other) => (one.run?.token ?? 0) - (other.run?.token ?? 0))
   }
 
-  /** Returns whether a worker of this process could be granted more capacity in that queue. */
+  /** Returns whether the limits allow this process to run more jobs of the given queue concurrently. */
   hasCapacityFor(process: Incarnation, queue: string): boolean {
     return (
       (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.capacityLeft(process) > 0
@@ -104,7 +105,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#dispatch()
   }
 
-  /** Finished jobs need no tick: heartbeats are frequent enough to evict them. */
+  /**
+   * Returns when the next delayed job or schedule is due. The expiry of finished jobs isn't included, because heartbeat
+   * entries are frequent enough to trigger their eviction.
+   */
   nextDue(): number | null {
     const [job, schedule] = [this.#jobs.firstDelayed?.at, this.#schedules.first?.dueAt]
     return job === undefined ? (schedule ?? null) : Math.min(job, schedule ?? job)
@@ -243,8 +247,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     const next = afterRun(job, end, this.#moment())
     if (next === null) this.#jobs.remove(this.#touch(job.queue), job)
     else {
-      // Drop the error if the queues are full: the errors of a million jobs awaiting retry would take more space than
-      // their data.
+      // Don't store the job's error if the queues are at their size limit: for a million jobs awaiting a retry, the
+      // errors would take more space than the job data.
       const isTooMuch =
         next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
       this.#put(isTooMuch ? { ...next, error: null } : next)

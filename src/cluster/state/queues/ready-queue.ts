@@ -14,8 +14,9 @@ const inOrder = (one: Job, other: Job): number => one.priority - other.priority 
 export class ReadyQueue {
   readonly #usual = new SortedBlocks(inOrder)
   /**
-   * Jobs that one more stall would fail. They run one at a time, because a job that crashes its process also stalls all
-   * other jobs there, and those would otherwise be retried together and fail together.
+   * Jobs that will be marked as failed if they stall once more. They run one at a time, because a job that crashes its
+   * process also stalls every other job in that process. Otherwise those jobs would be retried alongside it and fail
+   * with it.
    */
   readonly #suspects = new SortedBlocks(inOrder)
   #runningSuspects = 0

@@ -1,6 +1,6 @@
-// The schedules of all queues, and their due times. A rule other than a fixed interval stays in the processes that
-// declared it, and one of them is asked for each date, because time zone data differs between Node.js versions and the
-// replicated state must not depend on it.
+// The schedules of all queues, and their due times. Unless a schedule has a fixed interval, its dates are computed by
+// one of the processes that declared it, not by the state machine. Time zone data differs between Node.js versions, so
+// the replicated state must not depend on it.
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation } from '../part.js'

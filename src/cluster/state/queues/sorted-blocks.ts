@@ -73,7 +73,10 @@ export class SortedBlocks<Item> {
     if (fitsBefore || block.length === 0) this.#blocks.splice(at, 1)
   }
 
-  /** Returns the index of the first block whose last item isn't before this one, or else of the last block. */
+  /**
+   * Returns the index of the block where `item` belongs: the first block whose last item is greater than or equal to
+   * it, or the last block if there is none.
+   */
   #blockOf(item: Item): number {
     let [low, high] = [0, this.#blocks.length - 1]
     while (low < high) {
