@@ -82,8 +82,8 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
     lastContactMs: progress.contactAt === null ? null : Math.max(0, now - progress.contactAt),
     stateVersion: progress.stateVersion === 0 ? null : progress.stateVersion,
     silent: now - heardAt(state, progress) >= SILENT_TIMEOUTS * settings.electionTimeoutMs,
-    // Cap the lag: count only entries since the peer was added, and only the time since this node became leader,
-    // because a new leader doesn't know yet which entries the peer has.
+    // Cap the reported lag in two ways. A peer can't have been behind before it was added. And a new leader doesn't
+    // know yet which entries the peer has, so time before `quorumCheckSince` doesn't count.
     behindMs: Math.min(
       committedForMs(Math.max(progress.matchIndex + 1, progress.addedAt)),
       Math.max(0, now - state.quorumCheckSince),

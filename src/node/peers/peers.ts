@@ -32,23 +32,30 @@ export interface PeerFacts {
   readonly clusterId: string
   /** Bootstrap nonce of the cluster; empty until it is known. */
   readonly bootstrapId: string
-  /** A description of what this node is waiting for before it has a cluster; null if it isn't waiting. */
+  /**
+   * Describes what this node is waiting for while it has no cluster yet, such as missing bootstrap members; null if it
+   * isn't waiting.
+   */
   readonly founding: string | null
   /**
-   * Whether the leader goes unreported, because there is no configuration or it doesn't match the bootstrap list yet.
+   * Whether the leader is withheld from listeners and the status, because the cluster is still being created or this
+   * node has no configuration yet.
    */
   readonly hidesLeader: boolean
   /** Reason for the most recent peer refusal; null if there was none. */
   readonly lastRefusal: string | null
   /** Peers whose connection is up. */
   readonly connected: readonly NodeId[]
-  /** Peers whose connection has been up for several election timeouts; none during the first start, which may just be slow. */
+  /**
+   * Peers that have been connected for several election timeouts. Empty during this node's first start, when delays may
+   * only mean a slow bootstrap.
+   */
   readonly longConnected: readonly NodeId[]
   /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   readonly refusalOf: (peer: NodeId, withinMs: number) => RefusalFacts | null
-  /** Members whose connected node has a newer store than the one in the configuration. */
+  /** Members that lost their disk: they are connected with a newer store than the one that the configuration lists. */
   readonly withLaterStore: readonly NodeId[]
-  /** A peer's shortest recent heartbeat round trip, ms; null for none. */
+  /** Returns a peer's shortest recent heartbeat round-trip time, in ms; null if none was measured. */
   readonly roundTripMs: (peer: NodeId) => number | null
 }
 
@@ -61,7 +68,7 @@ export class Peers implements Component {
   readonly #joining: Joining
   readonly #inbound: Inbound
   readonly #outbound: Outbound
-  /** Null unless individual messages are traced. */
+  /** Records a tracing span for each message; null unless per-message tracing is on. */
   readonly #traced: MessageSpans | null
 
   /** @param stored - the identity held in this node's store */
@@ -100,7 +107,8 @@ export class Peers implements Component {
   }
 
   /**
-   * Whether the leader goes unreported, because there is no configuration or it doesn't match the bootstrap list yet.
+   * Whether the leader is withheld from listeners and the status, because the cluster is still being created or this
+   * node has no configuration yet.
    */
   get hidesLeader(): boolean {
     return this.#bootstrap.hidesLeader
@@ -176,7 +184,7 @@ export class Peers implements Component {
     this.#outbound.pump()
   }
 
-  /** Persists the lease duration that this voter is about to promise. */
+  /** Persists how long this voter is about to promise not to vote, for the leader's lease. */
   promise(leasePromiseMs: number): void {
     this.#log.writeIdentity(this.#identity.promised(leasePromiseMs))
   }
@@ -213,6 +221,9 @@ export class Peers implements Component {
     this.#traced?.close()
   }
 
-  /** Resolves immediately. Store reads for peers go through the log component, which waits for them. */
+  /**
+   * Resolves immediately, because this component reads the store only through the log component, whose own `idle` waits
+   * for those reads.
+   */
   async idle(): Promise<void> {}
 }

@@ -3,15 +3,16 @@
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 
-/** Round-trip time that allows one additional in-flight message, in ms. */
+/** A peer that is catching up may have one more message in flight for each this many ms of round-trip time. */
 const MS_PER_MESSAGE = 25
 
 /** Age at which the round trip is measured again, since the route may have become slower, in ms. */
 const MEMORY_MS = 10_000
 
 /**
- * Sizes the in-flight window of a peer that is catching up. On a high-latency link, a larger window costs nothing. On a
- * low-latency link it would only add load on the peer, its disk and the store reader, and delay the up-to-date peers.
+ * Decides how many messages may be in flight to a peer that is catching up, based on its round-trip time. A
+ * high-latency link can take more at no cost. On a low-latency link, more would only add load on the peer, its disk and
+ * the store reader, and delay the up-to-date peers.
  */
 export class RoundTrip {
   /** The message being timed: its end position, its send time, and whether it was the only one in flight. */
@@ -19,15 +20,19 @@ export class RoundTrip {
   #shortestMs = Number.POSITIVE_INFINITY
   #measuredAtMs = Number.NEGATIVE_INFINITY
 
-  /** Records the sending of a message that ends at `end`. `isAlone` means that no earlier message is unanswered. */
+  /**
+   * Starts timing a message that carries data up to position `end`, unless an earlier one is still being timed.
+   * `isAlone` means that no other message is in flight.
+   */
   sent(end: number, { nowMs, isAlone }: { readonly nowMs: number; readonly isAlone: boolean }): void {
     if (isAlone) this.#timed = null
     this.#timed ??= { end, atMs: nowMs, isAlone }
   }
 
   /**
-   * Records that the peer has everything up to `end`. A message queued after others takes longer, so it may lower the
-   * estimate but never starts a new measurement. Otherwise the window would grow with the queue that it creates.
+   * Records that the peer has acknowledged everything up to `end`, and updates the round-trip estimate. A message that
+   * was queued behind others may only lower the estimate. Otherwise queueing delay would raise the estimate, which
+   * would enlarge the window and lengthen the queue further.
    */
   answered(end: number, nowMs: number): void {
     if (this.#timed === null || end < this.#timed.end) return

@@ -17,17 +17,18 @@ export function makeStoreId(wallMs: number, random: string): string {
 }
 
 /**
- * Returns the number of this incarnation, which distinguishes its forwards and reads from those of earlier ones. It
- * also increases when a new store replaces a lost one, even though the new store's boot count restarts at 1 (H66).
+ * Returns a number that identifies this run of the node, so that its forwarded proposals and reads aren't confused with
+ * those from before a restart. It also increases when a new store replaces a lost one, even though the new store's boot
+ * count restarts at 1 (H66).
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return storeCreatedAt({ storeId }) + bootCount
 }
 
 /**
- * Returns the next boot count: at least one more than the last, and at least the store's age in seconds. With a plain
- * counter, a rolled-back disk would reuse a number, and the leader would answer its forwards with the responses meant
- * for the lost incarnation (H131). Seconds fit into 32 bits, which may be all that a store keeps.
+ * Returns the next boot count: at least one more than the last, and at least the store's age in seconds. A plain
+ * counter would repeat after a disk rollback, and the leader would then answer this node's forwarded proposals with
+ * responses meant for the earlier run (H131). The unit is seconds because a store may keep only 32 bits.
  */
 export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCount'>, wallMs: number): number {
   const madeAtMs = storeCreatedAt(identity)
@@ -36,9 +37,9 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
 }
 
 /**
- * Returns a token that distinguishes this process from a clone with the same boot count. It consists of both clock
- * readings: the monotonic one has sub-microsecond resolution, and unlike random bytes they keep simulations
- * deterministic.
+ * Returns a token that distinguishes this process from a clone with the same boot count. It is made of the wall clock
+ * and the monotonic clock, whose sub-microsecond resolution makes a collision unlikely. Random bytes would make
+ * simulations nondeterministic.
  */
 export function makeIncarnationToken(clock: Clock): Uint8Array {
   return new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer)
@@ -75,16 +76,16 @@ export function bootstrapDigest(bootstrap: Configuration | null): string {
   const lines = bootstrap.members.map((member) => `${member.id} ${member.suffrage}\n`).sort()
   let hash = OFFSET_BASIS
   for (const character of lines.join('')) {
-    // Ids and suffrages are ASCII.
+    // Ids and suffrages are ASCII, so each character is one byte of hash input.
     hash = ((hash ^ BigInt(character.charCodeAt(0))) * PRIME) & MASK
   }
   return hash.toString(16).padStart(16, '0')
 }
 
 /**
- * Sent instead of the bootstrap digest in the hello of a node that has quarantined its corrupt data and is waiting to
- * be added. It differs from every real digest, so a node of any release that is waiting to bootstrap refuses the
- * sender. Members have no digest, so they accept it.
+ * Sent in the handshake, in place of the bootstrap list's digest, by a node that has quarantined its corrupt data and
+ * is waiting to be added again. It matches no real digest, so a node of any release that is waiting to bootstrap
+ * refuses the sender. Existing members have no digest to compare, so they accept the sender.
  */
 export const LOST_DATA = 'lost-data'
 
@@ -104,8 +105,8 @@ export function bootstrapNodeOf({ members }: Pick<Configuration, 'members'>): No
 }
 
 /**
- * Whether the bootstrapping node still has to add the listed members: it is the only voter, and never recorded the
- * bootstrap as complete.
+ * Whether the node that created the cluster still has to add the other members of the bootstrap list. That is the case
+ * if it is the only voter and never recorded the bootstrap as complete.
  */
 export function isStillBootstrapping(
   { bootstrapDigest: digest, nodeId }: StoreIdentity,
@@ -132,7 +133,8 @@ export function identityAtStart(
 ): StoreIdentity {
   const { id: nodeId, bootstrap, clusterId: given } = options
   const digest = bootstrapDigest(bootstrap)
-  // A joining node has no cluster id until it joins. The one in its options is only what it expects from peers.
+  // A joining node stores no cluster id until it has joined. Its `clusterId` option only says which cluster it expects
+  // its peers to be in.
   const clusterId = bootstrap === null ? '' : (given ?? digest)
   const isInitialMember = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
   if (identity === null) {
@@ -147,20 +149,21 @@ export function identityAtStart(
     if (digest !== storedDigest) throw bootstrapError(options, storedDigest, digest)
     return { ...identity, nodeId, bootCount }
   }
-  // A store that persists only the required fields has dropped the digest, so the bootstrapping node's nonce may be
-  // just an offer.
+  // A stored nonce (random cluster id) without a bootstrap digest normally means that the cluster exists. But some
+  // stores don't persist the optional digest, and there the creating node's nonce may be only a proposal.
   const isOffer = isInitialMember && identity.bootstrapDigest === undefined
   const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
   if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
-  // Bootstrap hasn't begun, so the list may still change and make another member the bootstrapping node. A nonce that
-  // may have been adopted is never offered again, or two clusters would look like one (H120).
+  // The cluster isn't created yet, so an edited bootstrap list may make another node its creator. Reuse the stored
+  // nonce (random cluster id) only if it can't already belong to a cluster, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
   const nonce = isInitialMember ? offered || makeId() : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
 }
 
 function checkOwner(identity: StoreIdentity, { id, clusterId }: FixedOptions): void {
-  // The stored votes belong to the other node. With two directories swapped, one id could vote twice in a term (H19).
+  // Refuse another node's store, which holds that node's votes. With two directories swapped, one id could vote twice
+  // in a term (H19).
   if (identity.nodeId !== undefined && identity.nodeId !== id) {
     throw identityError(
       `the store belongs to node '${identity.nodeId}' and the options say '${id}': use the directory of '${identity.nodeId}'`,

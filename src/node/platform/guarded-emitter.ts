@@ -7,7 +7,7 @@ type AnyListener = (...args: never[]) => unknown
 
 /** Emits like eventemitter3, but a listener's error goes to `onListenerError`. */
 export abstract class GuardedEmitter<Events extends object> extends EventEmitter<Events> {
-  /** One guard per listener, so that `off` finds what `on` added. */
+  /** Maps each listener to its error-catching wrapper, so that `off` can remove the wrapper that `on` added. */
   readonly #guards = new WeakMap<AnyListener, AnyListener>()
   readonly #originals = new WeakMap<AnyListener, AnyListener>()
 
@@ -63,7 +63,7 @@ export abstract class GuardedEmitter<Events extends object> extends EventEmitter
   }
 
   #guard<Listener extends AnyListener>(listener: Listener): Listener {
-    // eventemitter3 calls its own methods, so this may be a guard already.
+    // eventemitter3 calls its own methods internally, so `listener` may already be one of our error-catching wrappers.
     if (this.#originals.has(listener) || typeof listener !== 'function') return listener
     const held = this.#guards.get(listener)
     if (held !== undefined) return held as Listener

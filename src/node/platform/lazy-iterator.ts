@@ -1,5 +1,5 @@
-// An iterator that begins when its first value is requested, so that an iterable that is never used holds nothing. If it can't
-// begin, the first value rejects and the iterator ends.
+// An async iterator that creates its underlying iterator on the first `next()` call, so that an unused iterable holds
+// no resources. If the creation throws, that call rejects and the iterator ends.
 
 export class LazyIterator<T> implements AsyncIterator<T, undefined> {
   readonly #begin: () => AsyncIterator<T, undefined>

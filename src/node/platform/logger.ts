@@ -11,7 +11,7 @@ export function guardedLogger(logger: Logger): Logger {
     try {
       logger[level](fields, oneLine(message))
     } catch {
-      // There is nowhere to report it.
+      // Swallow the error: the logger itself has failed, so there is nowhere to report it.
     }
   }
   return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') }

@@ -73,7 +73,7 @@ export class ChunkBuffer {
   }
 }
 
-/** Joins pieces that have `length` bytes in total. */
+/** Concatenates `pieces` into one array. `length` must be their total size in bytes. */
 export function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
   const whole = new Uint8Array(length)
   let at = 0

@@ -7,20 +7,24 @@ interface Sources {
   readonly now: () => number
   /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: () => number
-  /** Ms since the machine was started, including sleep; null if `now` already includes sleep, or no source does. */
+  /**
+   * Returns the machine's uptime including sleep, in ms; null if `now` already includes sleep, or if the uptime is
+   * unavailable.
+   */
   readonly uptime: () => number | null
 }
 
 /** Forward jump of the wall clock relative to the monotonic clock that triggers an uptime check, in ms. */
 const GAINED_MS = 1_000
 
-/** Tolerance for uptime readings, which may be rounded to whole seconds. */
+/** Smallest uptime jump that counts as a sleep, in ms. Uptime readings may be rounded to whole seconds. */
 const ROUNDED_MS = 2_000
 
 /**
- * Returns a `now` function that includes sleep time. Uptime distinguishes a sleep from a wall clock adjustment, but is
- * too coarse and too expensive to read every time. The smaller of the two jumps is used, so that a lease promised to a
- * leader never ends early.
+ * Returns a monotonic `now` function that includes the time that the machine slept. When the wall clock jumps ahead,
+ * the system uptime shows whether that was a sleep or a clock adjustment; it is too coarse and expensive to read on
+ * every call. The smaller of the wall clock's and the uptime's jumps is added, so that a voter's promise not to vote
+ * during the leader's lease never ends early.
  */
 export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
   let sleptMs = 0
@@ -36,7 +40,8 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
       // like a sleep.
       const sleptNowMs = up === null ? 0 : Math.max(0, up - now() - upAheadMs)
       upAheadMs += sleptNowMs
-      // Whole milliseconds keep the time exact under fake timers, whose frozen clock can look like a sleep.
+      // Round down to whole milliseconds. In tests with fake timers, the frozen clock can look like a sleep, and a
+      // fraction would make their times inexact.
       if (sleptNowMs > ROUNDED_MS) sleptMs += Math.floor(Math.min(gainedMs, sleptNowMs))
     }
     return awakeMs + sleptMs
@@ -58,7 +63,7 @@ function uptimeByBinding(process: object): number | undefined {
       .binding('os')
       .getUptime({})
   } catch {
-    // Node's permission model refuses every binding.
+    // `process.binding` throws when Node's permission model is enabled, so the uptime is unavailable.
     return undefined
   }
 }

@@ -19,7 +19,10 @@ export class AppendedCalls {
     return this.#own.size + this.#scattered.size
   }
 
-  /** Adds a call that this node appended as the leader of `call.term`, after all earlier ones of that term. */
+  /**
+   * Tracks a call whose commands this node appended as the leader of `call.term`. Calls of one term must be added in
+   * index order.
+   */
   addOwn(call: ProposalCall): void {
     if (call.term !== this.#ownTerm) {
       for (let earlier = this.#own.shift(); earlier !== undefined; earlier = this.#own.shift()) {
@@ -32,7 +35,8 @@ export class AppendedCalls {
 
   /** Adds a call that was appended by another leader, or by this node in an earlier term. */
   addScattered(call: ProposalCall): void {
-    // Skip indexes that are already applied, or the call would never be removed.
+    // Register the call only under indexes that aren't applied yet. A registration under an applied index would never
+    // be removed.
     for (let index = call.nextIndex; index <= call.lastIndex; index++) {
       const held = this.#scattered.get(index)
       if (held === undefined) this.#scattered.set(index, [call])
@@ -67,8 +71,8 @@ export class AppendedCalls {
   }
 
   /**
-   * Rejects calls from earlier terms without waiting for their index. Terms never decrease along a log, so their
-   * entries after `index` must have been overwritten.
+   * Called when the first entry of a new term is applied at `index`. Rejects calls from earlier terms that are waiting
+   * for a later index: terms never decrease along a log, so their entries must have been overwritten.
    */
   #onTerm(index: LogIndex, term: Term): void {
     this.#appliedTerm = term

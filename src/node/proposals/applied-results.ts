@@ -13,7 +13,7 @@ type AppliedResult =
 export class AppliedResults {
   readonly #terms: Term[] = []
   readonly #results: unknown[] = []
-  /** The results of `#first..#last` are held; none when `#last` is below `#first`. */
+  /** First index whose result is stored; `#last` is the last. No results are stored when `#last` is below `#first`. */
   #first: LogIndex = 1
   #last: LogIndex = 0
 
@@ -36,7 +36,7 @@ export class AppliedResults {
     return { type: 'held', term: this.#terms[slot] ?? 0, result: this.#results[slot] }
   }
 
-  /** Drops all results once no forward is waiting for them. */
+  /** Drops all stored results. Called once no forwarded proposal is waiting for the leader's response. */
   clear(): void {
     for (let index = this.#first; index <= this.#last; index++) this.#results[index % APPLIED_RESULTS] = undefined
     this.#last = 0

@@ -34,8 +34,8 @@ export class Forwards {
   }
 
   /**
-   * Whether the open forwards plus `handed` pending ones fill the window. The leader tracks only `FORWARD_WINDOW`
-   * forward numbers.
+   * Whether no more proposals may be forwarded, counting the unanswered forwards plus `handed` batches that were
+   * submitted to the core. The leader tracks only `FORWARD_WINDOW` forward numbers.
    */
   isFull(handed: number): boolean {
     return this.#open.size + handed >= FORWARD_WINDOW
@@ -63,8 +63,8 @@ export class Forwards {
   }
 
   /**
-   * Closes a rejected forward that can be retried with another leader. Returns its term and its unsettled calls, which
-   * no node holds now.
+   * Stops tracking a forwarded batch that the leader rejected but that can be retried with another leader. Returns its
+   * term and its unsettled calls, whose commands aren't in any log.
    */
   takeBack(number: number): { readonly term: Term; readonly calls: readonly ProposalCall[] } {
     const forward = this.#close(number)
@@ -75,8 +75,8 @@ export class Forwards {
   }
 
   /**
-   * Whether a forward from a later term is in flight. Retrying this one would have to wait for it, and block all
-   * others.
+   * Whether a batch forwarded in a later term than batch `number` is still unanswered. If so, a retry of batch `number`
+   * would have to wait for that response, and would block all other proposals.
    */
   isFollowedInLaterTerm(number: number): boolean {
     const forward = this.#open.get(number)
@@ -84,8 +84,8 @@ export class Forwards {
   }
 
   /**
-   * Rejects the calls with the largest command, when the leader's size limit is lower than this node's. The others may
-   * still fit.
+   * Rejects the calls with the largest command in a forwarded batch that the leader refused as too large, because its
+   * size limit is lower than this node's. The batch's other calls may still fit.
    */
   refuseLargest(number: number): void {
     const sizes = (this.#open.get(number)?.calls ?? []).map((call) => ({ call, size: largestOf(call) }))
@@ -98,7 +98,7 @@ export class Forwards {
     return this.#open.size
   }
 
-  /** Rejects the calls of a forward that the leader didn't append and never will. */
+  /** Rejects the calls of a forwarded batch that the leader didn't append and never will. */
   refused(number: number, refusal: ProposeRefusal): void {
     const forward = this.#close(number)
     for (const call of forward?.calls ?? []) call.reject(refusalError(refusal))
@@ -106,8 +106,8 @@ export class Forwards {
   }
 
   /**
-   * Handles a term change. A forward is valid for one term, and is abandoned if it is still unanswered a heartbeat
-   * interval after that term ends.
+   * Handles a term change. A batch forwarded in an earlier term is abandoned if it is still unanswered one heartbeat
+   * interval later.
    */
   onTerm(currentTerm: Term): void {
     this.#currentTerm = currentTerm
@@ -117,7 +117,7 @@ export class Forwards {
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = null
       this.#abandonBefore(currentTerm)
-      // The term may have advanced again while the timer ran.
+      // Check again, because the term may have advanced further while the timer ran.
       this.onTerm(this.#currentTerm)
     })
   }
@@ -164,7 +164,7 @@ export class Forwards {
     return forward
   }
 
-  /** Waits for the call's entries, some or all of which may already be applied here. */
+  /** Tracks an appended call until its entries are applied on this node. Some or all of them may be applied already. */
   #await(call: ProposalCall): void {
     const { appliedIndex } = this.#runtime
     for (let index = call.firstIndex; index <= Math.min(call.lastIndex, appliedIndex); index++) {

@@ -35,7 +35,7 @@ export class Admission {
     return sizeBytes
   }
 
-  /** @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
+  /** Checks that a proposal of `sizeBytes` fits within the limits. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
   requireCapacity(sizeBytes: number, pendingCount: number): void {
     const { state, settings } = this.#runtime
     const { limits } = settings

@@ -14,17 +14,20 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 export interface ProposalOwner {
   readonly runtime: NodeRuntime
   readonly calls: PendingCalls
-  /** Null if metrics are off. */
+  /** Records proposal metrics; null if metrics are off. */
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
   /** Null if tracing is off. */
   readonly traces: Pick<ProposalTraces, 'begin'> | null
-  /** Called when the call is appended to a log, whose budget counts its bytes from then on. */
+  /**
+   * Called when the call's commands are appended to a log. From then on they count as log bytes rather than as queued
+   * bytes.
+   */
   placed(call: ProposalCall): void
   /** Called when the call settles, to release its bytes and its pending slot. */
   released(call: ProposalCall): void
 }
 
-/** The content of a proposal. */
+/** The encoded commands of one `propose` or `proposeMany` call, and their entry type. */
 export interface Proposal {
   readonly entryType: ProposedType
   readonly commands: readonly Uint8Array[]
@@ -41,7 +44,7 @@ export class ProposalCall extends PendingCall<unknown> {
   /** The encoded commands. Emptied once they are in a log, which then holds them. */
   commands: readonly Uint8Array[]
   readonly sizeBytes: number
-  /** Spans of the call's stages; null if the call isn't being recorded. */
+  /** The tracing spans of the call's stages; null if the call isn't being traced. */
   readonly trace: ProposalTrace | null
   readonly #owner: ProposalOwner
   /** Results collected so far. Null for a single-command call, which resolves directly with its result. */
@@ -77,12 +80,12 @@ export class ProposalCall extends PendingCall<unknown> {
     return this.firstIndex + this.commandCount - 1
   }
 
-  /** The call's first index that has no result yet. */
+  /** Log index of the call's first command that has no result yet. */
   get nextIndex(): LogIndex {
     return this.firstIndex + (this.#results?.length ?? 0)
   }
 
-  /** Marks the call as sent to the leader in the given forward. */
+  /** Marks the call as sent to the leader in the forwarded batch with this `number`. */
   forwarded(number: number): void {
     this.#stage = 'forwarded'
     this.trace?.taken()

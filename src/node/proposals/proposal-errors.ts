@@ -23,7 +23,10 @@ export function tooLarge(message: string): RaftError {
   return new RaftError('RAFT_TOO_LARGE', `${message}: make it smaller, split it, or raise the limit`)
 }
 
-/** Returns the error for a call that was held back during a leadership transfer and then overtaken by a later call. */
+/**
+ * Returns the error for a call that was held back during a leadership transfer, and can't be retried in order because
+ * the leader may have accepted a later call.
+ */
 export function overtakenError(): RaftError {
   return new RaftError(
     'RAFT_TRANSFERRING',
@@ -44,7 +47,8 @@ export function refusalError(refusal: ProposeRefusal): RaftError {
         'RAFT_NOT_LEADER',
         'the node that was asked does not lead any more: the command was not appended, propose it again',
       )
-    // The oversized commands were already rejected. The remaining ones can no longer be appended in order.
+    // In a batch refused as `tooLarge`, the oversized commands were already rejected separately. The remaining ones get
+    // this error when they can no longer be appended in order.
     case 'tooLarge':
     case 'reordered':
       return new NotLeaderError(

@@ -11,12 +11,13 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const TIMED_EVERY_MS = 10
 
 /**
- * The stages in order. They end when the proposal is, respectively: forwarded or appended, in the leader's log, on this
- * node's disk, known here to be committed, and applied here.
+ * The stages of a proposal, in order. `queue` ends when it is forwarded or appended, `append` when it is in the
+ * leader's log, `write` when it is on this node's disk, `commit` when this node knows that it is committed, and `apply`
+ * when this node has applied it.
  */
 const STAGES = ['queue', 'append', 'write', 'commit', 'apply'] as const
 
-/** The fields of a call that are read here. */
+/** The fields of a `ProposalCall` that are needed to time its stages. */
 interface TimedCall {
   readonly stage: ProposalStage
   /** Index of the call's last entry; known once the stage is `appended`. */
@@ -38,7 +39,8 @@ export class ProposalMeter {
 
   /** Starts timing an accepted call, if a sample is due. */
   began(call: TimedCall): void {
-    // The time of the last step is accurate enough, and avoids a clock read.
+    // Use the time of the core's last event to decide whether a sample is due. It is accurate enough, and avoids
+    // reading the clock.
     if (this.#call !== null || this.#runtime.state.now < this.#calledAt + TIMED_EVERY_MS) return
     this.#call = call
     this.#calledAt = this.#runtime.clock.now()
@@ -51,7 +53,8 @@ export class ProposalMeter {
     this.recordStages()
     const meter = this.#meter
     const endedAt = this.#runtime.clock.now()
-    // Missing stages were passed within the final turn, and took no measurable time.
+    // A stage without a recorded time was passed during the call's last event loop turn, so it counts as taking no
+    // time.
     const [taken = endedAt, appended = endedAt, written = endedAt, committed = endedAt] = this.#reachedAt
     this.#call = null
     const times = [taken - this.#calledAt, appended - taken, written - appended, committed - appended]
@@ -67,7 +70,10 @@ export class ProposalMeter {
     this.#meter.count('raft_proposals_failed_total', 1, { code: isRaftError(error) ? error.code : 'other' })
   }
 
-  /** Records the stages that the timed call has reached. Called once the core has processed the turn's events. */
+  /**
+   * Records which stages (such as appended or committed) the sampled proposal has reached. Called once the core has
+   * processed the turn's events.
+   */
   recordStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
     const { persistedIndex, commitIndex, now } = this.#runtime.state

@@ -5,7 +5,7 @@ import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Span, Spans } from '../options/spans.js'
 
-/** The parts of the core's state that are read here. */
+/** The parts of the core's state that are needed to tell which stage a traced proposal has reached. */
 type TracedState = Pick<CoreView, 'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'>
 
 /** Log position of the proposal's last entry. */
@@ -18,13 +18,16 @@ export class ProposalTrace {
   readonly #spans: Spans
   readonly #root: Span
   readonly #onPlaced: (trace: ProposalTrace) => void
-  /** The stages in progress. */
+  /** The open span of each proposal stage that is in progress. */
   readonly #stages = new Map<'queue' | 'append' | 'write' | 'commit' | 'apply', Span>()
   readonly #replicas = new Map<NodeId, Span>()
   #position: EntryPosition | null = null
   #isEnded = false
 
-  /** @param onPlaced - called when the proposal is in a log; the owner must call `advance` from then on */
+  /**
+   * @param onPlaced - called when the proposal has been appended to a log; from then on the caller must call `advance`
+   * to update the spans
+   */
   constructor(spans: Spans, whole: Span, onPlaced: (trace: ProposalTrace) => void) {
     this.#spans = spans
     this.#root = whole
@@ -78,7 +81,7 @@ export class ProposalTrace {
     return this.#replicas.size > 0
   }
 
-  /** The members that have yet to confirm the entry. */
+  /** The members that haven't yet acknowledged the proposal's log entry. */
   get awaited(): Iterable<NodeId> {
     return this.#replicas.keys()
   }

@@ -10,8 +10,8 @@ import { ProposalTrace } from './proposal-trace.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /**
- * Maximum number of appended proposals whose stages are tracked concurrently. Further ones only get their overall span
- * and the stages up to the append.
+ * Maximum number of appended proposals whose stages are traced at the same time. Beyond it, a proposal gets only its
+ * overall span and the spans of the stages up to the append.
  */
 const MAX_FOLLOWED = 1_024
 /** Maximum number of trace contexts sent with one forward. The leader doesn't trace the remaining calls. */
@@ -21,7 +21,7 @@ const MAX_PARENT_LENGTH = 256
 /** Maximum number of forwards for which received trace contexts are buffered. */
 const MAX_ARRIVED = 256
 
-/** The fields of a call that are read here. */
+/** The fields of a `ProposalCall` that are needed to send its trace context to the leader. */
 interface TracedCall {
   readonly trace: Pick<ProposalTrace, 'carrier'> | null
   readonly commandCount: number
@@ -34,12 +34,20 @@ export class ProposalTraces {
   readonly #spans: Spans
   /** Traces of proposals that are in a log and haven't finished. */
   readonly #followed = new Set<ProposalTrace>()
-  /** Finished traces that still have open replication spans. The oldest are dropped. */
+  /**
+   * Traces of finished proposals whose replication spans are still open, because a member hasn't acknowledged the
+   * entry. The oldest are dropped when there are too many.
+   */
   readonly #late = new Set<ProposalTrace>()
-  /** The members that `#late` traces are waiting for, with each one's matchIndex at the last check. */
+  /**
+   * The members that haven't yet acknowledged an entry traced in `#late`, with each one's matchIndex at the last check.
+   */
   readonly #awaited = new Map<NodeId, LogIndex>()
   #lateTerm: Term = 0
-  /** This leader's traces for other nodes' proposals, each with the index whose apply ends it. */
+  /**
+   * This leader's traces of proposals forwarded by other nodes. Each maps to a log index, and ends when that index is
+   * applied.
+   */
   readonly #forOthers = new Map<ProposalTrace, LogIndex>()
   /** Trace contexts for the forwards in the Output being processed, by forward number. */
   readonly #toSend = new Map<number, readonly Sent[]>()
@@ -57,7 +65,7 @@ export class ProposalTraces {
    */
   begin(commandCount: number, parent: Span | undefined): Span {
     const whole = this.#spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)
-    // Under load, most proposals aren't sampled.
+    // If the proposal isn't sampled, as is usual under load, skip the spans of its stages.
     if (whole.carrier === undefined) return whole
     const trace = this.#follow(whole)
     trace.queued()
@@ -123,7 +131,7 @@ export class ProposalTraces {
     const { currentTerm, progress } = this.#runtime.state
     this.#lateTerm = currentTerm
     this.#late.add(trace)
-    // Keep a peer's earlier matchIndex, because its progress since the last check may complete earlier traces.
+    // Don't overwrite a peer's recorded matchIndex, or the next check would miss progress that completes older traces.
     for (const peer of trace.awaited)
       if (!this.#awaited.has(peer)) this.#awaited.set(peer, progress.get(peer)?.matchIndex ?? 0)
     const [oldest] = this.#late
@@ -133,8 +141,8 @@ export class ProposalTraces {
   }
 
   /**
-   * Whether any `#late` trace may have progressed. While a member is down, a thousand traces may wait for it, and
-   * checking each on every turn would double the cost of a proposal.
+   * Whether any trace that is waiting for a member's acknowledgement may have progressed. While a member is down, a
+   * thousand traces may wait for it, and checking each of them on every turn would double the cost of a proposal.
    */
   #hasLateProgress(): boolean {
     if (this.#late.size === 0) return false
@@ -170,7 +178,10 @@ export class ProposalTraces {
       this.#runtime.send(to, { type: 'traceContext', term, boot, number, ...sent })
   }
 
-  /** Starts this leader's part of the traces of a forward that it has just answered. */
+  /**
+   * Starts the leader-side spans for a forwarded batch that this leader has just answered, as children of the sender's
+   * spans.
+   */
   #join(from: NodeId, answer: ProposeResponse): void {
     const key = keyOf(from, answer)
     const arrived = this.#arrived.get(key)

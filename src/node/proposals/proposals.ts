@@ -22,12 +22,12 @@ import { commandsOf, type Proposal, ProposalCall, type ProposalOwner } from './p
 import { Admission, forwardBytes } from './proposal-admission.js'
 import { fencedError, snapshotInstalledError, tooLarge, overtakenError } from './proposal-errors.js'
 
-/** Settled calls that the queue may still hold before it is swept. */
+/** Number of already settled calls that may remain in the queue before they are all removed in one pass. */
 const COMPACT_AFTER = 1_024
 
 /**
- * Rejection reasons that allow a retry, with another leader or after a delay. After `tooLarge`, all but the largest
- * calls are retried.
+ * Reasons for which a leader may reject a forwarded batch that is then retried, with another leader or after a delay.
+ * After `tooLarge`, only the calls other than the largest are retried.
  */
 const RETRYABLE_REFUSALS: ReadonlySet<ProposeRefusal> = new Set<ProposeRefusal>([
   'notLeader',
@@ -66,9 +66,12 @@ export class Proposals implements ProposalOwner, Component {
   #pendingCount = 0
   /** Set while the core rejects proposals because of a leadership transfer. */
   #isHeld = false
-  /** Set while anything forwarded to the leader would be lost. */
+  /** Set while the leader is unreachable, so that proposals stay queued instead of being forwarded and lost. */
   #isLeaderLost = false
-  /** Highest forward number that a leader accepted, or that was overtaken by this node's own append. */
+  /**
+   * Number of the latest forwarded batch that a leader accepted, or that preceded this node's own append as leader.
+   * Earlier batches can no longer be retried in order.
+   */
   #highestAccepted = 0
 
   constructor(runtime: NodeRuntime, context: ProposalsContext) {
@@ -118,8 +121,8 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /**
-   * Reserves capacity for a call that is queued in a session. With `isHeld`, skips the limit check, because the call
-   * was already admitted.
+   * Reserves capacity for a call that is queued in a session.
+   * @param isHeld - skips the limit check, for a call that was already admitted once
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE
    */
   reserve(sizeBytes: number, isHeld: boolean): void {
@@ -160,7 +163,7 @@ export class Proposals implements ProposalOwner, Component {
     return this.traces?.intercepts(from, message) ?? message.type === 'traceContext'
   }
 
-  /** Handles the core's output. */
+  /** Handles the proposal results in the core's output, and updates the traces. */
   onOutput(output: Output): void {
     this.traces?.advance()
     for (const result of output.results) this.onResult(result)
@@ -171,7 +174,8 @@ export class Proposals implements ProposalOwner, Component {
   onResult(result: ProposeResult): void {
     switch (result.type) {
       case 'appended':
-        // Forwards sent before this node became leader have now been overtaken, and can't be retried in order.
+        // This node has appended a proposal as leader, so batches that it forwarded earlier can no longer be retried
+        // without breaking call order.
         this.#onAccepted(this.runtime.state.forwardNumber)
         return this.#onAppended(this.#takeSubmitted(result.id), result.firstIndex, result.term)
       case 'forwarded': {
@@ -264,9 +268,9 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /**
-   * Dequeues all calls with the same entry type as the first. Plain commands and session entries go in separate
-   * batches, each in call order. Sessions maintain their own ordering, and alternating between the types would cost the
-   * core one event per call.
+   * Dequeues all calls with the same entry type (plain command or session entry) as the first, in call order.
+   * Reordering across the two types is safe because sessions maintain their own order, and alternating between them
+   * would cost the core one event per call.
    */
   #takeRun(): readonly ProposalCall[] {
     const calls: ProposalCall[] = []
@@ -297,7 +301,7 @@ export class Proposals implements ProposalOwner, Component {
     return false
   }
 
-  /** Takes as many whole calls as fit one message to the leader. */
+  /** Dequeues as many calls as fit in one message to the leader. A call is never split. */
   #takeForward(): readonly ProposalCall[] {
     const calls: ProposalCall[] = []
     const unfit: ProposalCall[] = []
@@ -305,7 +309,7 @@ export class Proposals implements ProposalOwner, Component {
     const waiting = this.#waiting
     const { maxMessageBytes } = this.runtime.options.transport
     let [count, bytes] = [0, 0]
-    // Calls that are rejected meanwhile must not change the queue being iterated.
+    // Swap in an empty queue during the loop, because rejecting a call may modify `#waiting`.
     this.#waiting = new Queue()
     for (; waiting.first !== undefined; waiting.shift()) {
       const call = waiting.first
@@ -327,7 +331,8 @@ export class Proposals implements ProposalOwner, Component {
     }
     this.#waiting = waiting
     this.#requeue(others)
-    // These calls were admitted while this node was the leader, and are too large to forward in one message.
+    // Reject the calls that are too large to forward in one message. They were accepted while this node was the leader
+    // and had no need to forward them.
     for (const call of unfit) {
       call.reject(
         tooLarge(`${call.commands.length} commands of ${call.sizeBytes} bytes don't fit one message to the leader`),
@@ -360,8 +365,9 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /**
-   * Moves the held-back calls to the front of the queue, and returns whether none remain held back. To preserve call
-   * order, this waits until no forward is open, and rejects the calls if that takes too long.
+   * Moves the calls that a leader rejected, and that await a retry, to the front of the queue. Returns whether none is
+   * left awaiting a retry. To preserve call order, they are moved only once every forwarded batch is answered, and are
+   * rejected if that takes too long.
    */
   #requeueRetries(): boolean {
     if (this.#retryQueue.isEmpty) return true

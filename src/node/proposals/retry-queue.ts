@@ -20,7 +20,7 @@ export class RetryQueue {
   readonly #runtime: NodeRuntime
   #refused: Refused[] = []
   #term: Term = 0
-  /** Heartbeat intervals since the last refusal. */
+  /** Number of heartbeat intervals since a leader last rejected a forwarded batch. */
   #intervals = 0
   #timer: Timer | undefined
 
@@ -32,7 +32,7 @@ export class RetryQueue {
     return this.#refused.length === 0
   }
 
-  /** Adds a forward that the leader of `term` rejected. */
+  /** Queues a forwarded batch for a retry after the leader of `term` rejected it. */
   add(refused: Refused, term: Term): void {
     this.#refused.push(refused)
     this.#term = Math.max(this.#term, term)
@@ -40,14 +40,14 @@ export class RetryQueue {
     this.#arm()
   }
 
-  /** Whether the calls have waited too long for the response to another forward. */
+  /** Whether the calls queued for a retry have waited too long for the leader to answer the other forwarded batches. */
   get isOverdue(): boolean {
     return this.#intervals >= MAX_WAIT_INTERVALS
   }
 
   /**
-   * Removes and returns the calls of forwards up to `number`, which were overtaken and can no longer be retried in
-   * order.
+   * Removes and returns the calls of the forwarded batches up to `number`. A later batch may already be in the log, so
+   * retrying them would break call order.
    */
   takeOvertaken(number: number): readonly ProposalCall[] {
     const overtaken = this.#refused.filter((refused) => refused.number <= number)
@@ -63,7 +63,7 @@ export class RetryQueue {
     return refused.flatMap(({ calls }) => calls)
   }
 
-  /** Starts the retry timer. The same leader is retried only after a heartbeat interval. */
+  /** Starts the retry timer. A batch is resent to the leader that rejected it only after a heartbeat interval. */
   #arm(): void {
     const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {

@@ -17,7 +17,10 @@ export class BackupReader {
     this.#buffer = new ChunkBuffer(backup, 'backup')
   }
 
-  /** Reads the header; called first. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
+  /**
+   * Reads the backup's header. Call it before `chunks`.
+   * @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; any error from the stream
+   */
   async header(): Promise<BackupHeader> {
     const preamble = await this.#peek(PREAMBLE_BYTES)
     this.#decoder.preamble(preamble)
@@ -26,7 +29,11 @@ export class BackupReader {
     return this.#decoder.header(payload)
   }
 
-  /** Reads the state. Only when this has ended is the state known to be complete and intact. @throws as `header` */
+  /**
+   * Yields the backed-up state in chunks. The state is known to be complete and intact only once the iteration has
+   * finished.
+   * @throws the same errors as `header()`
+   */
   async *chunks(): AsyncGenerator<Uint8Array> {
     for (;;) {
       const { type, payload } = await this.#next()

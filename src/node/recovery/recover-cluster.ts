@@ -85,8 +85,8 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
 }
 
 /**
- * Wraps a store error, whose advice to leave the node off doesn't apply here because there is no majority to continue
- * without it.
+ * Returns the error for a surviving node whose stores are unusable. It wraps the store's error, whose usual advice
+ * (leave this node off and let the majority continue) doesn't apply once the majority is lost.
  */
 function unusableSurvivorError(id: string, cause: RaftError): RaftError {
   return new RaftError(
@@ -97,18 +97,21 @@ function unusableSurvivorError(id: string, cause: RaftError): RaftError {
   )
 }
 
-/** What the stores of a survivor hold. */
+/** The state read from the stores of the surviving node that the cluster is recovered from. */
 interface Survivor {
   readonly found: RecoveredCluster
   readonly identity: StoreIdentity
   readonly currentTerm: Term
-  /** Log time of the last entry. */
+  /** Timestamp of the last entry, in log time (the replicated clock in log entries). */
   readonly lastTimestamp: number
-  /** The snapshot, if the log doesn't reach its end; else null. */
+  /** The snapshot's metadata if the snapshot supersedes the log, which doesn't reach its last entry; otherwise null. */
   readonly replacedBy: SnapshotMeta | null
 }
 
-/** Runs every check that startup would, because after the recovery no other survivor can be used instead. */
+/**
+ * Reads the surviving node's stores and runs every check that startup would. Damage must be found now, because once
+ * this node has taken over, no other survivor can be used instead.
+ */
 async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promise<Survivor> {
   const identity = identityOf(log, id)
   checkTerms(log)
@@ -118,7 +121,7 @@ async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promi
   const newest = log.configurations.at(-1)
   const configuration = newest === undefined ? (snapshot?.configuration ?? null) : storedConfiguration(newest)
   checkBeginning(log, configuration)
-  // As at startup: a log that doesn't reach the end of its snapshot restarts after the snapshot.
+  // As at startup, a log that doesn't reach the snapshot's last entry is discarded, and continues after the snapshot.
   const replacedBy = snapshot !== null && !holds(log, snapshot) ? snapshot : null
   const found = {
     clusterId: identity.clusterId,
@@ -157,7 +160,10 @@ async function intactSnapshot({ snapshotStore }: RaftStorage, log: RestoredLog):
   return await readThrough(snapshot).catch(nullWhereReplayed(log))
 }
 
-/** As at startup: a log that begins at 1 is replayed instead of a damaged snapshot. */
+/**
+ * Returns an error handler that ignores a damaged snapshot if the log still begins at index 1. As at startup, the whole
+ * log can then be replayed instead.
+ */
 function nullWhereReplayed(log: RestoredLog): (error: unknown) => null {
   return (error) => {
     if (isReplacedByLog(error, log)) return null

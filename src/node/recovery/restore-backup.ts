@@ -78,7 +78,8 @@ async function restore(
   const sink = await snapshotStore.create(meta)
   try {
     for await (const chunk of withoutSessions(reader.chunks())) await sink.write(chunk)
-    // This has no effect until the snapshot is committed: a boot count of 0 marks the stores as never started.
+    // Writing the identity first is safe: its boot count of 0 marks the stores as never started, so it has no effect
+    // until the snapshot is committed.
     await logStore.write({ identity, hardState: { currentTerm: meta.lastIncludedTerm, votedFor: null } })
     await sink.commit()
   } catch (error) {
@@ -88,7 +89,10 @@ async function restore(
   return meta
 }
 
-/** Builds the new cluster's initial state, with the backup's position and log time, and `member` as its only member. */
+/**
+ * Builds the new cluster's initial state, with the index, term and timestamp of the backup's last entry, and `member`
+ * as its only member.
+ */
 function beginningOf(backup: BackupHeader, { member, clusterId }: Target): Beginning {
   const { lastIncludedIndex, lastIncludedTerm, lastIncludedTimestamp } = backup.meta
   const storeId = makeStoreId(systemClock.wallTime(), randomId())

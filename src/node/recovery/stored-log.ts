@@ -9,7 +9,10 @@ import { CORRUPTION_ADVICE } from '../rules/failures.js'
 import { readConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry } from '../../core/types.js'
 
-/** Whether a damaged snapshot isn't needed: a log that begins at 1 was never reset or compacted, so it holds everything. */
+/**
+ * Whether `error` reports a damaged snapshot that the log can replace. A log that begins at index 1 was never reset or
+ * compacted, so replaying it rebuilds the whole state.
+ */
 export function isReplacedByLog(error: unknown, { firstIndex }: RestoredLog): error is RaftError {
   return isRaftError(error, 'RAFT_CORRUPTION') && firstIndex === 1
 }
@@ -110,7 +113,7 @@ export function positionOf({ lastIncludedIndex: index, lastIncludedTerm: term }:
   return { index, term }
 }
 
-/** The timestamp of the last entry, from which log time continues; 0 for an empty log. */
+/** Returns the last entry's timestamp, from which the cluster's replicated clock continues; 0 for an empty log. */
 export async function lastTimestamp(
   { logStore }: Pick<RaftStorage, 'logStore'>,
   { firstIndex, lastIndex }: RestoredLog,

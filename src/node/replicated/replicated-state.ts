@@ -22,7 +22,7 @@ interface ReplicatedStateParts {
 /** Largest encoded result that a session keeps. */
 const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
 
-/** The version of a state machine that declares none. */
+/** Default version, for a state machine without a `version` property. */
 const FIRST_VERSION = 1
 
 const NOTHING = new Uint8Array(0)
@@ -40,7 +40,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     this.apply = (command, context) => parts.stateMachine.apply(command, context)
   }
 
-  /** The newest version of its rules that the state machine can apply. */
+  /** The newest state machine version that this program supports. */
   get newestVersion(): number {
     return this.#parts.stateMachine.version ?? FIRST_VERSION
   }
@@ -77,7 +77,10 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return stateMachine.beforePropose(command, { version: this.#version })
   }
 
-  /** Returns the result of the state machine or, for an entry of a session, a `SessionReply`; or a promise of it. */
+  /**
+   * Applies a log entry. Returns the state machine's result for a command, or a `SessionReply` for a session entry;
+   * either may be a promise.
+   */
   applyEntry(entry: LogEntry): unknown {
     if (entry.type === 'command') return this.#applyCommand(entry, entry.data)
     if (entry.type === 'session') return this.#applySession(entry)
@@ -95,7 +98,10 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     this.#version = version
   }
 
-  /** @throws RaftError RAFT_VERSION if the state machine doesn't support the version that is active after `index` */
+  /**
+   * Checks that this program supports the state machine version that is active after `index`.
+   * @throws RaftError RAFT_VERSION if it doesn't
+   */
   #requireVersion(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw tooOldError({ version, newest: this.newestVersion, index })
   }
@@ -112,8 +118,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   }
 
   /**
-   * Streams the current sessions, followed by the state machine's chunks. The first of those is requested in this turn
-   * (H52).
+   * Streams a snapshot: the client sessions, followed by the state machine's chunks. The state machine's first chunk is
+   * requested in the same event loop turn, before another entry can be applied (H52).
    */
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
     const { stateMachine, rules } = this.#parts
@@ -144,7 +150,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   #keep(session: LiveSession, sequence: number, { index, term }: LogEntry, result: unknown): unknown {
     const { type, data } = encodeResult(this.#parts.resultCodec, result)
     const reply = this.#sessions.answered(session, { sequence, index, term, type, data })
-    // A caller waiting on this node still gets the unencodable result, as it would without a session.
+    // If the result can't be encoded, attach the raw value, so that a caller waiting on this node still gets it, as it
+    // would without a session.
     return type === 'unencodable' ? { ...reply, result } : reply
   }
 }

@@ -5,15 +5,15 @@ import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
-/** Byte 0 of each payload. */
+/** Format version, stored in the first byte of each session entry. */
 const VERSION = 1
 /** Header size: one byte each for the version, the kind and the id length. */
 const HEAD_BYTES = 3
 
-/** Longest id of a session, bytes of UTF-8. */
+/** Maximum length of a session id, in bytes of UTF-8. */
 const MAX_SESSION_ID_BYTES = 128
 
-/** Bytes that a session's command takes in the log, on top of the command and the id. */
+/** Fixed overhead of a session command in the log, in bytes, excluding the command itself and the session id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
 
 /** A session operation, as stored in the log. */

@@ -8,8 +8,8 @@ export interface SessionAnswer {
   readonly index: LogIndex
   readonly term: Term
   /**
-   * What `data` holds. `none`: nothing, the command returned undefined. `value`: the encoded result. `unencodable`: the reason, as
-   * UTF-8; the command did run.
+   * What `data` holds: nothing if the command returned undefined (`none`), the encoded result (`value`), or, if the
+   * command ran but its result couldn't be encoded, the reason as UTF-8 (`unencodable`).
    */
   readonly type: 'none' | 'value' | 'unencodable'
   readonly data: Uint8Array
@@ -20,7 +20,7 @@ export interface SessionRecord {
   /** Index of the entry that opened the session. */
   readonly openedAt: LogIndex
   readonly ttlMs: number
-  /** Log time of the session's last entry. */
+  /** When the session was last used: the timestamp of its latest log entry. */
   readonly activeAt: number
   /** The client no longer needs the results up to this sequence, and no command up to it runs any more. */
   readonly acknowledged: number
@@ -28,13 +28,13 @@ export interface SessionRecord {
   readonly lastSequence: number
   /** Results of the sequences above `acknowledged` that ran, ascending. */
   readonly answers: readonly SessionAnswer[]
-  /** Size of `answers`, as `answersBytes()` counts it. */
+  /** Approximate total size of the stored results in `answers`, in bytes, including per-result overhead. */
   readonly answersBytes: number
 }
 
 /**
- * The mutable form of a session. It is updated in place, because copying it per command would cost more than most
- * commands do.
+ * The mutable form of a session. It is updated in place, because copying it for each command would take longer than
+ * applying most commands.
  */
 export class LiveSession implements SessionRecord {
   readonly id: string
@@ -86,15 +86,15 @@ export class LiveSession implements SessionRecord {
 
 /** Rough size of a session in memory without its answers, in bytes. */
 const RECORD_BYTES = 256
-/** Rough size of an answer without its data, bytes. */
+/** Approximate memory overhead of a stored result, excluding its data, in bytes. */
 const ANSWER_BYTES = 64
 
-/** Returns the size that a session counts against the table's limit, in bytes. */
+/** Returns a session's approximate size, which counts against the session table's size limit, in bytes. */
 export function recordBytes(record: Pick<SessionRecord, 'answersBytes'>): number {
   return RECORD_BYTES + record.answersBytes
 }
 
-/** Size of the answers of one session, bytes. */
+/** Returns the approximate total size of a session's stored results, in bytes. */
 export function answersBytes(answers: readonly SessionAnswer[]): number {
   let bytes = 0
   for (const answer of answers) bytes += answerBytes(answer)

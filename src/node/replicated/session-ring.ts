@@ -24,13 +24,17 @@ export class SessionRing {
     return this.#links.get(id)?.session
   }
 
-  /** Returns a mutable session: the session itself, or a copy that replaces it if a snapshot has captured it. */
+  /**
+   * Returns a session that is safe to modify (copy-on-write). If a snapshot may still be reading the session, it is
+   * replaced by a copy, which is returned.
+   */
   editable(session: LiveSession): LiveSession {
     return this.#links.get(session.id)?.isCaptured === true ? this.set(session) : session
   }
 
   /**
-   * Stores a copy of the record, replacing the session with the same id or appending it to the ring. Returns the copy.
+   * Stores a copy of the record and returns the copy. It replaces the session with the same id; a new session goes last
+   * in the order of expiry checks.
    */
   set(record: SessionRecord): LiveSession {
     const session = new LiveSession(record)
@@ -59,7 +63,7 @@ export class SessionRing {
     if (this.#first === link) this.#first = link.next === link ? null : link.next
   }
 
-  /** Returns the least recently checked session, and moves it to the end of the ring. */
+  /** Returns the next session to check for expiry, and moves it to the end of the round-robin order. */
   rotate(): LiveSession | undefined {
     const first = this.#first
     if (first === null) return undefined

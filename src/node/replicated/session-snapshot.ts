@@ -9,7 +9,7 @@ import { encodeSessionId } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { isBytes, kindOf } from '../../values.js'
 
-/** "HRSTSESS" */
+/** Magic bytes that mark the start of the sessions in a snapshot: "HRSTSESS" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53)
 const VERSION = 1
 /** Header size in bytes: magic (8), version (1), session count (4). */
@@ -74,8 +74,8 @@ export async function takeSessions(pieces: ChunkBuffer): Promise<readonly Sessio
 }
 
 /**
- * Streams the encoded sessions followed by `chunks`. The first chunk is requested as soon as the iterator is created
- * (H52).
+ * Streams the encoded sessions followed by the state machine's `chunks`. The first of those chunks is requested as soon
+ * as the iterator is created, so that the state is captured before another entry is applied (H52).
  */
 export function prependSessions(
   records: readonly SessionRecord[],
@@ -97,9 +97,12 @@ export function prependSessions(
 class SessionsFirst implements AsyncIterator<Uint8Array> {
   readonly #records: readonly SessionRecord[]
   readonly #inner: AsyncIterator<Uint8Array>
-  /** A chunk that was requested but not passed on yet. */
+  /** The state machine's first chunk, which was requested in advance and is yielded after the sessions. */
   #first: Promise<IteratorResult<Uint8Array>> | null
-  /** The encoded sessions; null until it is known whether they are needed. */
+  /**
+   * Iterator over the encoded sessions that precede the state; null until it is known whether the snapshot needs a
+   * session header.
+   */
   #head: Iterator<Uint8Array, undefined> | null = null
 
   constructor(
@@ -135,7 +138,10 @@ class SessionsFirst implements AsyncIterator<Uint8Array> {
   }
 }
 
-/** Strips the sessions from a snapshot, because a new cluster has different clients. @throws as `takeSessions` */
+/**
+ * Strips the client sessions from a snapshot, because a new cluster has different clients.
+ * @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; any error from the stream
+ */
 export async function* withoutSessions(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const pieces = new ChunkBuffer(chunks, 'the snapshot')
   try {
@@ -153,7 +159,7 @@ async function take(pieces: ChunkBuffer, length: number): Promise<Uint8Array> {
       `the snapshot ends ${length - pieces.heldBytes} bytes before its sessions do`,
     )
   }
-  // A view is enough: ids and answers are copied out of it below.
+  // There is no need to copy these bytes, because the decoder copies the session ids and results out of them.
   const bytes = pieces.peek(length)
   pieces.drop(length)
   return bytes

@@ -1,6 +1,6 @@
 // The cluster's session table (§8), part of the replicated state. Only log entries change it, so it is the same on
-// every node. It decides whether a command runs, gets its original result, or is rejected; no command runs twice. Its
-// limits are constants of the format, and its only clock is log time.
+// every node. It decides whether a command runs, gets its original result, or is rejected; no command runs twice. To
+// stay deterministic, it uses fixed limits, and entry timestamps as its only clock.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import type { SessionEntry } from './session-entry.js'
@@ -16,7 +16,10 @@ export const MAX_ANSWER_BYTES: number = 1024 * 1024
  * results.
  */
 export const MAX_TABLE_BYTES: number = 64 * 1024 * 1024
-/** Number of sessions checked for expiry per entry, and when the table is full. */
+/**
+ * Number of sessions checked for expiry each time a session entry is applied. `SWEPT_WHEN_FULL` is the number checked
+ * when the session table is full.
+ */
 const SWEPT_PER_ENTRY = 2
 const SWEPT_WHEN_FULL = 64
 
@@ -45,7 +48,7 @@ export type SessionReply =
 
 type Command = Extract<SessionEntry, { readonly type: 'command' }>
 
-/** The decision for a command: run it, or reply immediately. */
+/** The session table's decision on a command: run it, or reply with a stored result or a refusal. */
 export type CommandVerdict = { readonly type: 'run'; readonly session: LiveSession } | SessionReply
 
 type SessionTableRules = Pick<NodeRules, 'isSessionExpired' | 'isSessionAnswerKept'>
@@ -89,7 +92,7 @@ export class SessionTable {
     return { type: 'closed' }
   }
 
-  /** Decides whether a command runs. */
+  /** Decides whether a session's command runs, gets its stored result because it is a duplicate, or is refused. */
   decide({ timestamp }: LogEntry, command: Command): CommandVerdict {
     const { id, openedAt, sequence } = command
     this.#sweep(timestamp)
@@ -116,7 +119,9 @@ export class SessionTable {
     return { type: 'answered', answer }
   }
 
-  /** Returns all sessions in ring order, unaffected by later changes. */
+  /**
+   * Returns all sessions for a snapshot, in the order of their expiry checks. Later changes don't affect the result.
+   */
   capture(): readonly SessionRecord[] {
     return this.#sessions.capture()
   }
@@ -147,14 +152,15 @@ export class SessionTable {
     for (let count = 0; count < SWEPT_PER_ENTRY; count++) this.#sweepNext(timestamp)
   }
 
-  /** Checks the next session in the ring, and deletes it if it has expired. */
+  /** Checks the next session in round-robin order, and deletes it if it has expired. */
   #sweepNext(timestamp: number): void {
     const record = this.#sessions.rotate()
     if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
   }
 
   /**
-   * Adds a session. It takes over the ring position of an expired session with the same id that hasn't been swept yet.
+   * Adds a session. If an expired session with the same id hasn't been deleted yet, the new one replaces it and takes
+   * its place in the order of expiry checks.
    */
   #add(record: SessionRecord): LiveSession {
     const before = this.#sessions.get(record.id)

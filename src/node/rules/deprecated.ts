@@ -1,7 +1,8 @@
-// The former names of `helios-raft`. They are translated here, so the rest of the code knows only the current ones.
+// Translates between the deprecated and the current names in the `helios-raft` API, so that the rest of the code uses
+// only the current ones.
 //
-// A status may come from an older release, which has only the former names, or from an older program that copied one and
-// changed a field. So when it is read, the former name wins.
+// When a status is read, the deprecated field wins. The status may come from an older release, which sets only that
+// field, or from an older program that copied a status and changed only that field.
 
 interface CurrentStatus {
   readonly bootstrapId?: string | undefined
@@ -13,7 +14,10 @@ interface FormerStatus {
   readonly lossesBorne?: number | null | undefined
 }
 
-/** Adds the former names in place: `status()` is called too often to copy its result. */
+/**
+ * Adds the deprecated field names to a status. Modifies it in place, because `status()` is called too often to copy its
+ * result.
+ */
 export function addDeprecatedStatus<Status extends CurrentStatus>(status: Status): Status & FormerStatus {
   const former = status as { -readonly [Name in keyof FormerStatus]?: FormerStatus[Name] }
   former.foundingId = status.bootstrapId ?? ''

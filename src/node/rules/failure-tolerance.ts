@@ -2,9 +2,9 @@
 // calculation.
 
 /**
- * Returns how many more voters may fail before those for which `counts` is true are no longer a majority; negative if
- * they already aren't.
+ * Returns how many more voters may fail before the majority is lost; negative if it is lost already.
  * @param voters - the incoming or the outgoing voters of a configuration
+ * @param counts - whether a voter counts as available
  */
 export function failureTolerance<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): number {
   return voters.filter(counts).length - (Math.floor(voters.length / 2) + 1)

@@ -56,7 +56,7 @@ export function systemCodeOf(failure: RaftError): string | null {
   for (let depth = 0; isError(at) && depth < MAX_CAUSES; depth++, at = at.cause) {
     const { code } = at as { readonly code?: unknown }
     if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code
-    // LevelDB passes on only the system's error text.
+    // LevelDB errors carry only the operating system's message and not its code, so match the text.
     if (/no space left on device/i.test(at.message)) return 'ENOSPC'
   }
   return null

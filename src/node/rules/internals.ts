@@ -11,7 +11,10 @@ import type { NodeRules } from './node-rules.js'
 /** Key of `Internals` in the options of a RaftNode. */
 export const INTERNALS: unique symbol = Symbol.for('helios-raft/internals')
 
-/** The state of the LogWriter when it is given an Output. */
+/**
+ * The state of the `LogWriter` when it receives the core's output, which determines whether responses must wait for a
+ * write.
+ */
 export interface WriterPosition {
   /** Whether the Output has entries or a hard state to write. */
   readonly writes: boolean
@@ -43,7 +46,10 @@ export interface Internals {
   readonly nodeRules?: Partial<NodeRules> | undefined
   /** Called at each start. Returns the core that runs in place of the real one, and may alter its events and Outputs. */
   readonly wrapCore?: ((core: SteppedCore, options: CoreOptions) => SteppedCore) | undefined
-  /** Whether an Output's `messagesAfterPersist` wait for a write (H111). @defaultValue `writes || hasEarlierWrites` */
+  /**
+   * Overrides whether the core's `messagesAfterPersist` are held until a write is durable (H111).
+   * @defaultValue `writes || hasEarlierWrites`
+   */
   readonly answersWait?: ((position: WriterPosition) => boolean) | undefined
   /**
    * Called before the core is created. Together with the events that `observe` sees, this is enough to replay the run.
@@ -54,7 +60,10 @@ export interface Internals {
    * Must not modify the Output.
    */
   readonly observe?: ((state: CoreView, event: CoreEvent | null, output: Output | null) => void) | undefined
-  /** Called when the current Output is dispatched or turns out to be empty. The next event starts a new one. */
+  /**
+   * Called when the `Output` that the core has accumulated is dispatched, or turns out to be empty. The next event
+   * starts a new `Output`.
+   */
   readonly observeHandOut?: ((state: CoreView) => void) | undefined
   /** Called when the core throws while stepping `event`, with the Output that it was given. The node then stops. */
   readonly observeFailure?: ((event: CoreEvent, output: Output) => void) | undefined
@@ -63,12 +72,12 @@ export interface Internals {
 /** The hooks that observe everything needed to replay a core's run. */
 export type CoreObserver = Pick<Internals, 'observeStart' | 'observe' | 'observeHandOut' | 'observeFailure'>
 
-/** The internals in the options, if there are any. */
+/** Returns the test hooks passed in the options under the `INTERNALS` symbol; an empty object if there are none. */
 export function internalsOf(options: object): Internals {
   return (options as { readonly [INTERNALS]?: Internals })[INTERNALS] ?? {}
 }
 
-/** Adds an observer, which is called after those in `internals`. */
+/** Returns a copy of `internals` whose hooks also call `observer`, after any existing observers. */
 export function watchedBy(internals: Internals, observer: CoreObserver): Internals {
   return {
     ...internals,

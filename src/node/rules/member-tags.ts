@@ -15,13 +15,16 @@ export interface MemberTags {
   readonly states?: string | undefined
 }
 
-/** The stored names, after `helios.`. Like the values below, they are a format that every release reads. */
+/**
+ * The metadata keys of the member tags, without their `helios.` prefix. Every release reads these keys and the values
+ * below, so they must not change.
+ */
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 
 /**
- * Parses a member's tags; null if it has none. Unknown values from a later release are treated as the least demanding
- * ones.
+ * Parses the tags in a member's metadata; null if it has none. Unknown values from a later release get conservative
+ * defaults: never vote, and no leadership preference.
  */
 export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): MemberTags | null {
   const [votes, zone, leads, voters, states] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)

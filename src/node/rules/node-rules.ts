@@ -5,23 +5,26 @@ import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
 
-/** Why a call ends early. `innerCall` means that the `apply` that made the call is hung, and may be waiting for it. */
+/**
+ * Why a call ends early. `innerCall` means that the call was made from inside an `apply` that is now hung, possibly
+ * because it is awaiting that call.
+ */
 export type EndReason = 'timeout' | 'aborted' | 'stopped' | 'innerCall'
 
 /** The stage that a proposal has reached. */
 export type ProposalStage =
-  /** Queued locally; no leader has seen it. */
+  /** The proposal is queued on this node, and no leader has seen it. */
   | 'waiting'
-  /** Sent to the leader, which may have appended it. */
+  /** The proposal was sent to the leader, which may have appended it. */
   | 'forwarded'
-  /** In a log, at a known index and term. */
+  /** The proposal was appended to the leader's log, at a known index and term. */
   | 'appended'
 
 /** The applier's current activity. */
 export interface ApplierWork {
   /** The state machine returned a promise for an entry, and it hasn't settled. */
   readonly isApplying: boolean
-  /** Entries are being read from the store. */
+  /** Whether the next entries to apply are being read from the log store. */
   readonly isFetching: boolean
   /** The state machine is preparing a snapshot. */
   readonly isHeld: boolean
@@ -39,9 +42,15 @@ export interface NodeRules {
   isOwnEntry(callTerm: Term, entryTerm: Term): boolean
   /** Outcome of a proposal that ends before its result is known: `rejected` only if no leader has seen it (H36). */
   outcomeOfEnded(stage: ProposalStage): 'rejected' | 'unknown'
-  /** Whether calls are ended for this reason. Always true, so that no promise stays pending forever (H101). */
+  /**
+   * Whether a pending call is rejected when `reason` (such as a timeout or shutdown) occurs. Always true outside tests,
+   * so that no promise stays pending forever (H101).
+   */
   ends(reason: EndReason): boolean
-  /** Whether to keep the results of applied entries: one of them may belong to a forward without an answer (H116). */
+  /**
+   * Whether to keep the results of applied entries, because one may belong to a forwarded proposal that the leader
+   * hasn't answered yet (H116).
+   */
   keepsResults(openForwards: number): boolean
   /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
@@ -49,45 +58,62 @@ export interface NodeRules {
   applicable(commitIndex: LogIndex, persistedIndex: LogIndex): LogIndex
   /** Whether an entry may be applied now: one at a time, never during a query or a checkpoint (H52, H76, H130). */
   mayApply(work: ApplierWork): boolean
-  /** Whether a query may run now: between two applies, without holding up the next one forever (H130). */
+  /**
+   * Whether a read query may start now. Queries run only between two applies, and must not starve the next apply
+   * (H130).
+   */
   mayQuery(work: ApplierWork, isCaughtUp: boolean): boolean
   /** Whether to abandon a snapshot because the state machine has produced no chunk for `waitedMs`. */
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
   /** The last index that may be compacted after a snapshot. The log keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
-  /** Whether to send a range of entries. `isCurrent`: it was requested in the current term and replication session (H98, H128). */
+  /**
+   * Whether a queued range of entries may still be sent to a peer. `isCurrent` means that the leader's term and its
+   * replication session with that peer haven't changed since the range was requested (H98, H128).
+   */
   maySendRange(isCurrent: boolean): boolean
-  /** Whether a message with `entryCount` entries is full. An empty message always takes an entry (H124). */
+  /**
+   * Whether an AppendEntries message with `entryCount` entries is full. An empty message is never full, so that even an
+   * oversized entry gets sent (H124).
+   */
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
   /**
    * Whether to probe a peer before sending entries speculatively or resending them. `isCostly` means that they are
    * large (H93).
    */
   asksFirst(isCostly: boolean): boolean
-  /** Whether a peer's store is the one that the member with its id was added with (H19, H112). */
+  /** Whether the store id that a peer presents is the one recorded when that member was added (H19, H112). */
   isMembersStore(expected: string, said: string): boolean
-  /** Whether the store of a peer in the bootstrap list belongs to no cluster yet, by the nonce in its hello. */
+  /**
+   * Whether a peer's store belongs to no cluster yet, judging by the cluster nonce (random id) in the peer's handshake.
+   */
   isEmptyStore(nonce: string): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
   checksForOriginal(): boolean
-  /** Whether a second process on the store of a member is refused while the first is connected and answers (H19). */
+  /**
+   * Whether to refuse a second process that uses a member's store while the first process is still connected and
+   * responding (H19).
+   */
   keepsToEarlierRun(): boolean
-  /** Whether a session that has had no entry for `idleMs` of log time has expired (H72). */
+  /** Whether a session that has been unused for `idleMs`, measured by log entry timestamps, has expired (H72). */
   isSessionExpired(idleMs: number, ttlMs: number): boolean
   /** Whether the result of a session's command is kept until the client acknowledges it (§8). */
   isSessionAnswerKept(): boolean
   /** Whether a snapshot holds the sessions too (H51). */
   keepsSessionsInSnapshots(): boolean
   /**
-   * The state machine version after a configuration entry. It changes at that entry on every node, and never because of
-   * an uncommitted one.
+   * Returns the state machine version that is active once this configuration entry is applied. Every node switches at
+   * the same entry, and an uncommitted entry never causes a switch.
    */
   versionAfter(entry: Pick<LogEntry, 'data'>): number
-  /** Version of the state machine after a snapshot, which replaces the entry that raised it. */
+  /**
+   * Returns the state machine version that is active after restoring a snapshot. It comes from the snapshot's
+   * configuration, because the entry that set the version is never applied on this node.
+   */
   versionOfSnapshot(configuration: Configuration): number
   /** The sequence of a session's command on a given attempt. It is the same on every attempt (H114). */
   sequenceOfAttempt(sequence: number, attempt: number): number
-  /** Whether the stores stay open until the write in progress has finished (H109). */
+  /** Whether shutdown waits for the write in progress before closing the stores (H109). */
   awaitsWrites(): boolean
 }
 

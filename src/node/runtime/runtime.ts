@@ -13,8 +13,8 @@ import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
 /**
- * The interface given to every component and its parts. Constructors may read only the first five members, because
- * other components are still being created.
+ * The interface through which every component reaches the rest of the node. Constructors may read only `options`,
+ * `clock`, `settings`, `rules` and `state`, because other components are still being created.
  */
 export interface NodeRuntime {
   readonly options: RunningOptions
@@ -40,7 +40,7 @@ export interface NodeRuntime {
   send(to: NodeId, message: OutboundMessage): void
   /** Fails the node: closes every component and ends every call. Only the first failure has an effect. */
   fail(error: RaftError): void
-  /** Creates an error that names the leader, if this node knows it. */
+  /** Creates a `NotLeaderError` that includes the current leader, if this node knows it. */
   notLeader(message: string): NotLeaderError
 }
 
@@ -50,7 +50,10 @@ export interface CallsRuntime extends NodeRuntime {
   readonly isBootstrapping: boolean
   /** Describes what this node is waiting for, as `status()` reports it. */
   explain(): string | null
-  /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
+  /**
+   * Returns the last refused handshake from a node claiming the id `peer`, if it happened within `withinMs`; otherwise
+   * null.
+   */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
   /** Called when a read is ready to run as soon as no apply is in progress. */
   onReadDue(): void
@@ -70,16 +73,19 @@ export interface LogRuntime extends NodeRuntime {
   onApplied(index: LogIndex, term: Term, result: unknown): void
   /** Called at the end of a time slice in which entries up to `index` were applied. */
   onAppliedBatch(index: LogIndex): void
-  /** Called when no entry has been applied for too long. */
+  /** Called when an entry has been waiting too long to be applied. */
   onApplyStalled(): void
   /** Called between two applies. The next apply waits for the promise, which never rejects; null if it doesn't have to wait. */
   checkpoint(): Promise<void> | null
 }
 
-/** Queries that wait for an index to be applied. */
+/** Read queries that are each waiting for a log index to be applied before they can run. */
 interface DueQueries {
   isDue(appliedIndex: LogIndex): boolean
-  /** Runs the queries that are due. Returns the promises of those still running after this turn. */
+  /**
+   * Runs the read queries whose index has been applied. Returns a promise for each query that is still running after
+   * this turn.
+   */
   runDue(appliedIndex: LogIndex): readonly Promise<unknown>[]
 }
 
@@ -169,9 +175,15 @@ export interface RunningOptions extends FixedOptions {
 /** An event without its timestamps, which are read when the core is stepped. */
 export type InboxItem =
   | UnstampedEvent<Exclude<CoreEvent, ProposeEvent | ReadEvent>>
-  /** Signals that proposals are waiting. The batch is chosen when this item is processed. */
+  /**
+   * Signals that proposals are queued. They are collected into a batch only when the event loop processes this inbox
+   * item.
+   */
   | { readonly type: 'proposals' }
   | { readonly type: 'reads' }
 
-/** Pushed when proposals are waiting. It is one shared object, because nearly every call of a client pushes it. */
+/**
+ * The inbox item that signals queued proposals. It is a shared constant to avoid an allocation on nearly every client
+ * call.
+ */
 export const PROPOSALS_WAIT: InboxItem = Object.freeze({ type: 'proposals' })

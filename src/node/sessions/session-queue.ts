@@ -78,8 +78,9 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Shortens the resend timeout while the session closes. The process may be about to exit, so a lost forward must not
-   * delay the last steps. The timeout doubles with each attempt, so that a response can still arrive over a slow link.
+   * Shortens the resend timeout while the session closes. The process may be about to exit, so a proposal lost on its
+   * way to the leader must not delay the last calls. The timeout doubles with each attempt, so that a response can
+   * still arrive over a slow link.
    */
   hurry(): void {
     this.#hurriedMs ??= this.#runtime.settings.heartbeatIntervalMs
@@ -90,9 +91,9 @@ export class SessionQueue implements SessionStepOwner {
     if (step.isReserved) this.#unreserve(step)
     else if (this.#sent.length === 0) return
     else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
-      // Abandon the proposal in progress. Either all of its calls have settled, and it shouldn't block the next steps.
-      // Or no leader has seen it and this call was reported as `rejected`, so the others must be resent without its
-      // commands.
+      // Abandon the proposal in progress in two cases. If all of its calls have settled, it shouldn't block later
+      // calls. If no leader has seen it, the call that just ended was reported as `rejected`, so the remaining calls
+      // must be resent without that call's commands.
       this.#abandon()
     }
   }
@@ -104,7 +105,7 @@ export class SessionQueue implements SessionStepOwner {
     if (first === undefined) return
     this.#sent = steps
     const { ifTerm } = first.plan
-    // The shared proposal spans appear once, under the first sampled step.
+    // Several calls share this proposal, so attach its spans only once, to the first call that is being traced.
     const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
@@ -210,7 +211,7 @@ export class SessionQueue implements SessionStepOwner {
     } else if (this.#isFinal(failure)) {
       for (const step of steps) step.giveUp(failure)
     } else if (steps.length > 0) {
-      // A smaller proposal may still fit.
+      // After RAFT_OVERLOADED, retry one call at a time, because a smaller proposal may still be accepted.
       this.#oneByOne = isRaftError(failure, 'RAFT_OVERLOADED')
       this.#requeue(steps)
       this.#retryLater()
@@ -228,7 +229,7 @@ export class SessionQueue implements SessionStepOwner {
     return steps
   }
 
-  /** Whether another attempt would fail in the same way. */
+  /** Whether `error` is permanent, so that retrying the proposal is pointless. */
   #isFinal(error: RaftError): boolean {
     if (isRaftError(error, 'RAFT_STOPPED')) return true
     if (isRaftError(error, 'RAFT_NOT_LEADER')) return !this.#runtime.options.forwardProposals

@@ -9,7 +9,7 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pend
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 
-/** What a step needs from its queue. */
+/** What a `SessionStep` (one call on a session) needs from the `SessionQueue` that owns it. */
 export interface SessionStepOwner {
   readonly calls: PendingCalls
   /** Whether this node knows no leader. */
@@ -19,7 +19,7 @@ export interface SessionStepOwner {
   released(step: SessionStep): void
 }
 
-/** What a call puts into the log, and how it interprets the replies. */
+/** Describes one call on a session: the entries that it appends to the log, and how their replies become its result. */
 export interface SessionStepPlan {
   /** Names the call in errors. */
   readonly what: string
@@ -36,7 +36,10 @@ export interface SessionStepPlan {
   entries(attempt: number): readonly Uint8Array[]
   /** Whether the acknowledgement has advanced since the entries were last encoded. */
   hasNewAcknowledgement(): boolean
-  /** @param replies - one for each entry, none of them refused */
+  /**
+   * Converts the session table's replies into the call's result.
+   * @param replies - one for each entry; none of them is a refusal
+   */
   resultOf(replies: readonly SessionReply[]): unknown
   /** Called when the call ends: it was answered, it will never run, or its outcome is unknown. */
   onEnd(end: 'answered' | 'rejected' | 'unknown'): void
@@ -46,13 +49,13 @@ export interface SessionStepPlan {
 interface ErrorOutcome {
   readonly isInDoubt: boolean
   readonly cause: unknown
-  /** @defaultValue what the code implies */
+  /** Whether the call may be retried. @defaultValue the default for the error's code */
   readonly retryable?: boolean
 }
 
 export class SessionStep extends PendingCall<unknown> {
   readonly plan: SessionStepPlan
-  /** Whether the step is queued and has capacity reserved. */
+  /** Whether this session call is queued and has reserved its share of the node's proposal limits. */
   isReserved = false
   readonly #owner: SessionStepOwner
   /** Whether an earlier attempt may have reached a log. */
@@ -68,13 +71,13 @@ export class SessionStep extends PendingCall<unknown> {
     this.plan = plan
   }
 
-  /** The entries of the next attempt. */
+  /** Counts a new attempt to propose this call, and returns its encoded log entries. */
   entries(): readonly Uint8Array[] {
     this.#attempts += 1
     return this.plan.entries(this.#attempts)
   }
 
-  /** Records that the step is part of this proposal. */
+  /** Records that this session call was submitted as part of the proposal `attempt`. */
   sent(attempt: ProposalCall): void {
     this.#attempt = attempt
   }
@@ -97,8 +100,9 @@ export class SessionStep extends PendingCall<unknown> {
   }
 
   /**
-   * Handles the replies to the step's entries. Returns true to request a resend, when the session's result limit was
-   * hit and a newer acknowledgement would free capacity.
+   * Handles the session table's replies to this call's entries. Returns true if the call should be resent: it was
+   * refused because the session stores too many results, and a resend would acknowledge some of them, which frees
+   * space.
    */
   onReplies(proposed: readonly Proposed<unknown>[]): boolean {
     const replies = proposed.map(({ result }) => result as SessionReply)
@@ -155,7 +159,8 @@ export class SessionStep extends PendingCall<unknown> {
       this.resolve(result)
     } catch (error) {
       const isKnown = isRaftError(error, 'RAFT_INVALID_OPTION')
-      // A result that wasn't kept is lost, so this error is final. One that can't be decoded may be requested again.
+      // If the result couldn't be encoded, it was never stored, so the call counts as answered. If it only failed to
+      // decode here, the outcome is `unknown`, so that a retry can fetch the result again.
       this.plan.onEnd(isKnown ? 'answered' : 'unknown')
       const text = `${this.plan.what} was applied, but the resultCodec can't decode its result: ${textOf(error)}`
       super.reject(isKnown ? error : this.#errorOf('RAFT_INVALID_OPTION', text, { isInDoubt: true, cause: error }))
@@ -175,7 +180,8 @@ export class SessionStep extends PendingCall<unknown> {
       outcome,
       cause,
       retryable,
-      // A command that definitely didn't run needs no sequence: it can be proposed as a new one.
+      // Include the sequence number for a retry only if the outcome is unknown. A command that definitely didn't run
+      // can be proposed as a new one.
       ...(sequence === null || !isInDoubt ? {} : { sequence }),
     })
   }

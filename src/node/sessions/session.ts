@@ -20,7 +20,10 @@ import type { SessionQueue } from './session-queue.js'
 import type { SessionAnswer } from '../replicated/session-record.js'
 import { MAX_ANSWERS, type SessionReply } from '../replicated/session-table.js'
 
-/** Maximum number of settled sequences remembered while a lower one is still in doubt. */
+/**
+ * Maximum number of finished sequence numbers remembered while they can't be acknowledged, because the outcome of a
+ * lower one is still unknown.
+ */
 const MAX_SETTLED_SEQUENCES = 65_536
 
 /**
@@ -183,7 +186,8 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
       const openedAt = this.openedAt
-      // Never acknowledge this sequence itself, because a retried command still needs its result.
+      // Acknowledge only sequence numbers below this command's own. Otherwise a retry would make the cluster discard
+      // the very result that it asks for.
       const acknowledged = Math.min(this.#acknowledged, sequence - 1)
       sentAcknowledged = acknowledged
       return encodeSessionEntry({ type: 'command', id: this.id, openedAt, sequence, acknowledged, command })
@@ -225,7 +229,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     return first
   }
 
-  /** Acknowledges everything before the first sequence that isn't settled. */
+  /** Acknowledges all consecutive sequence numbers whose calls have finished, stopping at the first one that hasn't. */
   #advanceAcknowledged(): void {
     while (this.#settled.delete(this.#acknowledged + 1)) this.#acknowledged += 1
   }

@@ -21,7 +21,7 @@ export class Sessions {
     this.#runId = `${storeId}.${bootCount}`
   }
 
-  /** @throws RaftError */
+  /** Opens or resumes a session. @throws RaftError if the request is refused or fails */
   async open(
     { id: wanted, openedAt, ttlMs, forgetAbandonedCalls, ...call }: ResolvedSessionOptions,
     encode: (commands: readonly unknown[]) => Uint8Array[],

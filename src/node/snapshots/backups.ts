@@ -33,7 +33,7 @@ export class Backups {
     this.#context = context
   }
 
-  /** @throws RaftError RAFT_OVERLOADED */
+  /** Starts a backup. @throws RaftError RAFT_OVERLOADED if too many are in progress */
   begin(options: ResolvedCallOptions): Backup {
     if (this.#running.size >= MAX_BACKUPS) {
       throw new RaftError(
@@ -121,7 +121,8 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     this.#failure = null
     if (failure !== null) return Promise.reject(failure.error as Error)
     if (this.#isEnded) return Promise.resolve(DONE)
-    // The backup is about to end. Wait for that, so that this call gets the final outcome.
+    // The backup has finished or failed, but its cleanup hasn't run yet. Wait for the cleanup, so that this `next` call
+    // reports the final outcome.
     if (this.#call.isSettled) return this.#call.promise.catch(ignore).then(() => this.#step())
     return new Promise((resolve) => {
       this.#endWait = resolve
@@ -155,7 +156,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   #end(failure: { readonly error: unknown } | null): void {
     this.#isEnded = true
     this.#abort.abort()
-    // If a read of the store hangs, only `idle` waits for it.
+    // Don't await the generator's shutdown, so that a hung store read delays only `idle` and not the caller.
     void this.#bytes.return(undefined).then(this.#release, this.#release)
     const endWait = this.#endWait
     this.#endWait = null
@@ -219,7 +220,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
       this.#stage
     ]
     const why = this.#stage === 'read' ? this.#context.calls.pending.whyUnanswered(isLeaderless) : ''
-    // No chunk is emitted before the `chunks` stage.
+    // Before the `chunks` stage the caller has received no data, so there is no partial backup to delete.
     const fate = this.#stage === 'chunks' ? 'the backup is incomplete, delete what was written' : 'no backup was begun'
     const advice = reason === 'stopped' ? '; back up another node' : ''
     const text = `${how} while waiting for ${what}: ${fate}${advice}${why}`

@@ -15,7 +15,7 @@ interface Chunk {
   readonly end: number
   readonly sizeBytes: number
   readonly sentAtMs: number
-  /** The chunk's 1-based position among those in flight when it was sent. */
+  /** How many chunks were in flight when this one was sent, including itself. */
   readonly place: number
 }
 
@@ -23,8 +23,8 @@ export class ChunkPace {
   /** Chunks in flight; bounded by the sender's window. */
   #inflight: Chunk[] = []
   /**
-   * The shortest response time. Network latency and the peer's disk add this much to a chunk of any size, so it doesn't
-   * count as transfer time.
+   * The shortest time in which the peer has acknowledged a chunk, in ms. It approximates the fixed cost of network
+   * latency and the peer's disk, which doesn't count as transfer time.
    */
   #shortestMs = Number.POSITIVE_INFINITY
   #nextBytes = MIN_CHUNK_BYTES

@@ -21,7 +21,7 @@ export class ChunkReader {
     return this.#offset
   }
 
-  /** Goes to `offset`. @throws what the store throws */
+  /** Moves the read position to `offset`. @throws any error from the snapshot store */
   async seek(offset: number): Promise<void> {
     if (this.#iterator !== null && offset === this.#offset) return
     const held = this.#iterator

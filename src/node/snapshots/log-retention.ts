@@ -12,13 +12,16 @@ import type { NodeRules } from '../rules/node-rules.js'
  * about as large as the snapshot, unless the peer is too slow ever to catch up (H58).
  */
 export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
-/** Number of position samples per byte limit. The log may keep up to one sampling interval less than the limit. */
+/**
+ * Sampling resolution: an (index, bytes) sample is taken each time 1/64 of the retention byte limit has been applied.
+ * The log may therefore keep up to that much less than the limit.
+ */
 const SAMPLES_PER_LIMIT = 64
 
-/** The node's apply progress. */
+/** How far this node has applied the log, as an index and in bytes. */
 interface Applied {
   readonly appliedIndex: LogIndex
-  /** Total payload applied since startup. */
+  /** Total payload of the entries applied since startup, in bytes. */
   readonly appliedBytes: number
 }
 
@@ -78,7 +81,7 @@ class LogTail {
     if (snapshotIndex > 0) this.#samples.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
   }
 
-  /** The index after which all entries fit within the limit. */
+  /** The index up to which the log must be compacted for the remaining entries to fit within the byte limit. */
   get baseIndex(): LogIndex {
     return (this.#samples[0] as Applied).appliedIndex
   }

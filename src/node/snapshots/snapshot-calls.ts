@@ -44,7 +44,10 @@ export class SnapshotCalls {
     this.#pending = pending
   }
 
-  /** @throws RaftError RAFT_OVERLOADED */
+  /**
+   * Registers a call that waits for a snapshot covering `wantedIndex`.
+   * @throws RaftError RAFT_OVERLOADED if too many calls are waiting
+   */
   add(options: ResolvedCallOptions, wantedIndex: LogIndex): SnapshotCall {
     if (this.#calls.size >= MAX_SNAPSHOT_CALLS) {
       throw new RaftError(

@@ -18,7 +18,7 @@ const LEAD = 2
 /** The node's apply progress. */
 interface Applied {
   readonly appliedIndex: LogIndex
-  /** Total payload applied since startup. */
+  /** Total payload of the entries applied since startup, in bytes. */
   readonly appliedBytes: number
 }
 

@@ -44,7 +44,7 @@ export class SnapshotReception {
     this.#installation = installation
   }
 
-  /** Queues chunks in arrival order. */
+  /** Queues received snapshot chunks for writing, in arrival order. Drops those that don't fit in the queue. */
   take(chunks: readonly ReceivedChunk[]): void {
     if (this.#isClosed) return
     const room = Math.max(0, MAX_WAITING_CHUNKS - this.#waiting.length)
@@ -52,7 +52,7 @@ export class SnapshotReception {
     this.#work()
   }
 
-  /** Handles the core's decision about the whole snapshot. */
+  /** Carries out the core's decision on the received snapshot: install it, keep the transfer open, or discard it. */
   decide(decision: SnapshotDecision): void {
     const transfer = this.#transfer
     this.#isDeciding = false
@@ -153,7 +153,8 @@ export class SnapshotReception {
   async #giveUp(): Promise<void> {
     const held = this.#transfer
     this.#transfer = null
-    // A closed store keeps what was written for the next start.
+    // Discard the partial snapshot, unless the node is stopping: then keep it, so that the transfer can resume after
+    // the next start.
     if (!this.#isClosed) await held?.sink.abort().catch(ignore)
   }
 }

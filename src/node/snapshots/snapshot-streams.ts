@@ -131,7 +131,10 @@ class SnapshotStream {
   readonly #pace = new ChunkPace()
   /** Offset to seek to before the next read; null to continue sequentially. */
   #seekTo: number | null = null
-  /** Offset of the last rewind. Stale responses may repeat it. */
+  /**
+   * The offset from which chunks were last resent. Stale responses may report it again, and must not trigger another
+   * resend.
+   */
   #rewoundTo = -1
   /**
    * Set while waiting for the peer to report its offset: initially, and while it is installing. No chunk is sent in the
@@ -251,8 +254,8 @@ class SnapshotStream {
     this.#seekTo = null
     if (goTo !== null) await reader.seek(goTo)
     const chunk = await reader.next(this.#chunkBytes)
-    // During the read, this node may have lost or changed its leader term (H98), or the peer may have requested another
-    // offset.
+    // Don't send the chunk if, during the store read, this node lost leadership or entered a new term (H98), or the
+    // peer requested another offset.
     if (this.#seekTo !== null || this.#isWaiting || !this.isCurrent) return
     if (chunk.length > 0) {
       const nowMs = this.#runtime.clock.now()
@@ -264,8 +267,8 @@ class SnapshotStream {
   }
 
   /**
-   * Whether a response whose offset doesn't advance indicates a lost chunk. An unnecessary rewind costs a whole store
-   * read, and a late response to a probe, as from a slow disk, implies nothing about the chunks sent after that probe.
+   * Whether a response whose offset hasn't advanced means that a chunk was lost. Resending needlessly costs a whole
+   * store read, so a late response to a probe, as from a slow disk, counts only for the chunks sent before that probe.
    */
   #isLost(offset: number): boolean {
     if (offset === this.#sent) return false

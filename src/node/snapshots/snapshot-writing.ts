@@ -33,7 +33,7 @@ export class SnapshotWriting {
   readonly #givenUp: Promise<never>
   #iterator: AsyncIterator<Uint8Array> | null = null
   readonly #first: FirstChunk
-  /** Times the current wait for the state machine; null if there is none. */
+  /** Measures how long the state machine is taking to produce the next chunk; null while no chunk is awaited. */
   #wait: AwakeWait | null = null
   #longestWaitMs = 0
   #reason: RaftError = new RaftError('RAFT_STOPPED', 'the node stopped while it took a snapshot')
@@ -113,8 +113,8 @@ export class SnapshotWriting {
   #pull(chunks: AsyncIterable<Uint8Array>): { readonly chunk: FirstChunk } {
     const iterator = chunks[Symbol.asyncIterator]()
     this.#iterator = iterator
-    // Wrapped in an object, because a nested promise would be awaited. Some iterators, like those of arrays, return
-    // plain values.
+    // Return the promise inside an object, so that a caller's `await` doesn't unwrap it. `Promise.resolve` is needed
+    // because some iterators, like those of arrays, return plain values.
     return { chunk: Promise.resolve(iterator.next()) as FirstChunk }
   }
 

@@ -55,7 +55,7 @@ export class Snapshots implements Component {
     return this.#snapshotter.take(options)
   }
 
-  /** @throws RaftError RAFT_OVERLOADED */
+  /** Starts streaming a backup. @throws RaftError RAFT_OVERLOADED if too many are in progress */
   backup(options: ResolvedCallOptions): AsyncIterator<Uint8Array, undefined> {
     return this.#backups.begin(options)
   }

@@ -45,7 +45,7 @@ type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes
 /** Details of a durable snapshot, in addition to its metadata. */
 interface Taken {
   readonly sizeBytes: number
-  /** `appliedBytes` when the snapshot began. */
+  /** Total payload applied since startup when this snapshot began, in bytes. */
   readonly bytes: number
   readonly beganAt: number
   readonly forgettable: ReturnType<LogRetention['forgettable']>
@@ -58,7 +58,7 @@ export class Snapshotter {
   readonly #calls: SnapshotCalls
   readonly #random: { prng: number }
   #latest: SnapshotMeta | null
-  /** `appliedBytes` when the latest snapshot began. */
+  /** Total payload applied since startup when the latest snapshot began, in bytes. */
   #bytesAtLatest = 0
   /** Start time of the last locally taken snapshot. */
   #beganAt = Number.NEGATIVE_INFINITY
@@ -118,7 +118,7 @@ export class Snapshotter {
   take(options: ResolvedCallOptions, index: LogIndex = this.#log.appliedIndex): Promise<SnapshotMeta> {
     const wanted = Math.max(1, index)
     const call = this.#calls.add(options, wanted)
-    // A snapshot that is about to be replaced can't be read.
+    // Don't return the latest snapshot if it is known to be damaged and is about to be replaced.
     const held = this.#isReplacing ? null : this.#latest
     if (held !== null && held.lastIncludedIndex >= wanted) call.resolve(structuredClone(held))
     else this.#runtime.wake()
@@ -214,8 +214,9 @@ export class Snapshotter {
     const bytes = appliedBytes - this.#bytesAtLatest
     // Fast path for most entries, which avoids reading the clock.
     if (!this.#isIntervalOver && entries < everyEntries && bytes < everyBytes) return false
-    // Explicit thresholds apply immediately. The defaults cost more to check, and under load most entries reach this
-    // line, so they are sampled. A new turn always checks, because a retry may be due with no further entry coming.
+    // Thresholds set by the user are checked after every entry. The default policy costs more to evaluate, so under
+    // load it is checked only every `DEFAULTS_CHECKED_EVERY` entries. It is also checked at the start of each turn,
+    // because the retry of a failed snapshot may be due even if no further entry arrives.
     const isNewTurn = applied === this.#checkedIndex
     this.#checkedIndex = applied
     const isExact = this.#isIntervalOver || isDueImmediately(settings.snapshot, { entries, bytes })
@@ -265,13 +266,14 @@ export class Snapshotter {
       for (const call of answered) call.resolve(structuredClone(meta))
     })
     this.#runtime.push({ type: 'snapshotTaken', ...forgettable })
-    // Remaining calls may need a newer snapshot.
+    // Schedule another turn, because the remaining `takeSnapshot` calls may need a newer snapshot.
     this.#runtime.wake()
   }
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
-    // If paused, this snapshot was abandoned for one from the leader, which will satisfy the pending calls.
+    // Don't retry while paused: this snapshot was abandoned to install one from the leader, which will satisfy the
+    // pending `takeSnapshot` calls.
     if (this.#isClosed || this.#isPaused) return
     const { clock } = this.#runtime
     const retryMs = Math.min(MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS * 2 ** Math.min(this.#failures, 16))
@@ -310,8 +312,9 @@ function hungError(waitedMs: number, nextMs: number): RaftError {
 }
 
 /**
- * Whether the configuration at the index is known. A joining node applies entries that precede the one that adds it,
- * and learns the members only from that entry or from a snapshot from its leader.
+ * Whether this node knows the configuration as of `lastIncludedIndex`, which a snapshot needs. A joining node may not:
+ * it applies older entries first, and learns the members only from the entry that adds it, or from the leader's
+ * snapshot.
  */
 function isConfigurationKnownAt({ log }: CoreView, lastIncludedIndex: LogIndex): boolean {
   return log.configurations.some(({ index }) => index <= lastIncludedIndex)
