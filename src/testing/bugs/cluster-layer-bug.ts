@@ -8,7 +8,7 @@ import type { ClusterState } from '../../cluster/state/cluster-state.js'
 
 export interface ClusterLayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
-  /** Breaks the replicated state of each incarnation of a process, before its node starts. */
+  /** Injects a bug into a process's replicated state, each time before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
   /** Injects a bug into a process's `Engine`, the component on which locks, roles and jobs are built. */
   readonly breakEngine?: ((engine: Engine) => void) | undefined

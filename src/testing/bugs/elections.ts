@@ -213,7 +213,7 @@ function votesIn({ incoming }: Quorum, votes: ReadonlySet<NodeId>): number {
   return incoming.filter((id) => votes.has(id)).length
 }
 
-/** Feeds the node granted pre-vote responses, as if every peer had agreed. */
+/** Makes the node win its pre-vote by feeding it forged grants from every voter. */
 function winPreVote({ state, also }: Pick<TamperTarget, 'state' | 'also'>, output: Output, event: CoreEvent): void {
   alterMessages(output, ({ message }) => (message.type === 'preVote' ? null : message))
   const [term, round] = [state.currentTerm + 1, state.preVoteRound]

@@ -10,7 +10,7 @@ function bug(description: string, breakQueues: (queues: Queues) => void): BugTab
   return { hazard: 'H77', profile: 'cluster', internals: {}, description, layer }
 }
 
-/** Rewrites each command with `change` before it is applied. */
+/** Injects a bug by passing each queue command through `change` before it is applied. */
 const rewriteCommands =
   (change: (command: QueueCommand, queues: Queues) => QueueCommand) =>
   (queues: Queues): void => {

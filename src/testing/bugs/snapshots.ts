@@ -159,7 +159,7 @@ function machineBug(hazard: string, description: string, wrong: (machine: Machin
   return { description, hazard, profile: 'snapshots', internals: {}, wrappers: { stateMachine } }
 }
 
-/** Resolves `commit` before the snapshot is committed. */
+/** Wraps a snapshot sink so that its `commit` resolves too early, before the snapshot is durable. */
 function hastySink(sink: SnapshotSink, store: SnapshotStore): SnapshotSink {
   return {
     get writtenBytes() {

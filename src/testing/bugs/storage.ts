@@ -5,7 +5,7 @@ import type { WrappedProcess } from '../cluster/process-wrappers.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { BugTable, SeededBug } from './seeded-bug.js'
 
-/** First index of the last non-empty batch, per disk. */
+/** For each disk, the first log index of the last write that contained entries. */
 const lastBatches = new WeakMap<VirtualDisk, LogIndex>()
 
 export const STORAGE_BUGS: BugTable = {

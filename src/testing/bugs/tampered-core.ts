@@ -5,7 +5,7 @@ import { Output } from '../../core/output.js'
 import type { CoreOptions, CoreState, CoreView } from '../../core/state.js'
 import type { Internals, SteppedCore } from '../../node/rules/internals.js'
 
-/** Hooks that tamper with one incarnation of a node. */
+/** Hooks that alter the events and Outputs of a node's core, from its start until it crashes or stops. */
 export interface TamperHooks {
   /** Called before each event. Returns the event to deliver to the core instead, or null to drop it. */
   readonly before?: ((event: CoreEvent) => CoreEvent | null) | undefined
@@ -13,7 +13,7 @@ export interface TamperHooks {
   readonly after?: ((output: Output, event: CoreEvent) => void) | undefined
 }
 
-/** The parts of a core that the hooks can access. */
+/** The parts of a node's core that a seeded bug can read and modify. */
 export interface TamperTarget {
   readonly state: CoreState
   readonly options: CoreOptions

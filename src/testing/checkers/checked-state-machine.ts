@@ -16,7 +16,7 @@ interface CheckedStateMachineOptions<Command, Result> {
   readonly onApplied: (context: ApplyContext) => void
 }
 
-/** Wraps the state machine of one incarnation of a node. */
+/** Wraps a running node's state machine and reports its applies, snapshots and restores to the checkers. */
 export class CheckedStateMachine<Command, Result> implements StateMachine<Command, Result> {
   readonly #options: CheckedStateMachineOptions<Command, Result>
   readonly version: number | undefined

@@ -126,7 +126,7 @@ export type Check =
   | 'vote-handed-over'
   /** A diskless process, or one with `votes: false`, is a voter. */
   | 'voter-may-vote'
-  /** The membership does not converge to the expected state without intervention. */
+  /** The cluster's members and voters did not reach the expected state without an operator's help. */
   | 'votes-settle'
   /** A process gained or lost its vote or its membership while the cluster was undisturbed. */
   | 'votes-at-rest'
@@ -134,7 +134,7 @@ export type Check =
   | 'write-kept'
   /** A clone of a member sent messages although it could reach the original, or was admitted alongside it. */
   | 'copy-stays-out'
-  /** A process started with a corrupt log, and exited when it reached the corruption. */
+  /** A process didn't detect its corrupt log at startup, and exited later when it read the corrupt entry. */
   | 'damage-healed'
   /** A quarantined data folder has disappeared. */
   | 'damage-kept'

@@ -26,7 +26,7 @@ export interface IndexedConfiguration {
   readonly configuration: Configuration
 }
 
-/** The context shared by the specialized checkers. */
+/** What each checker gets from the simulation: the committed log, and a way to report violations. */
 export interface CheckerContext {
   readonly committed: CommittedLog
   /** Reports a violation. */

@@ -27,7 +27,7 @@ export class Coverage {
   }
 }
 
-/** The part of the state before a step that is compared with the state after it. */
+/** Fields of the core's state saved before each step, to detect what the step changed. */
 interface Before {
   readonly role: Role
   readonly currentTerm: Term
@@ -39,7 +39,7 @@ interface Before {
   readonly isJoint: boolean
 }
 
-/** Counts the steps of one incarnation of a core. */
+/** Updates the coverage counters for each event that one node's core processes. */
 export class StepCoverage {
   readonly #coverage: Coverage
   #electionTimeoutMs: number
@@ -104,7 +104,7 @@ export class StepCoverage {
       this.#coverage.count(`point.laterTerm.${before.role}.${event.message.type}`)
   }
 
-  /** Counts the cases that depend only on state restored by a restart or a snapshot. */
+  /** Counts coverage for situations in which a node must rely on state restored after a restart or from a snapshot. */
   #countRestoredState(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.type === 'snapshotInstalled') this.#installedIndex = state.log.baseIndex
     if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex)

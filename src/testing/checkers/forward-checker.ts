@@ -1,6 +1,6 @@
-// Checks one incarnation's responses to forwarded proposals. A rejection guarantees that the commands were not
-// appended, so it must never follow an acceptance (H115). Clients would notice only in the rare case that the
-// acceptance was lost.
+// Checks a node's responses to proposals that other nodes forward to it. A rejection guarantees that the commands were
+// not appended, so the node must never reject a duplicate of a proposal that it accepted (H115). Clients would notice
+// this bug only in the rare case that the acceptance was lost.
 import type { Message, NodeId } from '../../core/index.js'
 
 export class ForwardChecker {

@@ -13,14 +13,15 @@ import { SnapshotChecker } from './snapshot-checker.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
-/** The result of the command at an index. */
+/** The result of applying a command, and the node that reported it. */
 interface AppliedResult {
   readonly result: unknown
   readonly by: NodeId
 }
 
 /**
- * The belief of the leader of `currentTerm` that `peer` holds the entry at (`index`, `term`) and all preceding entries.
+ * A leader's claim, made in `currentTerm`, that `peer` holds the entry with this `index` and `term`, and all earlier
+ * entries.
  */
 interface MatchClaim {
   readonly by: NodeId
@@ -35,7 +36,7 @@ export class Invariants {
   readonly committed: CommittedLog = new CommittedLog()
   readonly snapshots: SnapshotChecker = new SnapshotChecker(this)
   readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
-  /** Incremented on each timeline event. */
+  /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
   /** Called when the first violation is detected. */
   onViolation: ((violation: Violation) => void) | null = null

@@ -29,7 +29,7 @@ import { TransferChecker } from './transfer-checker.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { withArticle } from '../../values.js'
 
-/** Observer of one incarnation of one node. */
+/** Runs the per-node checks on one node, from its start until it crashes or stops. */
 export class NodeObserver {
   readonly id: NodeId
   /** The terms and commit positions that this node has heard from leaders. */
@@ -271,7 +271,7 @@ export class NodeObserver {
     if (problem !== null) this.#fail('acknowledged-is-durable', `${what} ${problem} (H26)`)
   }
 
-  /** Checks that a new incarnation starts from the state on its disk. */
+  /** Checks that a starting node has restored the term and vote that are on its disk. */
   #restore(state: CoreView): void {
     if (state.currentTerm !== this.#disk.hardState.currentTerm)
       this.#fail('restored-as-stored', 'it forgot its durable term (H2)')

@@ -25,7 +25,7 @@ export class ShadowLog {
     return this.#baseIndex + this.#entries.length
   }
 
-  /** The entries that the log still holds. */
+  /** The log entries that have not been compacted. */
   get entries(): readonly LogEntry[] {
     return this.#entries.map(({ entry }) => entry)
   }

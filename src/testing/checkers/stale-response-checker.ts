@@ -11,7 +11,7 @@ interface PeerProgress {
   readonly confirmedRound: number
 }
 
-/** Checks one incarnation of a node. */
+/** Checks that one node, while it is leader, ignores stale responses from its peers. */
 export class StaleResponseChecker {
   readonly #known = new Map<NodeId, PeerProgress>()
 

@@ -51,7 +51,7 @@ interface CallerOptions<Command> {
    * owns it again (H96).
    */
   readonly lend?: { copy(command: Command): Command; scribble(command: Command): void } | undefined
-  /** Notified of each call before it is made. */
+  /** Called before each client call is sent to a node. */
   readonly onCall?: ((on: NodeId, call: RecordedCall<Command>) => void) | undefined
   /**
    * Rate of the slowest clock in the cluster. Needed because staleness and deadlines are measured on drifting clocks.
@@ -71,7 +71,7 @@ interface Call<Command, Result, SM extends StateMachine<Command, Result>> {
 /** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
 const DEADLINE_SLACK_MS = 50
 
-/** The client side of a simulation. */
+/** Makes the simulated clients' calls to nodes, and records their outcomes. */
 export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly #options: CallerOptions<Command>
   readonly #sessions = new Map<string, Session<Command, Result>>()

@@ -9,7 +9,7 @@ import type { VirtualTransport } from '../world/virtual-network.js'
 
 interface ForeignHello {
   readonly name: string
-  /** The fields that the foreign node overrides in a real peer's hello. */
+  /** The handshake fields that the foreign node changes in its copy of a real peer's handshake. */
   readonly claim: Partial<Hello>
   readonly code: RaftErrorCode
 }
@@ -19,7 +19,9 @@ const FOREIGN_HELLOS: readonly ForeignHello[] = [
   { name: 'otherVersion', claim: { minVersion: 60_000, maxVersion: 60_000 }, code: 'RAFT_VERSION' },
 ]
 
-/** Connects to `target` with a modified copy of `peer`'s hello. */
+/**
+ * Poses as a foreign node by sending `target` a modified copy of `peer`'s handshake, and checks that it is rejected.
+ */
 export function connectAsForeignNode(
   { target, peer }: { readonly target: VirtualTransport; readonly peer: VirtualTransport },
   world: { readonly coverage: Coverage; readonly invariants: Invariants; readonly random: SimulationRandom },

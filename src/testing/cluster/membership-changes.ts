@@ -37,7 +37,9 @@ interface ChangesWorld {
 
 interface OpenChange {
   readonly node: NodeId
-  /** Whether the process has run without interruption, in which case the call must settle. */
+  /**
+   * Whether the process that received the request has run without interruption since. If so, the request must settle.
+   */
   readonly isHeard: () => boolean
   readonly abort: AbortController
 }
@@ -52,7 +54,7 @@ export class MembershipChanges {
     this.#world = world
   }
 
-  /** Whether any change has been requested. */
+  /** Whether any membership change has been requested. */
   get wereRequested(): boolean {
     return this.#wereRequested
   }
@@ -94,12 +96,12 @@ export class MembershipChanges {
     )
   }
 
-  /** Aborts the open calls. Changes that aren't in the log yet are cancelled. */
+  /** Aborts all pending membership requests. Changes that aren't in the log yet are cancelled. */
   end(): void {
     for (const { abort } of this.#open) abort.abort(new Error('the part with faults is over'))
   }
 
-  /** Checks that every call has settled if its process ran the whole time. */
+  /** Checks that every membership request has settled, unless the process that received it was interrupted. */
   checkSettled(): void {
     for (const { node, isHeard } of this.#open) {
       if (isHeard()) this.#world.invariants.fail('call-settles', `${node}: a change of the membership never settled`)

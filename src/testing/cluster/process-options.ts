@@ -42,7 +42,8 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   readonly invariant: ((stateMachine: SM, context: ApplyContext) => void) | undefined
   readonly codec: Codec<Command> | undefined
   /**
-   * Called with each incarnation before its node starts. Returns a callback that is invoked once the node has started.
+   * Called each time a process is about to start its node. Returns a callback that is invoked once the node has
+   * started.
    */
   readonly onIncarnation?: ((incarnation: Incarnation<Command, Result, SM>) => () => void) | undefined
   /** The bootstrap list; undefined for a joining node. */

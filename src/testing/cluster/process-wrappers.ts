@@ -19,7 +19,7 @@ export interface WrappedProcess {
   readonly id: NodeId
   readonly incarnation: number
   readonly timeline: Timeline
-  /** The disk, which survives the incarnation. */
+  /** The node's disk, which survives crashes and restarts. */
   readonly disk: VirtualDisk
   readonly clock: Clock
   readonly random: SimulationRandom

@@ -29,7 +29,7 @@ type ProcessState = 'down' | 'starting' | 'up' | 'stopping' | 'failed'
 /** Maximum duration of `stop()` when the disk works, in simulated ms. */
 export const STOP_BOUND_MS = 10_000
 
-/** The objects needed to observe one incarnation of a node. */
+/** The objects needed to observe a running node. */
 interface Observed {
   readonly observer: NodeObserver
   readonly gate: ProcessGate
@@ -85,7 +85,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     return this.#state
   }
 
-  /** The current incarnation, even if it has failed; null when the process is down. */
+  /** The node instance created by the last start, even if it has since failed; null when the process is down. */
   get current(): Incarnation<Command, Result, SM> | null {
     return this.#current
   }

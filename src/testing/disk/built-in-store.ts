@@ -8,7 +8,7 @@ import { Serial } from '../../stores/serial.js'
 import type { LogMedium, MediumChange, MediumAccess } from './medium.js'
 import type { ProcessGate } from '../world/process-gate.js'
 
-/** The parts of the disk that the store needs. */
+/** The simulated disk's methods that `BuiltInStore` uses. */
 type BuiltInStoreDisk = MediumAccess['disk'] & {
   readonly isRotten: boolean
   restored(): RestoredLog
@@ -34,7 +34,7 @@ interface BuiltInStoreOptions {
   readonly onDamageFound: (place: 'open' | 'read') => void
 }
 
-/** The log store of one incarnation. */
+/** Runs a built-in log store on a simulated disk. A new one is created each time the node starts. */
 export class BuiltInStore implements LogStore {
   readonly #options: BuiltInStoreOptions
   readonly #inner: LogStore

@@ -12,10 +12,10 @@ export interface DiskCopy {
 }
 
 export class DiskHistory {
-  /** The latest copy taken since the last wipe; null if there is none. */
+  /** The latest saved copy of the disk, for a rollback; null if none was made since the last wipe. */
   copy: DiskCopy | null = null
   readonly #disk: { readonly held: DurableStore }
-  /** Lost contents, oldest first. */
+  /** What the disk held before each wipe or rollback, oldest first. */
   readonly #lost: DurableStore[] = []
   /** Number of items in `#lost` that date from before the last wipe. */
   #wipedCount = 0

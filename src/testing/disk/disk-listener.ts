@@ -23,7 +23,7 @@ export interface DiskListener {
   onDurable?(batch: LogWrite): void
   /** Called when the in-flight write fails or corruption is detected. */
   onFailed?(): void
-  /** Called when a fault affects an operation. */
+  /** Called when an injected disk fault affects an operation. */
   onHit?(hit: DiskHit): void
   /** Called before entries up to `index` are discarded. A snapshot must already cover them. */
   onCompact?(index: LogIndex, isReset: boolean): void

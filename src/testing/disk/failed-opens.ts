@@ -16,7 +16,7 @@ class NoDescriptor extends Error {
   }
 }
 
-/** Injects open failures into one incarnation of a process. */
+/** Makes some file opens of a simulated process fail with EMFILE. */
 export class FailedOpens {
   readonly #reach: MediumAccess
   readonly #random: SimulationRandom

@@ -8,13 +8,16 @@ import type { DiskHit } from './disk-listener.js'
 export interface MediumChange {
   /** Called when the whole write has reached the disk. */
   readonly commit: () => void
-  /** Called when the write is lost. It may leave a torn write behind. */
+  /** Called if the write fails or is interrupted. It may leave part of the data on disk (a torn write). */
   readonly tear?: (() => void) | undefined
-  /** Whether this is a housekeeping write by the store rather than the node's batch. @defaultValue false */
+  /**
+   * Whether the store issued this write for its own housekeeping, rather than to save a batch from the node.
+   * @defaultValue false
+   */
   readonly isBeside?: boolean | undefined
 }
 
-/** The disk access available to the store of one incarnation. */
+/** The interface through which a node's log store reads and writes the simulated disk. */
 export interface MediumAccess {
   /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
@@ -31,7 +34,7 @@ export interface MediumAccess {
 }
 
 export interface LogMedium {
-  /** Creates the store of one incarnation. */
+  /** Creates a log store on this medium for a node that is starting. */
   store(reach: MediumAccess): LogStore
   /**
    * Corrupts the stored data of the entry at `index`. Returns true if the disk must remember the corruption, and false

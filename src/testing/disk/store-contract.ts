@@ -9,7 +9,7 @@ interface StoreContract {
   readonly onMisuse: (problem: string) => void
 }
 
-/** Contract-checking wrapper around the store of one incarnation. */
+/** Wraps a node's LogStore and reports calls that violate the LogStore contract. */
 export class ContractCheckingStore implements LogStore {
   readonly #inner: LogStore
   readonly #contract: StoreContract

@@ -325,7 +325,10 @@ export class VirtualDisk {
     return { hardState: this.hardState, identity: this.identity, ...this.#held.log.restored() }
   }
 
-  /** @internal Resolves with `answer()` after the read latency, through the process gate. */
+  /**
+   * @internal Resolves with `answer()` after the read latency. Waits while the process is paused, and never settles if
+   * it is dead.
+   */
   later<T>(gate: ProcessGate, answer: () => T | Promise<T>): Promise<T> {
     const { timeline, random } = this.#options
     return new Promise((resolve, reject) => {
@@ -341,7 +344,10 @@ export class VirtualDisk {
     })
   }
 
-  /** @internal Returns the outcome of a write that completes now. Consumes a pending `failNextWrite`. */
+  /**
+   * @internal Returns whether a write that is due now succeeds, hangs, fails or finds the disk full. A failure
+   * requested with `failNextWrite` is used up by this call.
+   */
   nextWriteOutcome(): 'done' | 'hung' | 'failed' | 'full' {
     if (this.#isHung) return 'hung'
     const fails = this.#failsNext

@@ -9,7 +9,7 @@ export interface LevelChange {
   readonly value: Uint8Array | null
 }
 
-/** The disk access available to the database of one incarnation. */
+/** The interface through which the simulated Level database reads and writes the disk. */
 interface LevelAccess {
   /** Settles after a delay, or never if the process dies first. */
   later<T>(answer: () => T): Promise<T>
@@ -109,7 +109,7 @@ function keyBytes(key: string): Uint8Array {
   return Uint8Array.from(key, (character) => character.charCodeAt(0))
 }
 
-/** The database handle of one incarnation of a process. */
+/** A process's handle to the simulated Level database, valid until the process crashes or stops. */
 export class VirtualLevelDatabase implements LevelDatabase {
   readonly location = 'a simulated disk'
   readonly supports: { readonly implicitSnapshots: boolean } = Object.freeze({ implicitSnapshots: true })

@@ -1,12 +1,12 @@
-// The log store of one incarnation, on a disk that holds plain entries. All its promises settle on the simulated
-// timeline.
+// A node's LogStore on a simulated disk that keeps entries as objects, without encoding them. All its promises settle
+// in simulated time.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 
-/** The parts of the disk that the store needs. */
+/** The simulated disk's methods that `VirtualLogStore` uses. */
 interface EntriesDisk {
   readonly lastIndex: LogIndex
   committed: LogPosition | undefined

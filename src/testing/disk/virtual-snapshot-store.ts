@@ -8,7 +8,7 @@ import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { VirtualSnapshots } from './virtual-snapshots.js'
 
-/** The disk access available to one incarnation. */
+/** What the simulated snapshot store needs to reach the disk on behalf of its process. */
 interface Access {
   readonly disk: {
     readonly snapshots: VirtualSnapshots

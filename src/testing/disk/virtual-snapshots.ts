@@ -10,7 +10,7 @@ import type { DiskListener } from './disk-listener.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 
-/** The parts of the disk that the snapshots need. */
+/** The simulated disk's latency and fault state, which also apply to snapshot writes. */
 interface SnapshotsDisk {
   readonly speed: { readonly writeMs: readonly [min: number, max: number] }
   nextWriteOutcome(): 'done' | 'hung' | 'failed' | 'full'
@@ -25,7 +25,7 @@ interface SnapshotsOptions {
 interface Change {
   /** Applies the change to the stored snapshots. It takes effect synchronously, although a promise is returned. */
   readonly act: () => Promise<unknown>
-  /** Whether the change may still take effect after a crash or a failed write. */
+  /** Whether this change to the stored snapshots may take effect even if the process crashes or the write fails. */
   readonly mayLand: boolean
   readonly settle: (end: Promise<unknown>) => void
 }
@@ -98,7 +98,7 @@ export class VirtualSnapshots {
     })
   }
 
-  /** @internal Records a successful commit. */
+  /** @internal Records that a snapshot was committed and is now durable. */
   committed(snapshot: StoredSnapshot): void {
     if (snapshot.meta.lastIncludedIndex >= this.latestIndex) {
       this.#latest = snapshot
@@ -108,7 +108,7 @@ export class VirtualSnapshots {
     this.#options.watch?.onSnapshot?.(snapshot)
   }
 
-  /** @internal Resumes the changes that a hung disk held back. */
+  /** @internal Resumes the snapshot writes that were blocked while the disk hung. */
   calm(): void {
     for (const change of this.#changes) this.#finishInTime(change)
   }

@@ -57,7 +57,7 @@ export class WalMedium implements LogMedium {
 
   store(reach: MediumAccess): LogStore {
     const access: FileAccess = {
-      // Headers and file names are served from the OS cache.
+      // Small reads, such as headers and file names, have no latency, as if served from the OS cache.
       look: (answer, sizeBytes = 0) => (sizeBytes > SECTOR_BYTES ? reach.later(answer) : reach.now(answer)),
       change: (change) => this.#change(change, reach),
       defer: (work) => void reach.later(work),
@@ -89,7 +89,10 @@ export class WalMedium implements LogMedium {
     return rot.header.every((byte, at) => byte === this.#files.bytesOf(rot.name)[at])
   }
 
-  /** Corrupts a random batch other than the last, where corruption would look like a torn write. */
+  /**
+   * Corrupts a random batch in the log files. The last batch is spared, because corruption there would look like a torn
+   * write.
+   */
   rot(): boolean {
     const random = this.#random
     const places = this.#files.names

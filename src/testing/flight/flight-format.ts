@@ -32,11 +32,12 @@ export interface FlightHeader {
 }
 
 /**
- * The starting point of a segment: either the start of an incarnation, or a full copy of the state partway through one.
+ * The starting point of a recording segment: the core's startup arguments, or a full copy of its state if the node was
+ * already running.
  */
 export interface FlightOrigin {
   readonly options: CoreOptions
-  /** The core's startup arguments; null if the segment starts partway through an incarnation. */
+  /** The core's startup arguments; null if the node was already running when the segment began. */
   readonly start: Omit<CoreStart, 'options'> | null
   /** The core's full state at the start of the segment; null if the segment begins at node startup. */
   readonly state: CoreView | null
@@ -44,7 +45,10 @@ export interface FlightOrigin {
   readonly steps: number
 }
 
-/** @throws TypeError for a value that a recorder can't have written */
+/**
+ * Validates a decoded value as the starting point of a segment.
+ * @throws TypeError for a value that a recorder can't have written
+ */
 export function originOf(value: unknown): FlightOrigin {
   const { options, start, state, steps } = (value ?? {}) as Partial<FlightOrigin>
   const isWhole = isFields(options) && typeof steps === 'number' && (isFields(start) ? state === null : start === null)
@@ -52,7 +56,10 @@ export function originOf(value: unknown): FlightOrigin {
   return value as FlightOrigin
 }
 
-/** @throws TypeError for a value that a recorder can't have written */
+/**
+ * Validates a decoded value as a core event.
+ * @throws TypeError for a value that a recorder can't have written
+ */
 export function eventOf(value: unknown): CoreEvent {
   const { type, now } = (value ?? {}) as Partial<CoreEvent>
   if (typeof type !== 'string' || typeof now !== 'number') throw new TypeError('a step has no event')
@@ -66,12 +73,12 @@ function isFields(value: unknown): boolean {
 /** First byte of a record. */
 export const RECORD: {
   readonly step: 0
-  /** A step whose effects were merged into the previous step's Output. */
+  /** An event processed in the same batch as the previous one, so that both share an Output. */
   readonly joiningStep: 1
   /** An event on which an assertion in the core failed. */
   readonly failed: 2
   readonly joiningFailed: 3
-  /** A hash over the whole state. */
+  /** A record that holds a hash of the core's whole state, for verifying the replay. */
   readonly check: 4
 } = Object.freeze({ step: 0, joiningStep: 1, failed: 2, joiningFailed: 3, check: 4 })
 

@@ -68,7 +68,7 @@ class Recorder implements FlightRecorder {
   readonly #sink: FlightSink
   #id: NodeId | null = null
   #logger: Logger | null = null
-  /** The recorder of the node's current incarnation. */
+  /** Records the node from its latest start. Replaced on each restart. */
   #incarnation: IncarnationRecorder | null = null
 
   constructor(options: ResolvedOptions) {

@@ -10,6 +10,7 @@ import { PlainReader } from './plain-reader.js'
 import { stepFingerprint } from './step-fingerprint.js'
 
 /**
+ * Replays a flight recording, and reports the first record at which the core behaves differently.
  * @throws RaftError RAFT_VERSION for a recording of another build; RAFT_CORRUPTION, which names the first damaged byte
  */
 export async function replayFlight(chunks: AsyncIterable<Uint8Array>, options: ReplayOptions): Promise<ReplayResult> {
@@ -128,7 +129,7 @@ class FlightReplay {
     return stepFingerprint(core.state, incarnation.output) === mark
   }
 
-  /** Reports that this incarnation's core was created, or resumed from a recorded state. */
+  /** Reports to `onStep` that the core was created, or resumed from a recorded state. */
   #reportStart(offset: number, event: unknown): void {
     this.steps += 1
     if (this.#incarnation !== null) this.#reportStep(offset, this.#incarnation, event)

@@ -13,11 +13,11 @@ export interface FlightSink {
    * next segment.
    */
   append(frame: Uint8Array<ArrayBuffer>): boolean
-  /** Called when the node stops. `begin` may follow for its next incarnation. */
+  /** Called when the node stops. `begin` may be called again if the node restarts. */
   close(): void
   /** Returns the whole recording, oldest part first. */
   read(): readonly Uint8Array[]
 }
 
-/** Maximum fraction of a segment that its first frame may occupy. */
+/** Maximum fraction of the capacity (of the ring buffer, or of one file) that a segment's first frame may occupy. */
 export const HEAD_SHARE = 0.5

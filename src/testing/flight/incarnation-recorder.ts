@@ -63,7 +63,7 @@ export class IncarnationRecorder {
     this.#isOpen = this.#sink.append(frameOf(FRAME.records, this.#writer.take()))
   }
 
-  /** Ends the recording of this incarnation, when the node stops or a new incarnation starts. */
+  /** Ends this recording. Called when the node stops, or when a restarted node attaches to the recorder. */
   close(): void {
     if (this.#isClosed) return
     this.#guarded(() => {

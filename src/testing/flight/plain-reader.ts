@@ -44,7 +44,10 @@ export class PlainReader {
     return value
   }
 
-  /** @throws TypeError for bytes that a writer can't have produced */
+  /**
+   * Reads the next value.
+   * @throws TypeError for bytes that a `PlainWriter` can't have produced
+   */
   value(): unknown {
     const tag = this.byte()
     if (tag >= FIRST_SMALL) return tag - FIRST_SMALL

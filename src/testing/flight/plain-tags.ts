@@ -48,7 +48,10 @@ export const FIRST_SMALL = 32
 export const LARGEST_SMALL: number = 255 - FIRST_SMALL
 export const LARGEST_VARINT = 0x7fff_ffff
 
-/** Maximum number of strings and shapes interned in one segment. Further ones are written in full each time. */
+/**
+ * Maximum number of strings, and of object shapes (lists of field names), interned in one segment. Further ones are
+ * written in full each time.
+ */
 export const MAX_KNOWN = 4_096
 /** Maximum length of an interned string. Longer strings are written in full each time. */
 export const MAX_KNOWN_LENGTH = 64

@@ -12,7 +12,7 @@ import {
 } from './plain-tags.js'
 import { isBytes, isMap, isSet, kindOf } from '../../values.js'
 
-/** A trie of field names. Each node holds the id of the shape that ends there, or -1. */
+/** A trie of field names. Each node holds the id of the object shape (list of field names) that ends there, or -1. */
 interface Shapes {
   readonly next: Map<string, Shapes>
   number: number
@@ -79,7 +79,10 @@ export class PlainWriter {
     for (let shift = 24; shift >= 0; shift -= 8) this.#bytes[this.#length++] = value >>> shift
   }
 
-  /** @throws TypeError for anything but plain data */
+  /**
+   * Serializes a value into the buffer.
+   * @throws TypeError if the value is not plain data
+   */
   value(value: unknown): void {
     switch (typeof value) {
       case 'number':

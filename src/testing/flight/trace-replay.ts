@@ -9,7 +9,7 @@ import { StepDescriber } from '../trace/step-describer.js'
 import { damaged, type TraceLine } from '../trace/trace-lines.js'
 import { type ReplayOptions, statusOf } from './replayed-status.js'
 
-/** Kinds of trace lines that are caused by the preceding event. */
+/** Kinds of trace lines that describe the effects of the preceding event, rather than an input to the core. */
 const CONSEQUENCES: ReadonlySet<string> = new Set([
   'becomeFollower',
   'becomePreCandidate',
@@ -35,7 +35,7 @@ export class TraceReplay {
   readonly #header: TraceHeader
   readonly #options: ReplayOptions
   readonly #cores = new Map<NodeId, ReplayedCore>()
-  /** The lines that must follow the last event. */
+  /** The trace lines expected next: the effects that the replayed core produced for the last event. */
   #expected: readonly StepBody[] = []
 
   constructor(header: TraceHeader, options: ReplayOptions) {

@@ -155,7 +155,8 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
   const { cluster, nodes = cluster.soundIds } = options
-  // Messages held by a clog still arrive late after a heal, so start the deadline once they have been delivered.
+  // Messages that a `clog` fault held back still arrive late after healing, so the time limit starts only once they
+  // have been delivered.
   const untilMs = cluster.network.clearAtMs + boundMs
   const waiting = new Set(nodes)
   let isOver = false

@@ -15,7 +15,7 @@ export interface ClusterConstraints {
   learners?: readonly [min: number, max: number] | undefined
 }
 
-/** Valid combinations of timings. The first selects the defaults. */
+/** Valid pairs of election timeout and heartbeat interval. The first, empty one leaves both at their defaults. */
 const TIMINGS = [
   {},
   { electionTimeoutMs: 150, heartbeatIntervalMs: 50 },

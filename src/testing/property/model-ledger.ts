@@ -59,7 +59,10 @@ export class ModelLedger<Command, Result, Model extends object> {
     return this.#candidates.every(({ open }) => open.size < MAX_UNKNOWN)
   }
 
-  /** Applies an acknowledged command to every candidate. @throws Error if no candidate gives this result */
+  /**
+   * Applies an acknowledged command to every possible model state, and keeps the states that produce `result`.
+   * @throws Error if none does
+   */
   acknowledged(command: Command, result: Result): void {
     const { apply, print } = this.#options
     this.#narrow(`propose(${print(command)}) returned ${print(result)}`, (model) => {
@@ -75,8 +78,9 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 
   /**
-   * Checks a state that includes all acknowledged commands.
-   * @throws the error of `check` if it rejects every candidate
+   * Keeps the possible model states that `check` accepts for an observed node, which must have applied all acknowledged
+   * commands.
+   * @throws the error of `check` if it rejects all of them
    */
   observed(what: string, check: (model: Model) => void): void {
     this.#narrow(what, (model) => {

@@ -52,7 +52,7 @@ export async function reapplyLog(
   }
 }
 
-/** Returns whether the policy ever takes snapshots. If not, the state machine needs no `restore`. */
+/** Returns whether the snapshot policy ever takes a snapshot. If not, the state machine needs no `restore`. */
 function takesSnapshots({ everyEntries, everyBytes, everyMs }: SnapshotPolicy = {}): boolean {
   return everyEntries !== Number.POSITIVE_INFINITY || Number.isFinite(everyBytes) || Number.isFinite(everyMs)
 }

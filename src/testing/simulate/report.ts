@@ -94,7 +94,10 @@ export interface SimulationReport<SM extends AnyStateMachine, Query = never, Ans
   readonly coverage: Readonly<Record<string, number>>
   /** The clients' calls and responses, in the format of `checkLinearizability`. */
   readonly history: readonly Operation<Action<CommandOf<SM>, Query>, ResultOf<SM> | Answer>[]
-  /** Number of steps that are not in `history`, because their node was down or `maxEvents` was reached first. */
+  /**
+   * Number of workload steps that were skipped, and so are not in `history`, because their node was down or `maxEvents`
+   * was reached first.
+   */
   readonly skippedSteps: number
   /**
    * Snapshot restores tested after the run, on a separate cluster with the same commands: how many nodes restarted from

@@ -80,7 +80,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #seed: bigint
   readonly #random: SimulationRandom
   readonly #log: CommandRecorder<CommandOf<SM>>
-  /** The result of reapplying the run's log. */
+  /** The result of reapplying the committed commands after the run, to test determinism and `restore`. */
   reapplied: SnapshotScenarioResult = { fault: null, warnings: [], restarts: 0, installs: 0 }
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
   /** The error raised when a user callback is invalid. */
@@ -240,8 +240,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Compares the bytes of snapshots, because results alone may hide a difference. Only nodes that applied the same
-   * entries are compared: without a quorum some never catch up.
+   * Checks that the nodes' snapshots are byte-identical, because equal command results may hide different states. Only
+   * nodes at the same applied index are compared, since some may never catch up without a quorum.
    */
   async #expectSameSnapshots(): Promise<void> {
     const { processes, invariants } = this.cluster
@@ -307,8 +307,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Rejects a promise returned by `query` or `invariant`. Nothing would await it, so a rejection would crash the
-   * process, and the callback would read a later state.
+   * Throws if the user's `query` or `invariant` returned a promise. Such a callback would read the state too late, and
+   * if its promise rejected, nothing would handle that and the process would crash.
    */
   #expectNoPromise<T>(name: string, returned: T): T {
     if (!isPromise(returned)) return returned

@@ -24,7 +24,7 @@ export interface SnapshotScenarioResult extends Finding {
   readonly installs: number
 }
 
-/** Number of election timeouts after which a leader stops retaining its log for an absent node. */
+/** Number of election timeouts after which a leader stops keeping log entries for an unreachable node. */
 const ABSENCE_TIMEOUTS = 1.5
 
 interface SnapshotScenarioOptions {

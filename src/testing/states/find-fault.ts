@@ -10,7 +10,10 @@ import { detectImpurity } from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 
-/** Maximum number of commands to reapply. Any prefix of a log is itself a valid log. */
+/**
+ * Maximum number of commands to reapply. Cutting a longer log short is safe, because any prefix of a log is also a
+ * valid log.
+ */
 const MAX_COMMANDS = 300
 
 /** How far the second state machine's clock is set ahead when two are compared, in ms. */
@@ -274,7 +277,7 @@ function mayBeCaches(one: unknown, other: unknown): boolean {
   })
 }
 
-/** Returns the same commands again, positioned after the end of the log. */
+/** Returns a copy of the log's commands with indexes and timestamps that continue after its last entry. */
 function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
   const { index = 0, timestamp = 0, term = 0 } = log.at(-1)?.context ?? {}
   return log.map(({ decode, context }, at) => {

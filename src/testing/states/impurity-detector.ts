@@ -12,7 +12,7 @@ interface Source {
   readonly owner: object
   readonly name: string
   readonly what: string
-  /** Whether the source returns a time in ms, to which the skew is added. */
+  /** Whether the patched function returns a time in ms, to which the simulated clock offset must be added. */
   readonly givesMs?: boolean
 }
 
@@ -44,10 +44,10 @@ interface Reading {
   readonly skewMs: number
 }
 
-/** The sources read by the code in the current async context. */
+/** Tracks, per async context, which clocks and random functions the monitored code has called. */
 const readings = new AsyncLocalStorage<Reading>()
 
-/** Functions that restore the original sources; empty while nothing is monitored. */
+/** Functions that restore the original clock and random functions; empty while those aren't patched. */
 let restorers: readonly (() => void)[] = []
 let watchCount = 0
 
@@ -80,7 +80,7 @@ export async function withPatchedSources<T>(body: () => Promise<T>): Promise<T> 
   }
 }
 
-/** Records the use of a source, and returns the skew. */
+/** Records that the monitored code called a clock or random function, and returns the clock offset to apply, in ms. */
 function recordUse(what: string): number {
   const reading = readings.getStore()
   reading?.found.add(what)

@@ -8,10 +8,13 @@ import { privateFieldsOf } from './private-fields.js'
 /** Maximum number of values inspected per field. */
 const MAX_VALUES = 50_000
 
-/** The text for a missing or empty value. */
+/** The canonical text that represents a missing or empty value when states are compared. */
 const NOTHING = 'nothing'
 
-/** The text for a value that can't be compared, because it contains a class instance or too many values. */
+/**
+ * The canonical text that represents a value that can't be compared, because it contains a class instance or too many
+ * values.
+ */
 const UNKNOWN = 'unknown'
 
 /** Field names that a correct state machine may lose on restore: caches that refill, and per-process counters. */

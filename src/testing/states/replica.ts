@@ -6,7 +6,7 @@ import { textOf } from '../../errors.js'
 import { isBytes, kindOf } from '../../values.js'
 import { ownStateOf, textOfState } from './own-state.js'
 
-/** A command of the log. */
+/** A command from the log, with the context in which it is applied. */
 export interface LoggedCommand {
   /** Returns a freshly decoded copy of the command on each call. */
   readonly decode: () => unknown

@@ -21,7 +21,7 @@ export interface StoreFactory<S> {
    * suite never touches that store again. If omitted, only clean restarts are tested.
    */
   crash?(): Promise<void>
-  /** Removes everything after the case, even if it failed. */
+  /** Deletes the store's data after the test case, even if the case failed. */
   destroy?(): Promise<void>
 }
 
@@ -47,7 +47,7 @@ export function checkSuite(factory: unknown, run: unknown): void {
 export async function runCases<Subject>(options: {
   readonly title: string
   readonly cases: readonly ConformanceCase<Subject>[]
-  /** Creates the subject of a case, and the function that cleans up after it, even if the case fails. */
+  /** Creates the fixture for one test case, and a cleanup function that runs afterwards even if the case fails. */
   readonly prepare: () => { readonly subject: Subject; readonly finish: () => Promise<void> }
   readonly run: Run | undefined
 }): Promise<void> {

@@ -50,7 +50,7 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     return this.fc.array(this.#options.command, { maxLength })
   }
 
-  /** Converts a log into the input of `findFault`. */
+  /** Bundles a list of commands with the state machine factory, in the form that `findFault` takes. */
   underTest(log: readonly Command[]): MachineUnderTest {
     const { create, digest } = this.#options
     const logged = log.map((command, at) => ({

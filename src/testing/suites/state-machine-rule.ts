@@ -13,7 +13,7 @@ export function rule<Input>(options: {
   /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
   readonly contract: string
   readonly input: (fixture: Fixture) => Arbitrary<Input>
-  /** Rejects if the rule is violated for this input. */
+  /** Checks the property for one generated input, and rejects if it doesn't hold. */
   readonly body: (fixture: Fixture, input: Input) => Promise<void>
 }): StateMachineCase {
   const { name, contract, input, body } = options

@@ -7,7 +7,7 @@ import { bulk, control, type TransportFixture } from './transport-fixture.js'
 import { withArticle } from '../../values.js'
 
 const MiB = 1024 * 1024
-/** A transport without a limit is tested up to this size. */
+/** Largest message size tested on a transport that has no size limit of its own. */
 const LARGEST_TESTED_BYTES = 16 * MiB
 
 const session = { term: 7, addedAt: 2 }

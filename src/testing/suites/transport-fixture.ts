@@ -33,11 +33,11 @@ class StubNode implements TransportLocal {
   readonly address: string
   readonly received: { readonly from: NodeId; readonly message: Message }[] = []
   readonly statuses: { readonly id: NodeId; readonly status: PeerState }[] = []
-  /** `bootCount` of each accepted hello. */
+  /** The `bootCount` from each handshake that this node has accepted. */
   readonly bootsSeen: number[] = []
-  /** `bootCount` of the next hello. */
+  /** The `bootCount` that this node sends in its next handshake. */
   bootCount = 1
-  /** Whether to reject every hello. */
+  /** Whether this node rejects every handshake. */
   isRefusing = false
   refusals = 0
   /** Called with each message, within `receive`. */
@@ -104,7 +104,7 @@ class StubNode implements TransportLocal {
   }
 }
 
-/** The nodes of one case. */
+/** Creates and stops the stub nodes and transports of one test case. */
 export class TransportFixture {
   readonly #factory: Promise<TransportFactory>
   readonly #nodes: StubNode[] = []
@@ -112,7 +112,8 @@ export class TransportFixture {
 
   constructor(factory: Promise<TransportFactory>) {
     this.#factory = factory
-    // If a case fails before it awaits the factory, a factory error must not hide that failure.
+    // Mark the factory's promise as handled. If the test case fails before awaiting it, an unhandled rejection would
+    // hide that failure.
     factory.catch(() => undefined)
   }
 
@@ -132,7 +133,7 @@ export class TransportFixture {
     return node
   }
 
-  /** Returns two started nodes that have exchanged a message on each lane, in both directions. */
+  /** Returns two started nodes that have exchanged both a control message and a bulk message in each direction. */
   async pair(): Promise<readonly [StubNode, StubNode]> {
     const [a, b] = [await this.started('a'), await this.started('b')]
     await this.connect(a, b)
@@ -140,7 +141,7 @@ export class TransportFixture {
     return [a, b]
   }
 
-  /** Sends on both lanes until a message has arrived on each. */
+  /** Keeps sending a control message and a bulk message until one of each has arrived. */
   async connect(from: StubNode, to: StubNode): Promise<void> {
     const before = to.received.length
     await this.until(
@@ -183,7 +184,10 @@ export class TransportFixture {
     })
   }
 
-  /** Waits until everything in flight has arrived, using a round trip of later messages on both lanes. */
+  /**
+   * Waits until all in-flight messages have arrived, by sending further control and bulk messages in both directions
+   * and waiting for those.
+   */
   async settle(from: StubNode, to: StubNode): Promise<void> {
     await this.connect(from, to)
     await this.connect(to, from)
@@ -197,12 +201,12 @@ export class TransportFixture {
   }
 }
 
-/** Returns a small numbered message for the control lane. */
+/** Returns a small numbered message, of a type that transports send as control traffic. */
 export function control(number: number): ReadIndexRequest {
   return { type: 'readIndexRequest', term: 1, boot: 1, number, byLease: false }
 }
 
-/** Returns a message for the bulk lane with `sizeBytes` of payload. */
+/** Returns a message with `sizeBytes` of payload, of a type that transports send as bulk traffic. */
 export function bulk(number: number, sizeBytes: number): ProposeRequest {
   return {
     type: 'proposeRequest',

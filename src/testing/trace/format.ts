@@ -52,13 +52,13 @@ export interface StateView {
   readonly peers: Readonly<Record<NodeId, { readonly nextIndex: LogIndex; readonly matchIndex: LogIndex }>>
 }
 
-/** The fields of a line besides `number`, `atMs` and `node`. */
+/** The fields of a trace line other than `number`, `atMs` and `node`. */
 export interface StepBody {
   readonly step: string
   readonly [field: string]: unknown
 }
 
-/** Main fields of a record: plain values, always in the same order. */
+/** The fields that summarize an event in the trace: primitive values, always in the same order. */
 export type TraceFields = Readonly<Record<string, number | string | boolean | null>>
 
 /** The value of `node` in lines that aren't about a specific node. */

@@ -8,7 +8,7 @@ import { encodeEntry, encodeEvent, encodeRestored } from './event-codec.js'
 import type { StateView, StepBody } from './format.js'
 import { hashOf } from './hash.js'
 
-/** The part of the state that is compared between two steps. */
+/** Fields of the core's state saved after each step, to detect what the next step changes. */
 interface Before {
   readonly currentTerm: Term
   readonly lastIndex: LogIndex
@@ -42,7 +42,7 @@ const EVENT_STEPS: Readonly<Record<Exclude<CoreEvent['type'], 'tick'>, string>> 
   reconfigure: 'reconfigure',
 })
 
-/** Describes the steps of one incarnation of a core. */
+/** Turns each event that one node's core processes into trace lines. A new one is created when the node restarts. */
 export class StepDescriber {
   #before: Before | null = null
   #output: Output | null = null

@@ -7,8 +7,8 @@ import { StepDescriber } from './step-describer.js'
 import { type StepBody, type TraceFields, type TraceHeader, WORLD } from './format.js'
 
 /**
- * Record kinds that are omitted, because the trace has a more detailed line for them or they carry no information, such
- * as process wake-ups.
+ * Kinds of events that get no generic trace line: they either have a more detailed line of their own, or carry no
+ * information, such as process wake-ups.
  */
 const OMITTED_KINDS: ReadonlySet<string> = new Set([
   'step',

@@ -20,7 +20,10 @@ export interface LinkFaults {
    * @defaultValue 0
    */
   readonly answerStraggleRatio?: number
-  /** Whether a link preserves message order, as TCP does. Stragglers and duplicates are still reordered. */
+  /**
+   * Whether a link preserves message order, as TCP does. Duplicates, and messages delayed by `straggleRatio`, can still
+   * arrive out of order.
+   */
   readonly keepsOrder: boolean
   /**
    * Fraction of messages that arrive corrupted. The receiver can't decode the frame, and closes the connection (H91).

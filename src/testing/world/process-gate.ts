@@ -8,7 +8,9 @@ type GateEntry = 'timer' | 'message' | 'disk' | 'call' | 'work'
 /** Maximum number of events queued for a paused process. Exceeding it indicates unbounded growth. */
 export const MAX_HELD = 100_000
 
-/** The event gate of one incarnation of a process. */
+/**
+ * Delivers, queues or drops the events of one simulated process, depending on whether it is running, paused or dead.
+ */
 export class ProcessGate {
   readonly #timeline: Timeline
   /** Called before each event runs. */

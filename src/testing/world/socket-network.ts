@@ -114,7 +114,7 @@ interface SocketTransportOptions {
   readonly watch: NetworkListener
 }
 
-/** The built-in TCP transport of one incarnation of a process. */
+/** Runs the built-in TCP transport over virtual sockets for one simulated process. */
 class SocketTransport extends VirtualTransport {
   override readonly maxMessageBytes: number
   readonly #options: SocketTransportOptions
@@ -177,7 +177,7 @@ class SocketTransport extends VirtualTransport {
     }
   }
 
-  /** Reports the outcome of a hello, if the process that sent it is still running. */
+  /** Reports whether a handshake was accepted, provided that the process that sent it is still running. */
   #reportHello(bytes: Uint8Array, accept: () => NodeId): NodeId {
     const { network, watch } = this.#options
     const hello = decodeHello(bytes)

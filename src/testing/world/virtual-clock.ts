@@ -21,7 +21,7 @@ interface VirtualClockOptions {
   readonly skewMs: number
 }
 
-/** Monotonic and wall time of one incarnation of a process. */
+/** The monotonic clock and wall clock of one simulated process, from its start until it crashes or stops. */
 export class VirtualClock implements Clock {
   readonly #options: VirtualClockOptions
   /**

@@ -26,8 +26,8 @@ export interface VirtualNetworkOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
   /**
-   * Transfers a message from one process to another, so that the two never share an object. @defaultValue a function
-   * that copies the message
+   * Transfers a message from one process to another, so that the two never share an object.
+   * @defaultValue a function that copies the message
    */
   readonly carry?: ((message: Message) => Message) | undefined
   /** Listener that is notified before each network event. */
@@ -144,20 +144,20 @@ export class VirtualNetwork {
     return astray !== undefined && astray.untilMs > this.#options.timeline.nowMs ? astray.trouble : null
   }
 
-  /** Returns the time at which data sent now can start travelling: immediately, unless the link is clogged. */
+  /** Returns the earliest time at which data can leave on this link: now, or when its `clog` fault ends. */
   opensAtMs(from: NodeId, to: NodeId): number {
     return Math.max(this.#options.timeline.nowMs, this.#clogs.get(linkOf(from, to)) ?? 0)
   }
 
-  /** Returns whether the two nodes have exchanged hellos on a connection that is still open. */
+  /** Returns whether the two nodes have an open connection with a completed handshake. */
   areConnected(one: NodeId, other: NodeId): boolean {
     const from = this.#current.get(one)
     return from !== undefined && this.#isConnected(from, other)
   }
 
   /**
-   * Clears all cuts, partitions, clogs, size and bandwidth limits, and address faults. Messages already held by a clog
-   * keep their arrival time.
+   * Clears all link cuts, partitions, `clog` faults, size and bandwidth limits, and address faults. Messages that a
+   * `clog` has already delayed keep their arrival time.
    */
   heal(): void {
     this.narrowPorts.clear()
@@ -366,7 +366,7 @@ export class VirtualNetwork {
   }
 }
 
-/** The transport of one incarnation of a process. */
+/** A simulated process's Transport on the virtual network. A new one is created each time the process starts. */
 export class VirtualTransport implements Transport {
   readonly maxMessageBytes: number = MAX_MESSAGE_BYTES
   readonly id: NodeId

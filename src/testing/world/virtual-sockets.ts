@@ -163,7 +163,7 @@ export class SocketWorld {
     accepted.confirm()
   }
 
-  /** Returns the node that answers at an address that was reassigned. */
+  /** Picks the other node that answers when the address of `id` has been reassigned. */
   #neighbourOf(id: NodeId): NodeId {
     const others = [...this.#listening.keys()].filter((each) => each !== id).sort()
     return others.find((each) => each > id) ?? others[0] ?? id
@@ -306,7 +306,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   }
 
   #arrive(peer: VirtualSocket, { arrive }: Segment): void {
-    // A rebooted machine doesn't know the connection, and responds with a RST.
+    // If the peer's machine lost power and has rebooted, it no longer knows this connection and responds with a RST.
     if (peer.#hasVanished) return this.#world.isListening(peer.host.id) ? this.fail('ECONNRESET') : undefined
     peer.host.gate.enter('message', () => {
       if (!peer.isDestroyed) arrive(peer)
