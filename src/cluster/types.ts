@@ -205,7 +205,7 @@ export interface Health {
 /** The lock, role or job that a task holds. */
 export interface Grant {
   /**
-   * A fencing token. It only ever increases, across all locks, roles and jobs, so a protected resource can refuse a
+   * A fencing token. It only ever increases, across all locks, roles and `once` jobs, so a protected resource can refuse a
    * token smaller than one it has seen.
    */
   readonly token: number

@@ -115,7 +115,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
 
   /**
    * Runs the simulation, and resolves with the violation or null.
-   * @param looksAgain - whether to reapply the log afterwards for the determinism and restore checks
+   * @param reapplies - whether to reapply the log afterwards for the determinism and restore checks
    */
   async run(reapplies = true): Promise<RunViolation | null> {
     const { invariants, trace } = this.cluster

@@ -242,16 +242,16 @@ export class Lane {
 
   /** Sends a frame if a connection can take it now, and returns whether it did. */
   #trySend(frame: Uint8Array): boolean {
-    const securityMode = this.#active ?? this.#borrowed
-    if (securityMode === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
-    this.#lent = securityMode === this.#active ? null : securityMode
+    const connection = this.#active ?? this.#borrowed
+    if (connection === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
+    this.#lent = connection === this.#active ? null : connection
     if (this.#context.name === 'bulk') {
-      const isShared = this.#lent !== null || this.#context.other().borrows(securityMode)
-      if (!this.#bulkFallback.admits(securityMode, frame.byteLength, isShared)) return false
-      this.sendOn(securityMode, frame)
-      if (isShared) this.#bulkFallback.sent(securityMode, frame.byteLength)
+      const isShared = this.#lent !== null || this.#context.other().borrows(connection)
+      if (!this.#bulkFallback.admits(connection, frame.byteLength, isShared)) return false
+      this.sendOn(connection, frame)
+      if (isShared) this.#bulkFallback.sent(connection, frame.byteLength)
     } else {
-      this.sendOn(securityMode, frame)
+      this.sendOn(connection, frame)
     }
     return true
   }

@@ -171,7 +171,7 @@ describe('start', () => {
     await same.node.stop()
   })
 
-  test('clusters with the same member ids get different foundingIds, which survive a restart', async () => {
+  test('clusters with the same member ids get different bootstrapIds, which survive a restart', async () => {
     const [one, other] = [createSingleVoter(), createSingleVoter()]
     const ids = []
     for (const { node, clock } of [one, other]) {

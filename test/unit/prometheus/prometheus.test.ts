@@ -252,12 +252,12 @@ test('an older release of the library in the same process can still report throu
   const shared = Reflect.get(globalThis, Symbol.for('helios-raft/metrics')).get(register)
   const { leader } = await new TestCluster().start()
   const { faultTolerance: _, ...olderStatus } = leader.status()
-  const olderNode = { id: 'old', status: () => olderStatus, on() {}, off() {} }
+  const olderNode = { id: 'old', status: () => olderStatus, on() {}, once() {}, off() {} }
   shared.watch(olderNode, { node: 'old' }, () => ({}))
   shared.told.observe('raft_proposal_seconds', 0.1, { node: 'old' })
   const samples = await read(register)
   expect(shared.labelNames).toEqual([])
   expect(shared.told.count).toBeTypeOf('function')
-  expect(samples.get('raft_proposal_seconds_count{node="old"}')).toBe(1)
+  expect(await register.metrics()).toContain('raft_proposal_seconds_count{node="old"} 1\n')
   expect(samples.get('raft_fault_tolerance{node="old"}')).toBe(1)
 })
