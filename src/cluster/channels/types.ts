@@ -52,8 +52,8 @@ export interface SocketIoAdapterOptions {
   /** Name of the channel. Servers on different channels are isolated from each other. @defaultValue 'socket.io' */
   readonly channel?: string | undefined
   /**
-   * How often an idle server sends a heartbeat, in ms. The option has the same name as in Socket.IO. @defaultValue
-   * 5_000
+   * How often an idle server sends a heartbeat, in ms. The option has the same name as in Socket.IO.
+   * @defaultValue 5_000
    */
   readonly heartbeatInterval?: number | undefined
   /**

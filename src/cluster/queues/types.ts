@@ -63,11 +63,13 @@ export interface JobOptions {
   /** How many runs may fail before the job counts as failed. @defaultValue 5 */
   readonly attempts?: number | undefined
   /**
-   * Delay before the first retry, in ms. Each further delay is four times as long, up to an hour. @defaultValue 1_000
+   * Delay before the first retry, in ms. Each further delay is four times as long, up to an hour.
+   * @defaultValue 1_000
    */
   readonly retryMs?: number | undefined
   /**
-   * Time limit for one run of the job, in ms. After it, the job's `signal` aborts and the run fails. @defaultValue none
+   * Time limit for one run of the job, in ms. After it, the job's `signal` aborts and the run fails.
+   * @defaultValue none
    */
   readonly timeoutMs?: number | undefined
   /** An integer. Lower values run first, and equal ones in the order they were added. @defaultValue 0 */
