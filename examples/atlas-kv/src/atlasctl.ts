@@ -26,7 +26,7 @@ async function main(): Promise<void> {
       return backUp(command)
     case 'backup verify': {
       const { verifyBackup } = await import('./tools/backup-file.js')
-      return print(`${oneLine(command.file)} is whole: ${summaryText(await verifyBackup(command.file))}\n`)
+      return print(`${oneLine(command.file)} is intact: ${summaryText(await verifyBackup(command.file))}\n`)
     }
     case 'restore': {
       const { restoreFile } = await import('./tools/backup-file.js')
@@ -74,7 +74,7 @@ async function main(): Promise<void> {
 async function backUp(command: BackupCommand): Promise<void> {
   const { file } = command
   if (file === null && process.stdout.isTTY)
-    throw new UsageError('a terminal is no place for a backup: atlasctl backup - > FILE, or atlasctl backup FILE')
+    throw new UsageError('cannot write a backup to a terminal: use atlasctl backup - > FILE, or atlasctl backup FILE')
   const { fetchBackup } = await import('./tools/backup-file.js')
   const summary = summaryText(await fetchBackup(command, untilSignal()))
   if (file === null) process.stderr.write(`${NAME}: ${summary}\n`)

@@ -24,7 +24,7 @@ async function main(): Promise<void> {
   if (action === 'start') return start()
   if (action === 'stop') return stop()
   if (action === 'status') return status()
-  throw new UsageError(`${action === '' ? 'what is to be done' : `there is no ${quote(action)}`}? ${USAGE}`)
+  throw new UsageError(`${action === '' ? 'an action is needed' : `unknown action ${quote(action)}`}: ${USAGE}`)
 }
 
 /** Starts the nodes that are not already running. */
@@ -45,12 +45,13 @@ async function status(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.runningPid()))
   const one = nodes.find((_, at) => pids[at] !== null)
   if (one === undefined) {
-    print('none of the nodes runs: start-cluster starts them')
+    print('no node is running: start-cluster starts them')
     process.exitCode = 1
     return
   }
   const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${one.http}`], {})
-  if (typeof command === 'string' || command.command !== 'status') throw new Error('atlasctl status is no command')
+  if (typeof command === 'string' || command.command !== 'status')
+    throw new Error('atlasctl status did not parse as a command')
   const { text, isHealthy } = await runOperatorCommand(command)
   print(text)
   if (!isHealthy) process.exitCode = 1

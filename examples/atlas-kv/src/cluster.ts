@@ -20,7 +20,7 @@ const PARENT_CHECK_MS = 1_000
 
 /** A stalled terminal must not keep this process from stopping the nodes. */
 const write = lineWriter(makeNonBlocking(process.stdout), ({ lines }) =>
-  lineOf('', `${lines} lines left out: the terminal took none for too long`),
+  lineOf('', `${lines} lines dropped: the terminal was blocked for too long`),
 )
 
 interface Running {
@@ -67,7 +67,7 @@ async function main(): Promise<void> {
       return
     }
     const left = running.filter(({ node }) => !node.hasExited).length
-    const fate = left >= 2 ? 'the others keep running' : 'without a majority nothing is written or read'
+    const fate = left >= 2 ? 'the others keep running' : 'without a majority, reads and writes fail'
     print('', `${id} ended${exit.signal === null ? '' : ` by ${exit.signal}`} and stays down; ${fate}`)
     const spec = QUICK_START.find((each) => each.id === id)
     if (spec !== undefined) print('', `again: node ${SERVER} ${nodeFlags(spec, cluster).join(' ')}`)

@@ -116,7 +116,7 @@ class Example {
       try {
         const seeded = await this.#node.read(() => this.#machine.state.get(MARKER) !== null)
         if (seeded.value) {
-          this.#logger.info({}, 'Sample keys are there already')
+          this.#logger.info({}, 'Sample keys already exist')
         } else {
           this.#logger.info({}, 'Writing test data...')
           await this.#node.proposeMany([...SAMPLES.map(([command]) => command), sample(MARKER, '1')])

@@ -12,10 +12,10 @@ Makes a certificate authority, and a key and a certificate for each node of a cl
 nodes and renews certificates; without --nodes it renews all.
 
   --nodes ID,ID,...     ids of the nodes
-  --cluster ID          their clusterId, if the nodes are given one: certificates are then good for that cluster only
+  --cluster ID          their clusterId, if the nodes are given one: certificates are then valid for that cluster only
   --hosts HOST,HOST,... names and addresses by which clients reach these nodes, besides their ids and localhost
   --out DIR             the directory (default certs)
-  --days N              how long the certificates of nodes last (default 365)
+  --days N              how long node certificates are valid (default 365)
   --new-keys            replace the keys of these nodes, too
   --help
 `

@@ -18,8 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
-              summary: "atlas has no leader: nothing can be written, and only local reads are answered."
-              fix: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
+              summary: "atlas has no leader: writes fail, and only local reads are served."
+              fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'atlasctl doctor' before you restart a running one."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
@@ -38,7 +38,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical, term: "3" }
             exp_annotations:
               summary: "2 nodes of atlas lead in term 3: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-              fix: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+              fix: "Stop writing. 'atlasctl doctor' reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 6m
         alertname: RaftTwoLeaders
@@ -54,8 +54,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
-              summary: "atlas has had 10 elections in 10 minutes: leaders are lost again and again, to a slow disk, a busy machine or a bad network."
-              fix: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
+              summary: "atlas has had 10 elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network."
+              fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase --election-timeout."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 25m
         alertname: RaftRepeatedElections
@@ -73,8 +73,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
-              summary: "An election of atlas took more than 2 s, up to 5 s, until node-1 won it: too few voters answered, or late."
-              fix: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
+              summary: "An election of atlas took more than 2 s, up to 5 s, until node-1 won it: too few voters responded in time."
+              fix: "Check that a majority was up throughout, and check round trips and slowest writes: --election-timeout should be ten times a round trip."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 20m
         alertname: RaftSlowElection
@@ -94,8 +94,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
-              summary: "Nodes of atlas are in different terms, up to 4: some don't hear the leader."
-              fix: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+              summary: "Nodes of atlas are in different terms, up to 4: some receive no heartbeats from the leader."
+              fix: "Check firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftSeveralTerms
@@ -118,7 +118,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
-              summary: "The leader of atlas does not hear all voters: 1 more may fail before nothing can be written."
+              summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
               fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
@@ -142,7 +142,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
-              summary: "node-2 of atlas is 250 entries behind node-1, which leads: its disk, processor or network is too slow."
+              summary: "node-2 of atlas is 250 entries behind node-1, the leader: its disk, CPU or network is too slow."
               fix: "Give it a disk, a processor and a network as fast as those of the others."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
@@ -192,7 +192,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
-              summary: "Writing the log of node-1 of atlas takes up to 0.7 s: each write of a client waits for the disks of a majority."
+              summary: "Writing the log of node-1 of atlas takes up to 0.7 s: each client write waits for the disks of a majority."
               fix: "Stop the node and move its log to a local SSD that nothing else uses."
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 8m
@@ -209,8 +209,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: info }
             exp_annotations:
-              summary: "atlas has an even number of voters, which survives no more losses than one voter less."
-              fix: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
+              summary: "atlas has an even number of voters, which tolerates no more failures than one voter fewer."
+              fix: "Add a voter, or make one a learner with 'atlasctl members demote'. With openCluster, start one more process with a directory."
               page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
       - eval_time: 20m
         alertname: RaftEvenVoters
@@ -243,8 +243,8 @@ tests:
         exp_alerts:
           - exp_labels: { instance: "10.0.0.1:8080", job: atlas, severity: warning }
             exp_annotations:
-              summary: "10.0.0.1:8080 gives no metrics: it is down, or Prometheus doesn't reach it or has the wrong password."
-              fix: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
+              summary: "10.0.0.1:8080 returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
+              fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
               page: docs/how-to/watch-a-cluster.md#prometheus
       - eval_time: 7m
         alertname: AtlasNodeAway
@@ -266,8 +266,8 @@ tests:
         exp_alerts:
           - exp_labels: { file: "tls-cert", job: atlas, node: "node-1", severity: warning }
             exp_annotations:
-              summary: "A certificate of node-1 of atlas ends in 9d 23h 59m 0s (--tls-cert): from then on nobody talks to it."
-              fix: "Write a new one into the same file: it is taken up within seconds, without a restart."
+              summary: "A certificate of node-1 of atlas expires in 9d 23h 59m 0s (--tls-cert): after that, peers and clients reject it."
+              fix: "Write a new one into the same file: it is reloaded within seconds, without a restart."
               page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
       - eval_time: 7m
         alertname: AtlasCertificateEnds

@@ -8,8 +8,8 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }} has no leader: nothing can be written, and only local reads are answered."
-          fix: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
+          summary: "{{ $labels.job }} has no leader: writes fail, and only local reads are served."
+          fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'atlasctl doctor' before you restart a running one."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftTwoLeaders
@@ -17,15 +17,15 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-          fix: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+          fix: "Stop writing. 'atlasctl doctor' reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftRepeatedElections
         expr: sum by (job) (increase(raft_candidacies_total[10m])) > 4
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.job }} has had {{ printf "%.0f" $value }} elections in 10 minutes: leaders are lost again and again, to a slow disk, a busy machine or a bad network.'
-          fix: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
+          summary: '{{ $labels.job }} has had {{ printf "%.0f" $value }} elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network.'
+          fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase --election-timeout."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSlowElection
@@ -33,8 +33,8 @@ groups:
         expr: histogram_quantile(1, sum by (job, node, le) (increase(raft_election_seconds_bucket[10m]))) > 2
         labels: { severity: warning }
         annotations:
-          summary: "An election of {{ $labels.job }} took more than 2 s, up to {{ $value }} s, until {{ $labels.node }} won it: too few voters answered, or late."
-          fix: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
+          summary: "An election of {{ $labels.job }} took more than 2 s, up to {{ $value }} s, until {{ $labels.node }} won it: too few voters responded in time."
+          fix: "Check that a majority was up throughout, and check round trips and slowest writes: --election-timeout should be ten times a round trip."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSeveralTerms
@@ -44,8 +44,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "Nodes of {{ $labels.job }} are in different terms, up to {{ $value }}: some don't hear the leader."
-          fix: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+          summary: "Nodes of {{ $labels.job }} are in different terms, up to {{ $value }}: some receive no heartbeats from the leader."
+          fix: "Check firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftVoterMissing
@@ -54,7 +54,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "The leader of {{ $labels.job }} does not hear all voters: {{ $value }} more may fail before nothing can be written."
+          summary: "The leader of {{ $labels.job }} has lost contact with some voters: {{ $value }} more may fail without losing the quorum."
           fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
@@ -67,7 +67,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, which leads: its disk, processor or network is too slow."
+          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, the leader: its disk, CPU or network is too slow."
           fix: "Give it a disk, a processor and a network as fast as those of the others."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
@@ -85,7 +85,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each write of a client waits for the disks of a majority.'
+          summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each client write waits for the disks of a majority.'
           fix: "Stop the node and move its log to a local SSD that nothing else uses."
           page: examples/atlas-kv/docs/run-in-production.md#disks
 
@@ -94,8 +94,8 @@ groups:
         for: 10m
         labels: { severity: info }
         annotations:
-          summary: "{{ $labels.job }} has an even number of voters, which survives no more losses than one voter less."
-          fix: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
+          summary: "{{ $labels.job }} has an even number of voters, which tolerates no more failures than one voter fewer."
+          fix: "Add a voter, or make one a learner with 'atlasctl members demote'. With openCluster, start one more process with a directory."
           page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
 
       - alert: RaftDiverged
@@ -114,8 +114,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} gives no metrics: it is down, or Prometheus doesn't reach it or has the wrong password."
-          fix: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
+          summary: "{{ $labels.instance }} returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
+          fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
           page: docs/how-to/watch-a-cluster.md#prometheus
 
       - alert: AtlasCertificateEnds
@@ -123,8 +123,8 @@ groups:
         expr: atlas_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "A certificate of {{ $labels.node }} of {{ $labels.job }} ends in {{ humanizeDuration $value }} (--{{ $labels.file }}): from then on nobody talks to it."
-          fix: "Write a new one into the same file: it is taken up within seconds, without a restart."
+          summary: "A certificate of {{ $labels.node }} of {{ $labels.job }} expires in {{ humanizeDuration $value }} (--{{ $labels.file }}): after that, peers and clients reject it."
+          fix: "Write a new one into the same file: it is reloaded within seconds, without a restart."
           page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
 
       - alert: AtlasMemoryFull

@@ -160,7 +160,7 @@ export class Access {
       next = await readCredentials(this.#sources)
     } catch (error) {
       const problem = errorText(error)
-      if (problem !== this.#problem) this.#logger.error({}, `The passwords stay as they were: ${problem}`)
+      if (problem !== this.#problem) this.#logger.error({}, `Keeping the previous passwords: ${problem}`)
       this.#problem = problem
       return
     }

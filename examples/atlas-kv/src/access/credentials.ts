@@ -89,7 +89,9 @@ function validateEntries(entries: readonly Entry[]): void {
   for (const entry of entries) {
     const same = byName.get(entry.name) ?? entry
     if (same.right !== entry.right)
-      throw new StartError(`${entry.where} gives ${entry.name} another right than ${same.where}: keep one of the two`)
+      throw new StartError(
+        `${entry.where} gives ${entry.name} a different right from ${same.where}: keep one of the two`,
+      )
     // Passwords must be unique, because a bearer token carries no user name.
     const other = byPassword.get(entry.password) ?? entry
     if (other.name !== entry.name)
@@ -101,7 +103,7 @@ function validateEntries(entries: readonly Entry[]): void {
   }
   if (entries.some(({ right }) => right === 'admin')) return
   throw new StartError(
-    `${USERS_FILE_FLAG} names nobody with the right admin, which the nodes need among themselves: add a line`,
+    `${USERS_FILE_FLAG} has no user with the admin right, which the nodes need to call each other: add one`,
   )
 }
 

@@ -155,7 +155,7 @@ export class Administration {
       await this.#node.transferLeadership(to)
       return this.#node.leader?.id ?? null
     }
-    if (leader === null) throw new RaftError('RAFT_NO_LEADER', `'${id}' does not lead, and knows no leader`)
+    if (leader === null) throw new RaftError('RAFT_NO_LEADER', `'${id}' is not the leader, and no leader is known`)
     const { http, resp } = addressesOf(leader)
     if (http !== '') {
       const target = { client: this.#client, id: leader.id, http, from: id }
@@ -165,7 +165,11 @@ export class Administration {
       return typeof answer.leader === 'string' ? answer.leader : null
     }
     const where = resp === '' ? `'${leader.id}'` : `'${leader.id}' at ${resp}`
-    throw new HttpError(503, 'RAFT_NOT_LEADER', `'${id}' does not lead, and only the leader hands over: ask ${where}`)
+    throw new HttpError(
+      503,
+      'RAFT_NOT_LEADER',
+      `'${id}' is not the leader, and only the leader can transfer leadership: ask ${where}`,
+    )
   }
 
   /** Whether a snapshot requested through this object is in progress. */
@@ -195,7 +199,7 @@ export class Administration {
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TIMEOUT')) throw error
       const { explanation } = this.#node.status()
-      const reason = explanation === null ? 'ask again when a majority is back' : explanation
+      const reason = explanation === null ? 'retry when a majority is available' : explanation
       throw new RaftError('RAFT_NO_LEADER', `no quorum answered: ${reason}`, { cause: error })
     }
   }

@@ -52,7 +52,7 @@ export async function forwardToLeader({
   } catch (error) {
     const reason = tlsReason(error)
     // After a TLS failure the request was never sent, so the outcome is known.
-    if (reason !== null) throw new HttpError(503, 'RAFT_NOT_LEADER', `the leader can't be asked at ${http}: ${reason}`)
+    if (reason !== null) throw new HttpError(503, 'RAFT_NOT_LEADER', `cannot contact the leader at ${http}: ${reason}`)
     throw new HttpError(504, 'RAFT_TIMEOUT', `the leader at ${http} did not answer`, 'unknown')
   }
   if (status < 400) return answer

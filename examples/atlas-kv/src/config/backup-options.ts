@@ -48,7 +48,7 @@ export interface DrillCommand {
   readonly login?: Login | undefined
 }
 
-const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP of a node (default 127.0.0.1:8080)')
+const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP address of a node (default 127.0.0.1:8080)')
 
 export const BACKUP_COMMANDS = {
   backup: {
@@ -60,7 +60,7 @@ export const BACKUP_COMMANDS = {
     usage: 'restore FILE     a new cluster of one node in an empty directory, from such a file',
     flags: [
       valueFlag('data-dir', 'DIR', 'data directory of the new node; required'),
-      valueFlag('raft-data-dir', 'DIR', 'where its log lies (default <data-dir>/raft)'),
+      valueFlag('raft-data-dir', 'DIR', 'directory of its Raft log (default <data-dir>/raft)'),
       STORE_FLAG,
       valueFlag('node-id', 'ID', 'its --raft-node-id (default node-1)'),
       valueFlag('raft-addr', 'HOST:PORT', 'its --raft-addr (default 127.0.0.1:7000)'),

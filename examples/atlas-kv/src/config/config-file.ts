@@ -101,7 +101,7 @@ class Reader {
     const { root, problems } = configTreeOf(text)
     for (const problem of problems) this.#addProblem(problem.at, problem.text)
     if (problems.length > 0) return
-    if (root.kind === 'nothing') this.#warnings.push(`${this.#path} sets nothing: all of it is comments`)
+    if (root.kind === 'nothing') this.#warnings.push(`${this.#path} sets nothing: it contains only comments`)
     else if (root.kind === 'map') this.#section('', root.entries)
     else this.#addProblem(root.at, 'settings are needed, such as "atlas:" with "  data_dir: ./data" below it')
   }
@@ -221,7 +221,7 @@ class Reader {
     const found = new Map<string, string>()
     for (const { key, at, value } of node.kind === 'map' ? node.entries : []) {
       if (key !== 'id' && key !== 'address')
-        this.#addProblem(at, `${name} has ${quote(key)}, but id and address are all it can have`)
+        this.#addProblem(at, `${name} has ${quote(key)}, but only id and address are allowed`)
       else found.set(key, this.#text(undefined, value, this.#where(`the ${key} of ${name}`, value.at)) ?? '')
     }
     const [id, address] = [found.get('id'), found.get('address')]
@@ -249,7 +249,7 @@ function problemIn(text: string): string | null {
   if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text))
     return `begins with a typographic quote, ${quote(text)}: use " or '`
   if (/[\u0000-\u001f\u007f]/.test(text.replace(/\n$/, '')))
-    return `holds a line break, a tab or the like, ${quote(text)}: in double quotes \\n and \\t mean that, in single quotes they don't`
+    return `contains a line break, tab or other control character, ${quote(text)}: in double quotes \\n and \\t are escapes, in single quotes they are literal`
   return null
 }
 
@@ -259,7 +259,7 @@ function unknownKey(section: string, written: string, key: string): string {
   const near = nearest(name, siblings)
   const elsewhere = ALL_KEYS.find((known) => nameOf(known) === name)
   const meant = elsewhere ?? (near === null ? null : joined(section, near))
-  const hint = meant === null ? `here can be ${[...new Set(siblings)].join(', ')}` : `did you mean ${meant}?`
+  const hint = meant === null ? `valid keys here are ${[...new Set(siblings)].join(', ')}` : `did you mean ${meant}?`
   return `there is no setting ${quote(joined(section, written))}: ${hint}`
 }
 

@@ -113,7 +113,7 @@ class Converter {
       if (name === '<<') for (const item of value.kind === 'list' ? value.items : [value]) merged.add(item)
       else if (name === '') this.#problems.push({ at: key.at, text: 'a name is needed before the colon' })
       else if (known !== undefined)
-        this.#problems.push({ at: key.at, text: `${name} is there twice, first in line ${known.at.line}: keep one` })
+        this.#problems.push({ at: key.at, text: `${name} appears twice, first on line ${known.at.line}: keep one` })
       else entries.set(name, { key: name, at: key.at, value })
     }
     // Keys written next to `<<` override merged keys, and among merged keys the first wins.
@@ -131,19 +131,19 @@ function textOfError({ code, message }: YAMLError): string {
     case 'TAB_AS_INDENT':
       return 'a tab indents this line, but YAML takes spaces only: replace it by two spaces'
     case 'BAD_DQ_ESCAPE':
-      return 'a \\ in double quotes begins a code: use single quotes for a path with \\'
+      return 'a \\ in double quotes starts an escape sequence: use single quotes for a path with \\'
     case 'BAD_SCALAR_START':
       return "a value can't begin with this character: put it in quotes"
     case 'BLOCK_AS_IMPLICIT_KEY':
     case 'MULTILINE_IMPLICIT_KEY':
-      return 'two names in one line, or a line that is indented too far: indent what belongs together alike, and put values with ": " in quotes'
+      return 'two names in one line, or a line that is indented too far: indent sibling keys equally, and put values with ": " in quotes'
     case 'BAD_INDENT':
-      return 'this line is indented neither like the one above nor like what it belongs to: align it, or close the bracket before it'
+      return 'this line is not aligned with the line above or with its parent: align it, or close the bracket before it'
     case 'UNEXPECTED_TOKEN':
       return 'unexpected text after a value: put the whole value in quotes'
     case 'RESOURCE_EXHAUSTION':
       return 'is nested too deeply'
     default:
-      return `is no YAML: ${message}`
+      return `is not valid YAML: ${message}`
   }
 }

@@ -17,7 +17,7 @@ const VALUE_LIMIT_MIN_BYTES: number = 64 * 1024
 export const VALUE_LIMIT_MAX_BYTES: number = 7 * 1024 * 1024
 
 export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
-  setting('maxmemory', 'SIZE', 'for all keys and values, such as 100mb; 0: no limit; auto: what there is room for', {
+  setting('maxmemory', 'SIZE', 'for all keys and values, such as 100mb; 0: no limit; auto: based on available memory', {
     default: 'auto',
     isLive: true,
   }),

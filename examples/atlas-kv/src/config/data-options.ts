@@ -28,7 +28,7 @@ export interface BenchCommand extends Asked {
   readonly output: OutputFormat
 }
 
-const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP of any node (default 127.0.0.1:8080)')
+const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP address of any node (default 127.0.0.1:8080)')
 const FLAGS = [ADDR, ...LOGIN_FLAGS]
 const BENCH = { clients: '16', seconds: '5', size: '100' } as const
 const LIMITS = { clients: 1_000, seconds: 3_600, size: 1_000_000 } as const
@@ -43,11 +43,11 @@ export const DATA_COMMANDS = {
   bench: {
     usage: 'bench            writes, then reads, over RESP: operations a second and latencies',
     flags: [
-      valueFlag('addr', 'HOST:PORT', 'RESP of a node (default 127.0.0.1:6379)'),
+      valueFlag('addr', 'HOST:PORT', 'RESP address of a node (default 127.0.0.1:6379)'),
       ...LOGIN_FLAGS,
       valueFlag('clients', 'N', `connections, each with one request at a time (default ${BENCH.clients})`),
       valueFlag('seconds', 'N', `duration of the writes, and then of the reads (default ${BENCH.seconds})`),
-      valueFlag('size', 'BYTES', `of a value (default ${BENCH.size})`),
+      valueFlag('size', 'BYTES', `size of a value (default ${BENCH.size})`),
       OUTPUT_FLAG,
     ],
   },

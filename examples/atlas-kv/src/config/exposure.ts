@@ -29,7 +29,7 @@ export function exposureWarnings(
     const isSecured = secured.includes(name)
     if (address === null || isLoopback(address) || (isSecured && (!isOpen || name.startsWith('raft-')))) continue
     const reach = isWildcard(address) ? 'all interfaces' : 'the network'
-    const lack = isOpen ? 'password or encryption' : 'encryption: passwords can be read on the way'
+    const lack = isOpen ? 'password or encryption' : 'encryption: passwords can be read in transit'
     const what = isSecured ? 'a password' : lack
     warnings.push(`${values.where(name)} ${formatAddress(address)} is open to ${reach} without ${what}`)
   }

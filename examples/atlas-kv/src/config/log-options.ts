@@ -23,9 +23,9 @@ export interface DumpCommand {
 export const LOG_COMMAND: CommandUsage = {
   usage: 'log verify DIR | log dump DIR   read the log of a stopped node; verify: exit 1 for damage',
   flags: [
-    valueFlag('from', 'INDEX', 'dump: the first entry (default the first there is)'),
-    valueFlag('to', 'INDEX', 'dump: the last entry (default the last there is)'),
-    booleanFlag('values', 'dump: values, too, and not only their sizes (default false)'),
+    valueFlag('from', 'INDEX', 'dump: the first entry (default the oldest)'),
+    valueFlag('to', 'INDEX', 'dump: the last entry (default the newest)'),
+    booleanFlag('values', 'dump: print values, not only their sizes (default false)'),
   ],
 }
 

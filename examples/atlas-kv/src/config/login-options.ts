@@ -17,9 +17,9 @@ type Environment = Readonly<Record<string, string | undefined>>
 const [PASSWORD, PASSWORD_FILE, CA, USER] = ['requirepass', 'requirepass-file', 'tls-ca', 'user'] as const
 
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
-  valueFlag(PASSWORD_FILE, 'FILE', `the password is its first line (or ${variableOf(PASSWORD)})`),
-  valueFlag(USER, 'NAME', 'whose password it is, of --users-file (default default)'),
-  valueFlag(CA, 'FILE', `use TLS; PEM file of the nodes' authority (or ${variableOf(CA)})`),
+  valueFlag(PASSWORD_FILE, 'FILE', `file whose first line is the password (or ${variableOf(PASSWORD)})`),
+  valueFlag(USER, 'NAME', 'user name from --users-file (default default)'),
+  valueFlag(CA, 'FILE', `use TLS; PEM file of the nodes' CA (or ${variableOf(CA)})`),
 ]
 
 /** Returns the login options, or undefined if none are given. Throws UsageError. */

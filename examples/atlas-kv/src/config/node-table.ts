@@ -41,7 +41,7 @@ function supplyAddresses({ nodes, where }: NodeTable, values: SettingValues): vo
   const id = values.text('raft-node-id') ?? ''
   if (!values.has('raft-node-id'))
     throw new UsageError(
-      `${where} lists ${ids.join(', ')}: say which of them this node is, by --raft-node-id ${ids[0]}`,
+      `${where} lists ${ids.join(', ')}: specify which of them this node is with --raft-node-id ${ids[0]}`,
     )
   const own = nodes.find((node) => node.id === id)
   if (own === undefined) {

@@ -45,13 +45,13 @@ export type OperatorCommand =
   | (Asked & { readonly command: 'members promote' | 'members demote'; readonly id: string })
   | (Asked & { readonly command: 'transfer-leader'; readonly id: string | null })
 
-const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP of any node (default 127.0.0.1:8080)')
+const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP address of any node (default 127.0.0.1:8080)')
 
 export const OPERATOR_COMMANDS = {
   status: {
     usage: 'status           a row for each member and a verdict; exit 1 when something is wrong',
     flags: [
-      { ...ADDR, help: 'HTTP or RESP of any node (default 127.0.0.1:8080, then 127.0.0.1:6379)' },
+      { ...ADDR, help: 'HTTP or RESP address of any node (default 127.0.0.1:8080, then 127.0.0.1:6379)' },
       ...LOGIN_FLAGS,
       OUTPUT_FLAG,
       booleanFlag('watch', 'every second, until Ctrl+C (default false)'),
@@ -60,7 +60,7 @@ export const OPERATOR_COMMANDS = {
   doctor: {
     usage: 'doctor           what is wrong with the cluster, and what to do about it; exit 1 when something is',
     flags: [
-      { ...ADDR, help: `${ADDR.help}; with commas, also of nodes that the cluster does not reach` },
+      { ...ADDR, help: `${ADDR.help}; a comma-separated list may include nodes that the cluster cannot reach` },
       ...LOGIN_FLAGS,
       OUTPUT_FLAG,
     ],

@@ -113,7 +113,7 @@ const CONFIG_FLAG: FlagSpec = valueFlag('config', 'FILE', 'settings from a file 
 
 /** Flags that print information and exit. */
 const INFO_FLAGS: readonly FlagSpec[] = [
-  booleanFlag('check-config', 'say what is wrong with the settings, and exit; opens nothing'),
+  booleanFlag('check-config', 'validate the settings and exit; opens nothing'),
   booleanFlag('print-config', 'print each setting and where it comes from, and exit'),
   VERSION_FLAG,
   HELP_FLAG,
@@ -131,7 +131,7 @@ export function atlasHelp(): string {
     const more = notes.length === 0 ? '' : ` (${notes.join('; ')})`
     return `  ${`--${name}${placeholder ? ` ${placeholder}` : ''}`.padEnd(30)} ${help}${more}`
   })
-  return `usage: helios-atlasd [flags]\n\nA replicated key-value server that Redis clients can talk to.\n\n${lines.join('\n')}\n\nEach of them may be given by the environment, ATLAS_DATA_DIR for --data-dir, and by the file, as\natlas: { data_dir: ./data }. A flag wins over the environment, and that over the file.\n`
+  return `usage: helios-atlasd [flags]\n\nA replicated key-value server that Redis clients can talk to.\n\n${lines.join('\n')}\n\nEach setting can also come from the environment, ATLAS_DATA_DIR for --data-dir, or from the file, as\natlas: { data_dir: ./data }. Flags override the environment, which overrides the file.\n`
 }
 
 /**
@@ -176,7 +176,7 @@ export function resolveAtlasOptions(
 }
 
 function checkText({ warnings }: AtlasOptions): string {
-  return [...warnings.map((warning) => `warning: ${oneLine(warning)}`), 'The settings are good.', ''].join('\n')
+  return [...warnings.map((warning) => `warning: ${oneLine(warning)}`), 'The settings are valid.', ''].join('\n')
 }
 
 function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasOptions {

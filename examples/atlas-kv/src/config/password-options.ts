@@ -22,11 +22,11 @@ export const PASSWORD_FILE_FLAG = `--${PASSWORD_FILE}`
 export const USERS_FILE_FLAG = `--${USERS_FILE}`
 
 export const PASSWORD_SETTINGS: readonly Setting[] = [
-  setting(PASSWORD, 'PASSWORD', 'clients need it to do anything; better in a file or the environment', {
+  setting(PASSWORD, 'PASSWORD', 'password that clients must send; prefer a file or the environment', {
     isSecret: true,
   }),
-  setting(PASSWORD_FILE, 'FILE', 'the same from a file, one a line: all are accepted; read again when it changes'),
-  setting(USERS_FILE, 'FILE', 'lines "name right password", right: read, write or admin; read again when it changes'),
+  setting(PASSWORD_FILE, 'FILE', 'file of passwords, one per line: all are accepted; reloaded when it changes'),
+  setting(USERS_FILE, 'FILE', 'lines "name right password", right: read, write or admin; reloaded when it changes'),
 ].map(inSecurity)
 
 /** A longer password would not fit in an inline AUTH command. */

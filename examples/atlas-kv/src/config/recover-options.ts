@@ -21,9 +21,9 @@ export interface RecoverCommand {
 export const RECOVER_COMMAND: CommandUsage = {
   usage: 'recover          lets one survivor of a lost quorum continue alone; its server must be stopped',
   flags: [
-    valueFlag('data-dir', 'DIR', 'of the survivor; needed'),
-    valueFlag('raft-data-dir', 'DIR', 'where its log lies (default <data-dir>/raft)'),
-    valueFlag('members', 'ID=HOST:PORT', 'the survivor, with its --raft-addr; needed'),
+    valueFlag('data-dir', 'DIR', 'data directory of the survivor; required'),
+    valueFlag('raft-data-dir', 'DIR', 'directory of its Raft log (default <data-dir>/raft)'),
+    valueFlag('members', 'ID=HOST:PORT', 'the survivor, with its --raft-addr; required'),
     booleanFlag('dry-run', 'print what would be kept, change nothing (default false)'),
   ],
 }
@@ -59,6 +59,6 @@ function survivorOf(members: string): Pick<RecoverCommand, 'nodeId' | 'raft'> {
   if (at < 0) throw new UsageError(`--members ${quote(members)} is not ID=HOST:PORT, such as node-1=10.0.0.1:7000`)
   const raft = addressOf(members.slice(at + 1), '--members')
   if (isWildcard(raft))
-    throw new UsageError(`--members ${quote(members)} names no host: others are to reach the survivor there`)
+    throw new UsageError(`--members ${quote(members)} has no host: other nodes need one to reach the survivor`)
   return { nodeId: nodeIdOf(members.slice(0, at), '--members'), raft: formatAddress(raft) }
 }

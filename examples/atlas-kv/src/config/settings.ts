@@ -9,7 +9,7 @@ import { DEFAULT_STORE } from './store.js'
 import { TLS_SETTINGS } from './tls-options.js'
 
 export const SETTINGS: readonly Setting[] = [
-  setting('data-dir', 'DIR', 'where data lies; created if missing', {
+  setting('data-dir', 'DIR', 'data directory; created if missing', {
     default: './data',
     keys: ['atlas.data_dir', 'storage.data_dir'],
   }),
@@ -22,31 +22,36 @@ export const SETTINGS: readonly Setting[] = [
     keys: ['raft.bind_addr'],
   }),
   setting('raft-listen', 'HOST:PORT', 'where this one listens for them, if not at --raft-addr'),
-  setting('raft-data-dir', 'DIR', 'where the log lies', {
+  setting('raft-data-dir', 'DIR', 'directory of the Raft log', {
     defaultNote: '<data-dir>/raft',
     keys: ['raft.data_dir', 'storage.wal_dir'],
   }),
   setting('store', 'STORE', 'wal (append-only files) or level (LevelDB), for a new directory', {
-    defaultNote: `${DEFAULT_STORE}, or that of the log that is there`,
+    defaultNote: `${DEFAULT_STORE}, or the store of the existing log`,
   }),
   setting('raft-peers', 'LIST', 'the other nodes, node-2:127.0.0.1:7001,node-3:…', {
     otherVariable: 'HELIOS_RAFT_PEERS',
     isList: true,
   }),
-  setting('raft-join', 'HOST:PORT', 'HTTP or RESP address of a member of the cluster to join; several with commas', {
-    isList: true,
-  }),
-  setting('http', 'HOST:PORT', 'HTTP and JSON; off leaves it out', { default: 'off', keys: ['gateway.listen'] }),
+  setting(
+    'raft-join',
+    'HOST:PORT',
+    'HTTP or RESP address of a member of the cluster to join; separate several with commas',
+    {
+      isList: true,
+    },
+  ),
+  setting('http', 'HOST:PORT', 'HTTP and JSON API; off disables it', { default: 'off', keys: ['gateway.listen'] }),
   setting('metrics', 'HOST:PORT', '/metrics for Prometheus on a separate port, in addition to the HTTP port', {
     default: 'off',
   }),
   setting('trace-messages', null, 'with traces: also one for each message between nodes', { default: 'false' }),
-  setting('election-timeout', 'TIME', 'drawn from one to two times this', {
+  setting('election-timeout', 'TIME', 'randomized between one and two times this value', {
     default: '500ms',
     keys: ['raft.election_timeout'],
     isLive: true,
   }),
-  setting('heartbeat-interval', 'TIME', 'at most a third of it', {
+  setting('heartbeat-interval', 'TIME', 'at most a third of the election timeout', {
     default: '100ms',
     keys: ['raft.heartbeat_timeout', 'raft.heartbeat_interval'],
     isLive: true,

@@ -31,8 +31,8 @@ export const TRANSLATED_KEYS: ReadonlyMap<string, (text: string, where: string) 
 /** Returns why the value is ignored, or null if it matches the server's behaviour anyway. */
 type IgnoreReason = (text: string, where: string) => string | null
 
-const IS_SYNCED = 'every write is on disk before it is answered, whatever this says'
-const METRICS_ALWAYS_ON = 'there are always metrics, at /metrics of the HTTP port, for those who may read'
+const IS_SYNCED = 'every write is on disk before it is acknowledged, regardless of this setting'
+const METRICS_ALWAYS_ON = 'metrics are always served at /metrics on the HTTP port, to clients with the read right'
 
 export const IGNORED_KEYS: ReadonlyMap<string, IgnoreReason> = new Map<string, IgnoreReason>([
   ['api.grpc_port', () => 'there is no gRPC: clients use RESP or HTTP'],

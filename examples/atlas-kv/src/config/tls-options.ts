@@ -24,14 +24,19 @@ export interface TlsOptions {
 const [SECRET, SECRET_FILE] = ['raft-secret', 'raft-secret-file'] as const
 
 export const TLS_SETTINGS: readonly Setting[] = [
-  setting('tls-cert', 'FILE', 'PEM certificate of this node: TLS on every port; read again when it changes'),
+  setting('tls-cert', 'FILE', 'PEM certificate of this node: TLS on every port; reloaded when it changes'),
   setting('tls-key', 'FILE', 'PEM key of that certificate'),
-  setting('tls-ca', 'FILE', 'PEM of the authority that the other nodes are checked by'),
-  setting('tls-ports', 'LIST', 'those that take TLS', { default: PORTS.join(',') }),
-  setting(SECRET, 'SECRET', 'encrypts between the nodes without certificates; better in a file or the environment', {
-    isSecret: true,
-  }),
-  setting(SECRET_FILE, 'FILE', 'the same from a file; the first line is shown, all are accepted'),
+  setting('tls-ca', 'FILE', 'PEM certificate of the CA that verifies the other nodes'),
+  setting('tls-ports', 'LIST', 'the ports that use TLS', { default: PORTS.join(',') }),
+  setting(
+    SECRET,
+    'SECRET',
+    'shared secret that encrypts Raft traffic without certificates; prefer a file or the environment',
+    {
+      isSecret: true,
+    },
+  ),
+  setting(SECRET_FILE, 'FILE', 'file of secrets, one per line; the first is used, all are accepted'),
 ].map(inSecurity)
 
 /** Returns the TLS options, or null if no certificate is configured. Throws UsageError. */
@@ -51,7 +56,7 @@ export function resolveTls(values: SettingValues): TlsOptions | null {
   const ports = values.read('tls-ports', portsOf)
   if (ports.has('raft') && ca === null) {
     throw new UsageError(
-      'TLS between the nodes needs the authority that made their certificates: add --tls-ca FILE, or --tls-ports resp,http',
+      'TLS between the nodes needs the CA that issued their certificates: add --tls-ca FILE, or --tls-ports resp,http',
     )
   }
   return { files: { cert, key, ca }, ports }
@@ -87,7 +92,7 @@ function portsOf(text: string, where: string): ReadonlySet<SecuredPort> {
     text.split(',').map((item) => {
       const port = PORTS.find((known) => known === item.trim())
       if (port !== undefined) return port
-      throw new UsageError(`${where} holds ${quote(item)}, but it must be some of ${PORTS.join(', ')}`)
+      throw new UsageError(`${where} holds ${quote(item)}, but each item must be one of ${PORTS.join(', ')}`)
     }),
   )
 }

@@ -31,7 +31,7 @@ export function allowOnly<Path extends string>({
     for (const name of new URL(c.req.url).searchParams.keys()) {
       const shown = JSON.stringify(name)
       if (!parameters.includes(name)) throw badRequest(`unknown query parameter ${shown}: ${suggestion(parameters)}`)
-      if (seen.has(name)) throw badRequest(`the query parameter ${shown} is there twice: send it once`)
+      if (seen.has(name)) throw badRequest(`the query parameter ${shown} appears twice: send it once`)
       seen.add(name)
     }
     await next()

@@ -36,7 +36,7 @@ export class BackupRoute {
 
   async handle(c: Context): Promise<Response> {
     // HEAD is routed like GET but discards the body, so the backup would never be consumed.
-    if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a backup is for GET alone')
+    if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'backups support only GET')
     // Unit tests of the routes have no connection.
     const { incoming } = (c.env ?? {}) as Partial<HttpBindings>
     const body = this.#bodyOf(await this.#begin(), () => incoming?.socket.destroy())

@@ -61,7 +61,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   for (const [path, methods] of ALLOWED) {
     app.all(path, (c) => {
       c.header('Allow', methods)
-      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${c.req.method} is not possible here: use ${methods}`)
+      throw new HttpError(405, 'METHOD_NOT_ALLOWED', `${c.req.method} is not allowed here: use ${methods}`)
     })
   }
   return app

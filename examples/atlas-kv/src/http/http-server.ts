@@ -21,7 +21,7 @@ const STALLED_MS = 10_000
 const CHECK_MS = 1_000
 const MAX_HEADERS = 64
 const TOO_MANY_HEADERS = `the request has more than ${MAX_HEADERS} headers, so nothing was done: send fewer`
-const CROWDED = 'this server is busy with as many clients as it can take: try again'
+const CROWDED = 'this server has reached its client limit: try again'
 const MAX_CONNECTIONS = 1_000
 /** Responses up to this size skip the memory check across all connections. */
 const SMALL_BYTES = 64 * 1024

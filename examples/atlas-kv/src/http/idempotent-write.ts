@@ -21,7 +21,7 @@ const KEY = /^[\x21-\x2b\x2d-\x7e]+$/
 export function idempotencyKeyOf(header: string | undefined): string | undefined {
   if (header === undefined || (header.length <= MAX_KEY_BYTES && KEY.test(header))) return header
   throw badRequest(
-    `Idempotency-Key must be one text of 1 to ${MAX_KEY_BYTES} characters of ASCII without spaces and commas, such as a UUID`,
+    `Idempotency-Key must be a single value of 1 to ${MAX_KEY_BYTES} ASCII characters without spaces or commas, such as a UUID`,
   )
 }
 

@@ -59,7 +59,7 @@ export function valueOf(
   }
   const value = copyBytes(Buffer.from(parsed['value']))
   if (parsed['ttl'] === undefined) return { value, expiry }
-  if (expiry !== null) throw badRequest('"ttl" is in the address and in the body: send one of them')
+  if (expiry !== null) throw badRequest('"ttl" is in both the URL and the body: send one of them')
   return { value, expiry: expiryOf(parsed['ttl']) }
 }
 

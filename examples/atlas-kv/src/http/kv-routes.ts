@@ -122,7 +122,7 @@ function requireLeader({ followerWrites, node }: HttpAppOptions): void {
   throw new HttpError(
     503,
     'RAFT_NOT_LEADER',
-    `this node does not lead, and passes no writes on (--follower-writes reject): write on ${where}`,
+    `this node is not the leader and does not forward writes (--follower-writes reject): write to ${where}`,
   )
 }
 

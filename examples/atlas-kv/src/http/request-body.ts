@@ -33,11 +33,7 @@ export class BodyBudget {
     try {
       return await work((bytes) => {
         if (ownBytes + bytes > SMALL_BYTES && this.#heldBytes + bytes > BODIES_BYTES)
-          throw new HttpError(
-            429,
-            'RAFT_OVERLOADED',
-            'too many large requests are under way: send this one again later',
-          )
+          throw new HttpError(429, 'RAFT_OVERLOADED', 'too many large requests are in progress: retry later')
         ownBytes += bytes
         this.#heldBytes += bytes
       })
@@ -52,7 +48,7 @@ export async function bodyOf(c: Context, limit: BodyLimit): Promise<Uint8Array> 
   try {
     return await read(c, limit)
   } catch (error) {
-    throw error instanceof HttpError ? error : badRequest('the request ended before its body was whole')
+    throw error instanceof HttpError ? error : badRequest('the request ended before its body was complete')
   }
 }
 

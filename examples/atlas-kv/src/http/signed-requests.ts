@@ -48,7 +48,7 @@ async function verifySignature(c: Context, text: string, verifier: SignatureVeri
   switch (result.refused) {
     case 'wrong':
       await result.delay
-      throw refused('the password is wrong, or the request was changed on its way')
+      throw refused('the password is wrong, or the request was modified in transit')
     case 'crowded':
       throw new HttpError(
         429,
@@ -56,7 +56,9 @@ async function verifySignature(c: Context, text: string, verifier: SignatureVeri
         'too many wrong passwords from your address: try again in a second',
       )
     case 'stale':
-      throw refused('the signature was used already, is older than a minute, or from before a restart: ask again')
+      throw refused(
+        'the signature was already used, is older than a minute, or predates a restart: sign the request again',
+      )
     case 'astray':
       throw refused(`the request is for ${proof.to}, which is another node: its address has changed`)
   }
@@ -76,5 +78,5 @@ function refused(message: string): HttpError {
 }
 
 function refuseSize(): never {
-  throw new HttpError(413, 'RAFT_TOO_LARGE', `a signed request has no more than ${MAX_BODY_BYTES} bytes`)
+  throw new HttpError(413, 'RAFT_TOO_LARGE', `a signed request is limited to ${MAX_BODY_BYTES} bytes`)
 }

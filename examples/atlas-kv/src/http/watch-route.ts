@@ -43,7 +43,7 @@ export class WatchRoute {
 
   async handle(c: Context): Promise<Response> {
     // HEAD is routed like GET but discards the body, so the events would never be consumed.
-    if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'events are for GET alone')
+    if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'watches support only GET')
     const prefix = prefixIn(new URL(c.req.url).search)
     const asked = resumeIndexOf(c.req.header('Last-Event-ID'), c.req.query('from'))
     if (this.#watchers.size >= MAX_WATCHERS)
@@ -73,7 +73,7 @@ export class WatchRoute {
       throw new HttpError(
         410,
         'GONE',
-        `this cluster has not reached index ${asked}, so it is another one, or was restored: ${way}`,
+        `this cluster has not reached index ${asked}, so it is a different cluster or was restored: ${way}`,
       )
     const { evictedIndex } = this.#history
     if (asked >= evictedIndex) return asked

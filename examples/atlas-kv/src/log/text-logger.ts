@@ -39,7 +39,7 @@ export function textLogger(options: TextLoggerOptions = {}): Logger {
 let standard: LineWriter | null = null
 
 function standardOutput(format: () => LogFormat): LineWriter {
-  const message = 'Lines left out of this log: the terminal or pipe took none for too long'
+  const message = 'Dropped log lines: the terminal or pipe was blocked for too long'
   standard ??= lineWriter(makeNonBlocking(process.stdout), (fields) =>
     formatLine(format(), { at: new Date(), level: 'warn', source: 'log', message, fields }),
   )

@@ -33,7 +33,7 @@ const COUNTERS: readonly Reading[] = [
   ],
   [
     'atlas_clients_stalled_total',
-    'RESP clients closed because they did not take their replies',
+    'RESP clients closed because they did not read their replies',
     ({ resp }) => resp.counters.clientsStalled,
   ],
   [
@@ -48,7 +48,7 @@ const COUNTERS: readonly Reading[] = [
   ],
   [
     'atlas_tls_failures_total',
-    'Clients that failed at TLS, or came without it to a port that takes nothing else',
+    'Clients that failed the TLS handshake, or connected without TLS to a TLS-only port',
     ({ faults }) => faults.count('badTls', 'plainToTls'),
   ],
   ['atlas_wrong_passwords_total', 'Wrong passwords over RESP and HTTP', ({ access }) => access.wrongPasswords],
@@ -112,7 +112,7 @@ function addCertificates(register: Registry, { doors }: Sources): void {
 function addErrors(register: Registry, { resp }: Sources): void {
   new Counter({
     name: 'atlas_command_errors_total',
-    help: 'Commands of RESP clients that could not be done then, by the first word of the error',
+    help: 'Commands of RESP clients that failed with a transient error, by the first word of the error',
     ...{ labelNames: ['error'], registers: [register] },
     collect() {
       this.reset()
@@ -125,7 +125,7 @@ function addErrors(register: Registry, { resp }: Sources): void {
 function addKeys(register: Registry, { machine }: Sources): void {
   const perDatabase = [
     ['atlas_keys', 'Keys of each database', 'size'],
-    ['atlas_volatile_keys', 'Those of them that will expire', 'volatileCount'],
+    ['atlas_volatile_keys', 'Keys with an expiry in each database', 'volatileCount'],
   ] as const
   for (const [name, help, field] of perDatabase) {
     new Gauge({

@@ -91,7 +91,10 @@ export class Certificates {
     this.#lastValidated = text
     problem ??= pems === null ? null : problemOf(pems)
     if (problem !== null || pems === null) {
-      this.#options.logger.warn({ cert, key, reason: problem }, 'The new certificate is not usable: the old one stays')
+      this.#options.logger.warn(
+        { cert, key, reason: problem },
+        'The new certificate is not usable: keeping the old one',
+      )
       return
     }
     this.#current = pems
@@ -111,7 +114,7 @@ function problemOf(pems: Pems): string | null {
     if (pems.ca !== undefined && !pems.ca.includes('-----BEGIN CERTIFICATE-----'))
       return 'the file of --tls-ca holds no certificate'
     if (pems.key.includes('ENCRYPTED'))
-      return "the key is encrypted by a passphrase: write it without one, by 'openssl pkey -in KEY -out NEW'"
+      return "the key is encrypted with a passphrase: decrypt it with 'openssl pkey -in KEY -out NEW'"
     createSecureContext(contextOptions(pems))
     return null
   } catch (error) {

@@ -97,7 +97,7 @@ export class ClientDescriptors {
     this.#warnedAt = now()
     logger.warn(
       { openFilesLimit: this.#limit, maxClients: this.#maxClients },
-      'Clients are turned away, because the log and the other members need the rest of the open files: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
+      'Rejecting clients, because the remaining file descriptors are reserved for the log and the other members: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
     )
   }
 }

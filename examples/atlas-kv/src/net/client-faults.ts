@@ -5,18 +5,18 @@ import type { Logger } from 'helios-raft'
 /** Log message for each fault, with advice on how to fix it. */
 const FAULTS = {
   httpToResp:
-    'A client speaks HTTP to the port for Redis clients, and was refused: HTTP has a port of its own, that of --http',
+    'A client speaks HTTP to the port for Redis clients, and was refused: HTTP has its own port, set by --http',
   tlsToResp:
     'A client speaks TLS to the port for Redis clients, which has none: let it connect without TLS, or give this server --tls-cert',
   badResp: 'A client was disconnected, because what it sent is not RESP: it is broken, or not a Redis client',
   respToHttp:
-    'A client speaks RESP to the port for HTTP, and was refused: Redis clients have a port of their own, that of --listen',
+    'A client speaks RESP to the port for HTTP, and was refused: Redis clients have their own port, set by --listen',
   tlsToHttp:
     'A client speaks TLS to the port for HTTP, which has none: use http:// there, or give this server --tls-cert',
   badHttp: 'A client was disconnected, because what it sent is not HTTP: it is broken, or not an HTTP client',
   plainToTls:
-    'A client came without TLS to a port that takes nothing else, and was refused: redis-cli needs --tls --cacert FILE, and HTTP https://',
-  badTls: 'A client failed at TLS',
+    'Refused a client that connected without TLS to a TLS-only port: redis-cli needs --tls --cacert FILE, and HTTP https://',
+  badTls: 'A client failed the TLS handshake',
 } as const
 
 export type ClientFault = keyof typeof FAULTS

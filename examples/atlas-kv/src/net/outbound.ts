@@ -49,7 +49,8 @@ export function isTlsOnly(answer: string): boolean {
 export function tlsReason(error: unknown): string | null {
   if (!(error instanceof Error)) return null
   const code = 'code' in error ? String(error.code) : ''
-  if (isPlainServer(error)) return `the server speaks no TLS there (${code}): omit --tls-ca for a cluster without it`
+  if (isPlainServer(error))
+    return `the server does not use TLS on that port (${code}): omit --tls-ca for a cluster without it`
   if (UNTRUSTED.test(code)) return `its certificate was not issued by the authority of --tls-ca (${code})`
   if (code === 'CERT_HAS_EXPIRED') return `its certificate has expired (${code}): renew it`
   if (code === 'CERT_NOT_YET_VALID')

@@ -8,18 +8,18 @@ import { errorText } from '../log/error-text.js'
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['EADDRINUSE', 'the port is taken; stop the other process or choose another port'],
   ['EADDRNOTAVAIL', 'this machine has no such address; choose one that it has'],
-  ['EACCES', 'this user has no permission; choose another place or change the permissions'],
-  ['EPERM', 'this user has no permission; choose another place or change the permissions'],
+  ['EACCES', 'this user has no permission; choose another location or change the permissions'],
+  ['EPERM', 'this user has no permission; choose another location or change the permissions'],
   ['ENOTFOUND', 'the host name is unknown; use an IP address'],
   ['ENOENT', 'there is no such file or directory; check the path'],
   ['ENOTDIR', 'a part of the path is a file; choose another directory'],
   ['EISDIR', 'it is a directory; name a file'],
-  ['EEXIST', 'a file is in its place; choose another directory'],
-  ['ENOSPC', 'the disk is full, or has no inodes left (df -i); make room or choose another disk'],
+  ['EEXIST', 'a file exists at that path; choose another directory'],
+  ['ENOSPC', 'the disk is full, or has no inodes left (df -i); free up space or choose another disk'],
   ['EROFS', 'the disk is read-only; choose another directory'],
   ['ECONNREFUSED', 'nothing listens there; is the node up, and does it have HTTP (--http)?'],
   ['ETIMEDOUT', 'nothing answers there; is the machine up, and the port open?'],
-  ['EHOSTUNREACH', 'there is no way to that machine; check the address'],
+  ['EHOSTUNREACH', 'there is no route to that host; check the address'],
   ['UND_ERR_SOCKET', 'the connection was closed without an answer; is it the HTTP port of a node?'],
   ['ECONNRESET', 'the connection was closed without an answer; is it the HTTP port of a node?'],
 ])
@@ -41,7 +41,7 @@ export function listenError(error: unknown, what: string, address: Address, flag
 export function directoryError(error: unknown, directory: string, flag: string): StartError {
   // All parent directories exist by now, so ENOENT means that the file system doesn't allow directories there.
   const isRefused = error instanceof Error && 'code' in error && error.code === 'ENOENT'
-  const reason = isRefused ? 'the system makes no directories there; choose another place (ENOENT)' : reasonOf(error)
+  const reason = isRefused ? 'directories cannot be created there; choose another location (ENOENT)' : reasonOf(error)
   return new StartError(`cannot use directory ${JSON.stringify(directory)} (${flag}): ${reason}`, { cause: error })
 }
 

@@ -72,7 +72,7 @@ async function makeDataDirectory(directory: string, flag: string): Promise<void>
 async function makeDirectory(path: string): Promise<void> {
   if (await tryMakeDirectory(path)) return
   await makeDirectory(dirname(path))
-  if (!(await tryMakeDirectory(path))) throw Object.assign(new Error(`cannot make ${path}`), { code: 'ENOENT' })
+  if (!(await tryMakeDirectory(path))) throw Object.assign(new Error(`cannot create ${path}`), { code: 'ENOENT' })
 }
 
 /** Creates the directory unless it exists. Returns false if its parent is missing. */

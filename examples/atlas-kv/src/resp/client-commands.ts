@@ -31,7 +31,11 @@ export const CLIENT_COMMAND: CommandSpec = commandOf(
       setName,
     ),
     immediateSubcommand(
-      { name: 'setinfo', arity: 4, help: ['(LIB-NAME|LIB-VER) <value>', 'Say which library the client uses.'] },
+      {
+        name: 'setinfo',
+        arity: 4,
+        help: ['(LIB-NAME|LIB-VER) <value>', 'Set the name or version of the client library.'],
+      },
       setInfo,
     ),
   ],

@@ -41,7 +41,7 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
       ),
       // Interactive clients use the docs for completion, but work without them.
       immediateSubcommand(
-        { name: 'docs', arity: -2, help: ['[<command-name> ...]', 'Nothing: the documentation is that of Redis.'] },
+        { name: 'docs', arity: -2, help: ['[<command-name> ...]', 'Return nothing: see the Redis documentation.'] },
         () => (writer) => writer.map(0),
       ),
       ...keySubcommands(find),

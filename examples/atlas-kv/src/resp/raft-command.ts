@@ -41,7 +41,7 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'NODES',
     'read',
     'RAFT NODES',
-    'The members, one a line, as the leader sees them; without a leader their progress is unknown.',
+    'The members, one per line, as the leader sees them; without a leader their progress is unknown.',
     (_args, host) => ({
       kind: 'call',
       run: async () => {

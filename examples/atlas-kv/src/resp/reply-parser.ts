@@ -109,7 +109,7 @@ export class ReplyParser {
   #string(length: number): string | undefined {
     if (this.#end - this.#start < length + 2) return undefined
     const end = this.#start + length
-    if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) throw notResp('a string without its end')
+    if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF) throw notResp('an unterminated string')
     const text = this.#buffer.toString('utf8', this.#start, end)
     this.#stringBytes = null
     this.#take(length + 2)

@@ -57,7 +57,7 @@ export class RespClient {
     try {
       for (const reply of this.#parser.push(chunk)) {
         const call = this.#calls.shift()
-        if (call === undefined) throw new Error('the server sent a reply that nobody had asked for')
+        if (call === undefined) throw new Error('the server sent an unsolicited reply')
         call.resolve(reply)
       }
     } catch (error) {

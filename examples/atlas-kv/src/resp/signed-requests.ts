@@ -13,10 +13,10 @@ import type { RespHost, Session } from './session.js'
 
 /** Stands in for the HTTP method in the signature. */
 const METHOD = 'RESP'
-const WRONG_PASSWORD = 'WRONGPASS the password is wrong, or the request was changed on its way'
+const WRONG_PASSWORD = 'WRONGPASS the password is wrong, or the request was modified in transit'
 const REFUSALS = {
   crowded: 'ERR too many wrong passwords from your address: try again in a second',
-  stale: 'ERR the signature was used already, is older than a minute, or from before a restart: ask again',
+  stale: 'ERR the signature was already used, is older than a minute, or predates a restart: sign the request again',
   astray: 'ERR the request is for another node',
 } as const
 

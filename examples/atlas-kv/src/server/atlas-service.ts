@@ -114,7 +114,7 @@ export class AtlasService {
         // Initial members are still waiting for this node. If it ran standalone meanwhile, a single write would prevent
         // it from ever joining them.
         if (hasPeers) return this.#wait()
-        logger.warn({}, 'The other cluster has not taken this node in, so it runs alone again')
+        logger.warn({}, 'The other cluster did not add this node, so it runs as a single-node cluster again')
         await this.#server.stop()
         await this.#restart(false)
       })

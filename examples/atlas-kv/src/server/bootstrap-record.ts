@@ -75,7 +75,7 @@ function isPeer(value: unknown): value is Peer {
 
 function unreadable(path: string, cause: unknown): StartError {
   return new StartError(
-    `cannot read ${JSON.stringify(path)}, which tells how this node came into its cluster: remove it, and start with the flags of the first start`,
+    `cannot read ${JSON.stringify(path)}, which records how this node entered its cluster: remove it, and start with the flags of the first start`,
     { cause },
   )
 }

@@ -50,7 +50,7 @@ export class ClusterEntry {
     if (other === undefined || this.isAlone(node)) return
     logger.warn(
       { peer: other.id },
-      'Already a member: the peers of the flags are ignored, except where they say that members have moved; see RAFT NODES and RAFT ADD',
+      'Already a member: the configured peers are ignored, except for changed member addresses; see RAFT NODES and RAFT ADD',
     )
   }
 
@@ -64,7 +64,7 @@ export class ClusterEntry {
         await node.ready()
         return await writeBootstrapRecord(this.#options.dataDirectory, this.#bootstrap)
       } catch (error) {
-        logger.debug({ error }, 'Not recorded how this node came into its cluster')
+        logger.debug({ error }, 'Failed to record how this node entered its cluster')
         if (isRaftError(error)) return
       }
       await wait(RETRY_MS, undefined, { ref: false })

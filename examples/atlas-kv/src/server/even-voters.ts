@@ -12,7 +12,7 @@ export function evenVoters(logger: Pick<Logger, 'warn'>): (configuration: Config
     if (voters === 0 || voters % 2 === 1) return
     const what =
       voters === 2
-        ? 'when either of the two voters is away, nothing is written or read: add a third'
+        ? 'if either of the two voters is down, reads and writes fail: add a third'
         : `${voters} voters tolerate the loss of ${voters / 2 - 1}, as ${voters - 1} do: add one, or make one a learner with RAFT DEMOTE ID`
     logger.warn({ voters }, `An even number of voters: ${what}`)
   }

@@ -61,8 +61,7 @@ export class JoinLoop {
     const { node, members, logger, joiner } = this.#options
     const { configuration, suffrage } = node.status()
     if (configuration.members.length > 0) {
-      const fate =
-        suffrage === 'none' ? 'Was removed from its cluster: add it again with RAFT ADD' : 'Is a member already'
+      const fate = suffrage === 'none' ? 'Removed from the cluster: add it again with RAFT ADD' : 'Already a member'
       return logger.info({ node: joiner.id }, fate)
     }
     const { signal } = this.#ended
@@ -148,7 +147,7 @@ export class JoinLoop {
   /** Waits for the leader to contact this node after it was reported to be a member. Returns false on timeout. */
   async #waitForLeader(from: string): Promise<boolean> {
     const { joiner, logger, settleMs = SETTLE_MS } = this.#options
-    logger.info({ node: joiner.id, member: from }, 'Is a member already: waiting for the cluster')
+    logger.info({ node: joiner.id, member: from }, 'Already a member: waiting for the cluster')
     const until = performance.now() + settleMs
     while (!this.#knowsMembership() && performance.now() < until && !this.#ended.signal.aborted) {
       await this.#pause(POLL_MS)

@@ -52,7 +52,7 @@ function duplicateAddresses(members: readonly Member[]): readonly Warning[] {
   }
   return [...idsByAddress].flatMap(([resp, ids]) => {
     if (ids.length < 2) return []
-    const text = `${ids.join(', ')} tell clients the same address, ${resp}, so --follower-writes moved sends them round in circles: give each node its own --announce, or leave --follower-writes at forward`
+    const text = `${ids.join(', ')} announce the same client address, ${resp}, so --follower-writes moved redirects clients in a loop: give each node its own --announce, or leave --follower-writes at forward`
     return { about: `place ${resp}`, text }
   })
 }

@@ -50,7 +50,7 @@ export class SettingsReload {
       if (changes.some(({ isLive }) => isLive)) apply(options)
       this.#recordChanges(options, changes)
     } catch (error) {
-      for (const problem of errorText(error).split('\n')) logger.error({}, `The settings stay as they were: ${problem}`)
+      for (const problem of errorText(error).split('\n')) logger.error({}, `Keeping the previous settings: ${problem}`)
     }
   }
 
@@ -70,7 +70,10 @@ export class SettingsReload {
     this.#warnings = warnings
     for (const { name, isLive, where } of changes) {
       if (!isLive) {
-        logger.warn({ setting: name }, `${where} has changed, but needs a restart of this server: the old value stays`)
+        logger.warn(
+          { setting: name },
+          `${where} has changed, but needs a restart of this server: keeping the old value`,
+        )
         continue
       }
       const text = given.get(name)?.text
@@ -78,6 +81,6 @@ export class SettingsReload {
       else this.#texts.set(name, text)
       logger.info({ setting: name, value: text ?? 'default' }, 'New value')
     }
-    logger.info({ changed: changes.filter(({ isLive }) => isLive).length }, 'Settings read again')
+    logger.info({ changed: changes.filter(({ isLive }) => isLive).length }, 'Settings reloaded')
   }
 }

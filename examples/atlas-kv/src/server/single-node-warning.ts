@@ -22,8 +22,8 @@ export function singleNodeWarning(options: ClusterSettings, address: string): re
   if (peers.length === 0 && join.length === 0) {
     if (clusterSettings.length === 0) return []
     return [
-      `CLUSTER OF ONE: ${SINGLE_NODE_MESSAGE}, though ${clusterSettings.join(', ')} ${clusterSettings.length === 1 ? 'speaks' : 'speak'} of a cluster. ${NOT_REPLICATED}`,
-      `To make a cluster of several, start each node again with the others as its peers, which here may be: ${suggestedPeers(options)}. A node that has been written to needs a new --data-dir for that. Or keep this node, and start the others with ${joining}. If one node is meant, say --raft=false.`,
+      `CLUSTER OF ONE: ${SINGLE_NODE_MESSAGE}, though ${clusterSettings.join(', ')} ${clusterSettings.length === 1 ? 'implies' : 'imply'} a cluster. ${NOT_REPLICATED}`,
+      `To make a cluster of several, start each node again with the others as its peers, which here may be: ${suggestedPeers(options)}. A node that has been written to needs a new --data-dir for that. Or keep this node, and start the others with ${joining}. If a single node is intended, pass --raft=false.`,
     ]
   }
   const flag = join.length > 0 ? '--raft-join' : '--raft-peers'
@@ -39,7 +39,7 @@ export function singleNodeWarning(options: ClusterSettings, address: string): re
  * knows all the peer addresses.
  */
 export function waitingToJoinAdvice(options: ClusterSettings): string {
-  return `Waits to be taken in. If the others say that they wait for this node, start it again on the same --data-dir with them as its peers, which here may be: ${suggestedPeers(options)}`
+  return `Waiting to be added to the cluster. If the others report that they are waiting for this node, start it again on the same --data-dir with them as its peers, which here may be: ${suggestedPeers(options)}`
 }
 
 /** Suggests a --raft-peers flag, assuming three sequentially numbered nodes. Falls back to placeholders. */

@@ -94,7 +94,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
     return false
   }
   await syncDirectory(dirname(directory))
-  logger.warn({ kept: aside }, 'Leaves its cluster of one, which nobody has ever written to, to be in one with others')
+  logger.warn({ kept: aside }, 'Leaving an unused single-node cluster to form a cluster with other nodes')
   return true
 }
 

@@ -152,7 +152,7 @@ export class AdminClient {
     if (isTlsOnly(refusal)) return 'takes TLS only'
     if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
     // Older releases don't support signed requests over RESP.
-    return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : describeFailure(error)
+    return /^[A-Z]+ /.test(refusal) ? `has no HTTP port, and replied over RESP: ${refusal}` : describeFailure(error)
   }
 
   /** Streams a response that is too large to buffer. Rejects like `ask`, or with the error from `use`. */
@@ -176,7 +176,7 @@ export class AdminClient {
         `${this.address} needs a password: add ${PASSWORD_FILE_FLAG} FILE, or set ATLAS_REQUIREPASS`,
       )
     if (error.outcome === 'unknown')
-      return new StartError(`not done, or not whole: ${error.message} (see what became of it: atlasctl members list)`)
+      return new StartError(`the outcome is unknown: ${error.message} (check the result with atlasctl members list)`)
     return new StartError(`${this.address} refused: ${error.message}`)
   }
 
@@ -184,14 +184,13 @@ export class AdminClient {
     const advice =
       method === 'GET'
         ? 'name another node with --addr'
-        : 'what was asked for may still happen: see atlasctl members list'
+        : 'the request may still take effect: see atlasctl members list'
     throw new StartError(`no answer from ${this.address} within ${limitMs / 1_000} seconds; ${advice}`)
   }
 
   #fail(error: unknown, signal: AbortSignal | undefined): never {
     signal?.throwIfAborted()
-    if (error instanceof UnsignedResponseError)
-      throw new StartError(`${this.address} is not believed: ${error.message}`)
+    if (error instanceof UnsignedResponseError) throw new StartError(`${this.address} is not trusted: ${error.message}`)
     const reason = tlsReason(error) ?? reasonOf(error)
     throw new StartError(`no answer from ${this.address}: ${reason}; name another node with --addr`, { cause: error })
   }
@@ -199,7 +198,7 @@ export class AdminClient {
 
 /** Describes why a member gave no usable response. */
 function describeFailure(error: unknown): string {
-  if (isPlainServer(error)) return 'speaks no TLS'
+  if (isPlainServer(error)) return 'does not use TLS'
   const reason = error instanceof UnsignedResponseError ? error.message : tlsReason(error)
-  return reason === null ? NO_RESPONSE : `is not believed: ${reason}`
+  return reason === null ? NO_RESPONSE : `is not trusted: ${reason}`
 }

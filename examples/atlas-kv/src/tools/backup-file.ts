@@ -53,8 +53,8 @@ export async function fetchBackup(
       const reason = tlsReason(error) ?? reasonOf(error)
       throw new StartError(`no node answers at ${address} (--addr): ${reason}`, { cause: error })
     }
-    const reason = isRaftError(error) ? 'it came damaged or was cut off' : reasonOf(error)
-    const rest = file === null ? '; throw away what was written' : ''
+    const reason = isRaftError(error) ? 'it arrived damaged or truncated' : reasonOf(error)
+    const rest = file === null ? '; discard the partial output' : ''
     throw new StartError(`no backup was made: ${reason}${rest}; run it again, or ask another node`, { cause: error })
   })
 }
@@ -133,7 +133,7 @@ async function openToRead(file: string): Promise<FileHandle> {
 
 function interrupted({ reason }: AbortSignal, file: string | null): StartError {
   const why = reason instanceof Error ? reason.message : 'interrupted'
-  const left = file === null ? 'throw away what was written' : 'no file was left'
+  const left = file === null ? 'discard the partial output' : 'no file was left'
   return new StartError(`${why}: no backup was made, and ${left}`, { cause: reason })
 }
 

@@ -47,7 +47,7 @@ async function connect({ node, login, clients }: BenchCommand): Promise<readonly
   const address = node.host === '' ? { ...node, host: '127.0.0.1' } : node
   if (password !== null && trust === null && !isLoopback(address))
     throw new StartError(
-      'bench shows the password, as every Redis client does: add --tls-ca FILE, or run it on the machine of a node',
+      'bench sends the password in plain text, as every Redis client does: add --tls-ca FILE, or run it on the machine of a node',
     )
   const open = async (): Promise<RespClient> => {
     const client = await RespClient.over(dial(trust, { address, id: null }))
@@ -88,7 +88,9 @@ async function measure(
     }
   }
   await Promise.all(Array.from({ length: clients }, (_, client) => work(client))).catch((error: unknown) => {
-    throw new StartError(`the node went away while it was measured: ${reasonOf(error)}`, { cause: error })
+    throw new StartError(`the connection to the node was lost during the benchmark: ${reasonOf(error)}`, {
+      cause: error,
+    })
   })
   return { operation, seconds: (performance.now() - start) / 1_000, latencies, ...failed }
 }

@@ -105,7 +105,7 @@ async function statusOf(client: AdminClient, member: MemberRow): Promise<Answer>
   const text = http ?? resp
   if (text === null) {
     const isHeard = lastContactMs !== null && lastContactMs < RESPONSE_TIMEOUT_MS
-    return isHeard ? null : 'is not heard of and has told no address for clients'
+    return isHeard ? null : 'has had no recent contact and has not announced a client address'
   }
   const address = addressIn(text)
   if (address === null) return `has announced an invalid address: ${text}`
@@ -156,7 +156,7 @@ function problemsOf({ leader, nodes, seenBy }: NodesResponse, told: readonly Ans
     const status = told[i] ?? null
     if (status === null) continue
     if (typeof status === 'string') problems.push(`${id} ${status}`)
-    else if (status.isDiverged) problems.push(`${id} says that the states of members differ: see its log`)
+    else if (status.isDiverged) problems.push(`${id} reports that the states of members differ: see its log`)
     else if (!status.ready) problems.push(`${id} is not ready`)
     else if (isLeader && !status.quorumOk) problems.push(`${id} leads without a quorum`)
   }

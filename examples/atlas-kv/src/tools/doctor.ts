@@ -63,8 +63,8 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     const problem = problemOf(told[i])
     if (problem === null || found.some(({ members }) => members.includes(id))) return []
     const where = http ?? resp
-    const cause = `'${id}' ${problem}${where === null ? '' : ` at ${where}`}, where operators and clients ask it.`
-    const fix = `See whether '${id}' runs, and whether this machine reaches that address.`
+    const cause = `'${id}' ${problem}${where === null ? '' : ` at ${where}`}, its address for operators and clients.`
+    const fix = `Check that '${id}' is running and that this machine can reach that address.`
     return [{ kind: 'unanswered', severity: 'warning', cause, fix, members: [id] }]
   })
   const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(refusalFindings)]
@@ -101,7 +101,7 @@ function probeAll(client: AdminClient, addresses: readonly Address[]): Promise<P
 }
 
 function unreachableFinding(place: string, problem: string): DoctorFinding {
-  const fix = 'See whether a node runs there, and whether this machine reaches that address.'
+  const fix = 'Check that a node is running there and that this machine can reach that address.'
   return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, fix, members: [] }
 }
 
@@ -109,7 +109,7 @@ function unreachableFinding(place: string, problem: string): DoctorFinding {
 function withHint(found: DoctorFinding, { nodes }: ClusterResponses['cluster']): DoctorFinding {
   const isUnknown = nodes.some(({ id, http, resp }) => found.members.includes(id) && http === null && resp === null)
   if (found.kind !== 'down' || !isUnknown) return found
-  const hint = 'Add its HTTP address to --addr, after a comma, to hear what it says itself.'
+  const hint = 'Add its HTTP address to --addr, after a comma, to query it directly.'
   return { ...found, fix: `${found.fix} ${hint}` }
 }
 
@@ -118,7 +118,7 @@ function refusalFindings(status: RaftStatus): readonly DoctorFinding[] {
   const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
   if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= REFUSAL_WARNING_MS) return []
   const seconds = Math.floor(sinceLastMs / 1000)
-  const cause = `'${status.id}' had no place for a client ${seconds} s ago, and has turned away ${count} since its start.`
+  const cause = `'${status.id}' reached its client limit ${seconds} s ago, and has rejected ${count} since it started.`
   const fix =
     'Close idle connections, or spread the clients over the nodes. If maxclients of INFO is below 10000, raise its limit of open files (ulimit -n, or LimitNOFILE of systemd).'
   return [{ kind: 'crowded', severity: 'warning', cause, fix, members: [status.id] }]
@@ -136,7 +136,7 @@ function disk(status: RaftStatus): readonly DoctorFinding[] {
 function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskSpace>): readonly DoctorFinding[] {
   if (typeof freeInodes !== 'number' || typeof inodes !== 'number') return []
   if (freeInodes >= LOW_DISK_INODES || freeInodes >= LOW_DISK_SHARE * inodes) return []
-  const cause = `The disk of '${id}' takes few more files: ${freeInodes} of ${inodes} inodes are free (df -i).`
+  const cause = `The disk of '${id}' is nearly out of inodes: ${freeInodes} of ${inodes} inodes are free (df -i).`
   const fix =
     'Remove files there, however small: a node that cannot create files stops, and the others continue without it.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
@@ -147,7 +147,7 @@ function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): rea
   if (freeBytes >= LOW_DISK_BYTES || freeBytes >= LOW_DISK_SHARE * sizeBytes) return []
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
   const fix =
-    'Make room, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
+    'Free up space, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 

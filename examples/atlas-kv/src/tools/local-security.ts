@@ -31,7 +31,7 @@ export async function secure(directory: string, nodes: readonly string[]): Promi
   if (!existsSync(join(certificates, 'ca.crt'))) {
     const args = [PROGRAM, '--nodes', nodes.join(','), '--out', certificates]
     await promisify(execFile)(process.execPath, args).catch((cause: unknown) => {
-      throw new StartError(`cannot make certificates: ${errorText(cause)}`, { cause })
+      throw new StartError(`cannot create certificates: ${errorText(cause)}`, { cause })
     })
   }
   if (!existsSync(passwordFile)) {

@@ -19,7 +19,9 @@ export async function dumpLog(
     const held = firstIndex > lastIndex ? 'no entries' : `the entries ${firstIndex}..${lastIndex}`
     if ((from ?? firstIndex) > lastIndex || (to ?? lastIndex) < firstIndex) {
       if (from === null && to === null) return warn(`the log holds no entries; the next one is ${firstIndex}`)
-      throw new StartError(`the log in ${JSON.stringify(open.directory)} holds ${held}, and none of those asked for`)
+      throw new StartError(
+        `the log in ${JSON.stringify(open.directory)} holds ${held}, and none in the requested range`,
+      )
     }
     const first = Math.max(from ?? firstIndex, firstIndex)
     if (from !== null && first > from) warn(`the log begins at entry ${firstIndex}; a snapshot holds what came before`)

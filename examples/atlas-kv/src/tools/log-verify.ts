@@ -15,7 +15,7 @@ export async function verifyLog(directory: string): Promise<{ readonly text: str
     const entries = await verifyEntries(open)
     const snapshot = await verifySnapshot(open)
     const problems = [...entries.problems, ...snapshot.problems]
-    const verdict = problems.length === 0 ? ['The log is whole.'] : problems.map((problem) => `DAMAGED: ${problem}`)
+    const verdict = problems.length === 0 ? ['The log is intact.'] : problems.map((problem) => `DAMAGED: ${problem}`)
     const { directory: place, storage, log } = open
     const lines = [`${place}: store ${storage.store}`, ...entries.lines, ...ownerOf(log), ...snapshot.lines, ...verdict]
     return { text: lines.map(oneLine).join('\n'), isHealthy: problems.length === 0 }

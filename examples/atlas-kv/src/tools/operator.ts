@@ -41,10 +41,10 @@ function interruptNotice(command: OperatorCommand): string {
     case 'members add':
       return (
         `the cluster is still adding ${command.id}; see npx atlasctl members list ${addr}, ` +
-        `or call it off: npx atlasctl members remove ${command.id} ${addr}`
+        `or cancel it: npx atlasctl members remove ${command.id} ${addr}`
       )
     default:
-      return `what was asked for may still happen: see npx atlasctl status ${addr}`
+      return `the request may still take effect: see npx atlasctl status ${addr}`
   }
 }
 

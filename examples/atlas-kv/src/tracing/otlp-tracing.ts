@@ -74,7 +74,7 @@ function forwardSdkWarnings(logger: Logger): void {
   const logProblem = (text: string): void => {
     if (performance.now() - loggedAt < LOG_INTERVAL_MS) return
     loggedAt = performance.now()
-    logger.warn({ reason: messageOf(text) }, 'OpenTelemetry has a problem')
+    logger.warn({ reason: messageOf(text) }, 'OpenTelemetry reported a problem')
   }
   const nothing = (): void => undefined
   const own = { error: logProblem, warn: logProblem, info: nothing, debug: nothing, verbose: nothing }

@@ -29,8 +29,8 @@ function isWanted(environment: Environment): boolean {
     throw new UsageError(`${endpoint} is not a URL: give one such as http://127.0.0.1:4318`)
   const protocol = PROTOCOLS.find((name) => valueOf(name) !== '')
   if (protocol !== undefined && valueOf(protocol) !== PROTOCOL) {
-    const advice = `collectors take ${PROTOCOL} on port 4318, as a rule`
-    throw new UsageError(`${protocol} asks for a protocol that this server doesn't have: use ${PROTOCOL}; ${advice}`)
+    const advice = `collectors usually accept ${PROTOCOL} on port 4318`
+    throw new UsageError(`${protocol} specifies an unsupported protocol: use ${PROTOCOL}; ${advice}`)
   }
   return true
 }

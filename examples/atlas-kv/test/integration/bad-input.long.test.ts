@@ -141,7 +141,7 @@ describe('helios-atlasd', () => {
       const client = await RespClient.connect(port)
       expect(await client.call('SET', 'k', 'v')).toBe('OK')
       client.close()
-      expect(first.stdout).toMatch(/\[WARN\] atlas: CLUSTER OF ONE: .* though --raft-addr speaks of a cluster/)
+      expect(first.stdout).toMatch(/\[WARN\] atlas: CLUSTER OF ONE: .* though --raft-addr implies a cluster/)
       await first.kill('SIGTERM')
       const again = await single(directory, '--raft-node-id=node-1', flag)
       await again.waitForOutput(

@@ -98,7 +98,7 @@ it.skipIf(process.platform === 'win32')(
     await server?.waitForOutput(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
     writeFileSync(file, good.replace('  data_dir', '\tdata_dir'))
     server?.child.kill('SIGHUP')
-    await server?.waitForOutput(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
+    await server?.waitForOutput(/Keeping the previous settings: .*default\.yaml:\d+:1: a tab/)
     expect(await ask(portOf(6379), 'GET', 'k')).toBe('v')
     expect(await server?.kill('SIGTERM')).toEqual({ code: 0, signal: null })
   },
@@ -109,6 +109,6 @@ it.skipIf(process.platform === 'win32')('SIGHUP changes nothing on a server with
   const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
   const [server] = await expectCluster(tempDirectory(), [[port, ...flags]])
   server?.child.kill('SIGHUP')
-  await server?.waitForOutput('Settings read again changed=0')
+  await server?.waitForOutput('Settings reloaded changed=0')
   expect(await ask(port, 'GET', 'k')).toBe('v')
 })

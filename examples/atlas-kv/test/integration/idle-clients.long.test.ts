@@ -50,7 +50,7 @@ it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
     expect(status.status).toBe(200)
     // The writer holds one of the 23 client slots.
     expect(await status.json()).toMatchObject({ refusals: { count: 150 - 22 } })
-    expect(log().match(/Clients are turned away.*ulimit -n/g)).toHaveLength(1)
+    expect(log().match(/Rejecting clients.*ulimit -n/g)).toHaveLength(1)
     expect(log()).not.toMatch(/EMFILE|Snapshot failed/)
   },
 )

@@ -74,7 +74,7 @@ describe('the log of a server', () => {
 
     const verified = await atlasctl('log', 'verify', data)
     expect(verified).toMatchObject({ code: 0, stderr: '' })
-    expect(verified.stdout).toMatch(/store wal\nentries: 1\.\.\d+ .*The log is whole\.\n$/s)
+    expect(verified.stdout).toMatch(/store wal\nentries: 1\.\.\d+ .*The log is intact\.\n$/s)
     const dumped = await atlasctl('log', 'dump', data)
     expect(dumped).toMatchObject({ code: 0, stderr: '' })
     expect(dumped.stdout.match(/ set "k\d+" \(6 bytes\)\n/g)).toHaveLength(50)

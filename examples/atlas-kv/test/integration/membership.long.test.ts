@@ -41,7 +41,7 @@ describe('restarting a member', () => {
     await cluster.ready()
     const { nodes } = await admin(cluster, cluster.node('node-4').http, 'GET', '/nodes')
     expect(nodes.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual([1, 2, 3, 4].map((n) => `node-${n} voter`))
-    await cluster.processes.get('node-1')?.waitForOutput('the peers of the flags are ignored')
+    await cluster.processes.get('node-1')?.waitForOutput('the configured peers are ignored')
   })
 })
 

@@ -50,7 +50,7 @@ describe('raft-example', () => {
       expect(node.stdout).toMatch(/^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[INFO\] raft: Starting Raft node/m)
     }
     const second = start()
-    await Promise.race(second.map((node) => node.waitForOutput('Sample keys are there already')))
+    await Promise.race(second.map((node) => node.waitForOutput('Sample keys already exist')))
     for (const node of second) await node.kill()
     expect(second.map((node) => node.stdout).join('')).not.toContain('Writing test data...')
   }, 180_000)

@@ -118,7 +118,9 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     const called = first.alone()
     await called.waitForOutput(/Configuration committed.* index=5/)
     const waiting = others.map((node) => node.withPeers())
-    await called.waitForOutput(/Waits to be taken in.*start it again on the same --data-dir with them as its peers/)
+    await called.waitForOutput(
+      /Waiting to be added to the cluster.*start it again on the same --data-dir with them as its peers/,
+    )
     for (const server of waiting)
       await server.waitForOutput('it was started without --raft-peers, start it again with that list')
     expect(called.stdout).not.toContain('start it without --raft-peers')

@@ -63,8 +63,8 @@ describe('passwords', () => {
     ['ann secret read\n', 'is not "name right password"'],
     ['ann admin secret \n', 'begins or ends with a space'],
     ['a:n admin secret\n', 'colon'],
-    ['ann read secret\n', 'names nobody with the right admin'],
-    ['ann admin secret\nann read other\n', 'another right'],
+    ['ann read secret\n', 'has no user with the admin right'],
+    ['ann admin secret\nann read other\n', 'a different right'],
     ['ann admin secret\nbob read secret\n', 'the password of another user'],
     ['x'.repeat(300_000), 'is larger than'],
   ])('the invalid users file %j is rejected without revealing a password', async (content, says) => {
@@ -94,7 +94,7 @@ describe('passwords', () => {
     await access.reload()
     await access.reload()
     expect([who(access, null, 'new'), access.accepts(old), changes]).toEqual(['default admin', true, 1])
-    expect(lines.filter((line) => line.includes('The passwords stay as they were'))).toHaveLength(1)
+    expect(lines.filter((line) => line.includes('Keeping the previous passwords'))).toHaveLength(1)
     file('new\n')
     await access.reload()
     expect([who(access, null, 'old'), access.accepts(old), changes]).toEqual([null, false, 2])

@@ -33,8 +33,8 @@ it('a server returns to standalone mode if the cluster that contacted it never a
   const warn = (_: object, line: string): void => {
     lines.push(line)
     // The cluster that asked for it disappears.
-    if (line.startsWith('Leaves its cluster of one')) void transport.stop()
-    if (line.startsWith('The other cluster has not taken')) isAloneAgain()
+    if (line.startsWith('Leaving an unused single-node cluster')) void transport.stop()
+    if (line.startsWith('The other cluster did not add')) isAloneAgain()
   }
   const logger = { debug() {}, info() {}, warn, error() {} }
   const service = new AtlasService({
@@ -58,7 +58,7 @@ it('a server returns to standalone mode if the cluster that contacted it never a
       answer = await client?.call('SET', 'k', 'v').catch(() => null)
       client?.close()
     }
-    expect(lines.filter((line) => line.startsWith('Leaves'))).toHaveLength(1)
+    expect(lines.filter((line) => line.startsWith('Leaving'))).toHaveLength(1)
   } finally {
     await service.stop()
   }
@@ -97,10 +97,10 @@ it('a server keeps waiting while initial members are connected, and returns to s
     await service.start()
     await caller.start()
     await said('it was started without the bootstrap list')
-    await said('Waits to be taken in')
+    await said('Waiting to be added to the cluster')
     // The accepting side is the last to learn that the connection is up.
     await poll(async () => (ports.mock.contexts.at(-1) as ObservedTransport).hasPeers)
-    const isAlone = (): boolean => lines.some((line) => line.includes('runs alone again'))
+    const isAlone = (): boolean => lines.some((line) => line.includes('runs as a single-node cluster again'))
     const timeIsUp = async (): Promise<void> => {
       const { length } = waits()
       waits().at(-1)?.()

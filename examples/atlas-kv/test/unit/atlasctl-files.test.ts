@@ -92,7 +92,7 @@ describe('atlasctl backup', () => {
     server?.close()
     const cut = await backup(0.5)
     await expect(fetchBackup({ ...command, node: cut.node }, signal, new PassThrough().resume())).rejects.toThrow(
-      /^no backup was made: .* cut off; throw away what was written;/,
+      /^no backup was made: .* truncated; discard the partial output;/,
     )
   })
 

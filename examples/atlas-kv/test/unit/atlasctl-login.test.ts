@@ -96,7 +96,7 @@ describe('atlasctl in a cluster with a password', () => {
     ['snapshot --requirepass-file @wrong', /refused: the password is wrong/],
     ['snapshot --requirepass-file @none', /cannot read --requirepass-file/],
     ['snapshot --user ann --requirepass-file @ann', /refused: this needs the right admin, and ann has the right read/],
-    ['snapshot --tls-ca @ca.crt --requirepass-file @password', /speaks no TLS there .* omit --tls-ca/],
+    ['snapshot --tls-ca @ca.crt --requirepass-file @password', /does not use TLS on that port .* omit --tls-ca/],
     ['snapshot --user ann', /--user "ann" needs a password/],
   ])('atlasctl %s fails with a specific error against a server with a password', async (line, message) => {
     await expect(run(line, await atlas())).rejects.toThrow(message)
@@ -164,7 +164,7 @@ describe('atlasctl status for a member without HTTP', () => {
     expect(await printed('status', await secured())).toMatch(/unhealthy: node-1 refuses the password/)
     expect(await printed('status --requirepass-file @wrong', await secured())).toMatch(/node-1 refuses the password/)
     const astray = await printed('status --requirepass-file @password', await secured(), 'node-7')
-    expect(astray).toMatch(/node-7 has no HTTP, and says over RESP: ERR the request is for another node/)
+    expect(astray).toMatch(/node-7 has no HTTP port, and replied over RESP: ERR the request is for another node/)
   })
 })
 
@@ -197,7 +197,7 @@ describe('NodeClient during a migration to TLS', () => {
     const refused: unknown = await client(false)
       .ask(target, request)
       .catch((error: unknown) => error)
-    expect(tlsReason(refused)).toMatch(/^the server speaks no TLS there/)
+    expect(tlsReason(refused)).toMatch(/^the server does not use TLS on that port/)
   })
 })
 

@@ -101,7 +101,7 @@ describe('resolveAtlasctlOptions', () => {
     ['recover --data-dir d', /recover needs --members ID=HOST:PORT, the survivor/],
     ['recover --data-dir d --members n1', /--members "n1" is not ID=HOST:PORT, such as node-1=10.0.0.1:7000/],
     ['recover --data-dir d --members n1=h:1,n2=h:2', /names several: one survivor continues/],
-    ['recover --data-dir d --members n1=:7000', /names no host/],
+    ['recover --data-dir d --members n1=:7000', /has no host/],
     ['recover --data-dir d --members n1=h:0x', /--members/],
     ['recover --data-dir d --members n/1=h:1', /--members/],
     ['recover d --members n1=h:1', /unexpected argument "d"/],

@@ -68,7 +68,7 @@ it('HTTP, TLS and garbage on the RESP port are each counted and logged', async (
   await say(resp.port, '*1\r\n:7\r\n')
   expect(resp.host.counters.protocolErrors).toBe(3)
   expect(lines).toEqual([
-    { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks HTTP .* that of --http$/) },
+    { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks HTTP .* set by --http$/) },
     { fields: { address: '127.0.0.1' }, message: expect.stringMatching(/speaks TLS .* --tls-cert$/) },
     { fields: { address: '127.0.0.1', reason: "expected '$', got ':'" }, message: expect.stringContaining('not RESP') },
   ])
@@ -89,7 +89,7 @@ it('RESP, TLS and garbage on the HTTP port are each counted and logged', async (
   expect(await say(http.port, `GET / HTTP/1.1\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`)).toMatch(/^HTTP\/1\.1 431 /)
   expect(faults.count('respToHttp', 'tlsToHttp', 'badHttp')).toBe(4)
   expect(lines.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/speaks RESP .* that of --listen$/),
+    expect.stringMatching(/speaks RESP .* set by --listen$/),
     expect.stringMatching(/speaks TLS .* --tls-cert$/),
     expect.stringContaining('not HTTP'),
   ])
@@ -101,5 +101,8 @@ it('a repeated client fault is logged once per address every ten minutes, and at
   expect(lines).toHaveLength(20)
   clock += 600_000
   faults.add('badTls', '10.0.0.1')
-  expect(lines[20]).toEqual({ fields: { address: '10.0.0.1', leftOut: 980 }, message: 'A client failed at TLS' })
+  expect(lines[20]).toEqual({
+    fields: { address: '10.0.0.1', leftOut: 980 },
+    message: 'A client failed the TLS handshake',
+  })
 })

@@ -75,7 +75,7 @@ describe('a configuration file', () => {
       http: { port: 8280 },
       raft: { port: 8083 },
     })
-    expect(() => resolve(content)).toThrow('lists node1, node2, node3: say which of them this node is')
+    expect(() => resolve(content)).toThrow('lists node1, node2, node3: specify which of them this node is')
     expect(() => resolve(content, ['--raft-node-id=nod2'])).toThrow("doesn't list: did you mean node2?")
   })
 
@@ -130,7 +130,7 @@ describe('a configuration file', () => {
     const content = 'api: {grpc_port: 8090}\nstorage: {sync_writes: no}\natlas: {aof_fsync: everysec}'
     expect(resolve(content).warnings).toEqual([
       'api.grpc_port (f.yaml:1:18): there is no gRPC: clients use RESP or HTTP',
-      'storage.sync_writes (f.yaml:2:24), atlas.aof_fsync (f.yaml:3:20): every write is on disk before it is answered, whatever this says',
+      'storage.sync_writes (f.yaml:2:24), atlas.aof_fsync (f.yaml:3:20): every write is on disk before it is acknowledged, regardless of this setting',
     ])
     expect(resolve('storage: {sync_writes: true}\natlas: {aof_fsync: every}').warnings).toEqual([])
   })
@@ -207,7 +207,7 @@ describe('invalid config files', () => {
     ['', 'f.yaml is empty: write settings into it, or drop --config'],
     ['\n  \n', 'f.yaml is empty'],
     ['atlas:\n\tdata_dir: d', 'f.yaml:2:1: a tab indents this line, but YAML takes spaces only'],
-    ['atlas:\n  listen: ":1"\n  listen: ":1"', 'f.yaml:3:3: listen is there twice, first in line 2: keep one'],
+    ['atlas:\n  listen: ":1"\n  listen: ":1"', 'f.yaml:3:3: listen appears twice, first on line 2: keep one'],
     ['atlas: {data_dir: a}\n---\natlas: {data_dir: b}', 'f.yaml:3:1: a second document begins here, after ---'],
     ['atlas:\n  data_dri: d', 'f.yaml:2:3: there is no setting "atlas.data_dri": did you mean atlas.data_dir?'],
     ['atlas:\n  node_id: d', 'there is no setting "atlas.node_id": did you mean atlas.raft.node_id?'],
@@ -223,8 +223,14 @@ describe('invalid config files', () => {
     ['raft: {election_timeout: 500}', 'is "500", but a duration like 500ms, 2s or 5m is needed'],
     ['raft: {snapshot_threshold: "10,000"}', 'is "10,000", but a whole number like 10000 is needed'],
     ['raft: {snapshot_threshold: 0}', 'is 0, but there must be at least one entry between two snapshots'],
-    ['atlas: {data_dir: "C:\\new"}', 'atlas.data_dir (f.yaml:1:19) holds a line break, a tab or the like'],
-    ['atlas: {data_dir: "C:\\data"}', 'f.yaml:1:22: a \\ in double quotes begins a code: use single quotes'],
+    [
+      'atlas: {data_dir: "C:\\new"}',
+      'atlas.data_dir (f.yaml:1:19) contains a line break, tab or other control character',
+    ],
+    [
+      'atlas: {data_dir: "C:\\data"}',
+      'f.yaml:1:22: a \\ in double quotes starts an escape sequence: use single quotes',
+    ],
     ['atlas:\n  data_dir: “d”', 'atlas.data_dir (f.yaml:2:13) begins with a typographic quote'],
     [
       'atlas:\n  listen:\u00a0":1"\n  http: ":2"',
@@ -245,7 +251,7 @@ describe('invalid config files', () => {
     ['raft: {peers: [{id: b}]}', 'item 1 of raft.peers (f.yaml:1:16) needs both'],
     [
       'raft: {peers: [{id: b, addr: "h:1"}]}',
-      'f.yaml:1:24: item 1 of raft.peers has "addr", but id and address are all',
+      'f.yaml:1:24: item 1 of raft.peers has "addr", but only id and address are allowed',
     ],
     ['raft: {peers: [{id: b, address: h}]}', 'the address of item 1 of raft.peers (f.yaml:1:16) is "h", but HOST:PORT'],
     [
@@ -286,7 +292,7 @@ describe('the configs folder', () => {
     (flags, name) => {
       const file = parseConfigFile(readFileSync(new URL(name, CONFIGS)), name)
       const answer = resolveAtlasOptions([...flags.split(' '), '--check-config'], {}, file)
-      expect(answer).toEqual({ text: 'The settings are good.\n' })
+      expect(answer).toEqual({ text: 'The settings are valid.\n' })
     },
   )
 })

@@ -142,7 +142,7 @@ describe('resolveAtlasOptions', () => {
     )
     expect(answer.text).not.toMatch(/^(help|version|print-config)/m)
     expect((resolveAtlasOptions(['--print-config'], {}) as { text: string }).text).toMatch(
-      /^store +wal, or that of the log that is there +default$/m,
+      /^store +wal, or the store of the existing log +default$/m,
     )
     expect(() => resolveAtlasOptions(['--print-config', '--store=x'], {})).toThrow(UsageError)
   })
@@ -161,7 +161,7 @@ describe('resolveAtlasOptions', () => {
     expect(passwords.password).toBe('geheim')
     expect(warnings).toEqual([
       '--requirepass is visible in the process list, where everybody on this machine can read it: use --requirepass-file or ATLAS_REQUIREPASS',
-      '--listen :1 is open to all interfaces without encryption: passwords can be read on the way',
+      '--listen :1 is open to all interfaces without encryption: passwords can be read in transit',
     ])
     for (const [flags, environment] of [
       [['--requirepass=geheim'], {}],

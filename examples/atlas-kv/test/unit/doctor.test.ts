@@ -79,7 +79,7 @@ describe('atlasctl doctor', () => {
       c: { count: 5, sinceLastMs: 60_000 },
     }
     const doctor = await serve(['a', 'b', 'c'], (id, status) => ({ refusals: told[id] ?? null, ...status }))
-    const text = "warning: 'b' had no place for a client 59 s ago, and has turned away 127 since its start."
+    const text = "warning: 'b' reached its client limit 59 s ago, and has rejected 127 since it started."
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
@@ -100,7 +100,7 @@ describe('atlasctl doctor', () => {
     const doctor = await serve(['a', 'b', 'c'], (id, status) => {
       return { disk: { ...space, freeInodes: disks[id]![0], inodes: disks[id]![1] }, ...status }
     })
-    const text = "warning: The disk of 'b' takes few more files: 12 of 3000 inodes are free (df -i)."
+    const text = "warning: The disk of 'b' is nearly out of inodes: 12 of 3000 inodes are free (df -i)."
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 

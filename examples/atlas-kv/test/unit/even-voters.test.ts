@@ -20,5 +20,5 @@ it('an even number of voters causes one warning, after the membership change com
   inForce({ members: members(4, 1) })
   expect(lines).toEqual([expect.stringMatching(/^An even number of voters: 4 voters tolerate the loss of 1, as 3 do/)])
   inForce({ members: members(2) })
-  expect(lines[1]).toContain('when either of the two voters is away, nothing is written or read')
+  expect(lines[1]).toContain('if either of the two voters is down, reads and writes fail')
 })

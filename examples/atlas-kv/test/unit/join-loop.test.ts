@@ -66,7 +66,7 @@ describe('JoinLoop', () => {
     await loop.run()
     expect(lines).toEqual([
       'Asking to join',
-      'Is a member already: waiting for the cluster',
+      'Already a member: waiting for the cluster',
       expect.stringMatching(
         /^'node-4' is a member, but .* another store .* RAFT REMOVE node-4 .* joins by itself then$/,
       ),
@@ -247,8 +247,8 @@ describe('JoinLoop', () => {
   })
 
   it.each([
-    ['learner', 'Is a member already'],
-    ['none', 'Was removed from its cluster: add it again with RAFT ADD'],
+    ['learner', 'Already a member'],
+    ['none', 'Removed from the cluster: add it again with RAFT ADD'],
   ])('JoinLoop sends no request if the node already has a configuration (suffrage %s)', async (suffrage, line) => {
     const { loop, lines } = joinLoop([{ host: '127.0.0.1', port: 1 }], {
       configuration: { members: [{ id: 'node-1' }] },

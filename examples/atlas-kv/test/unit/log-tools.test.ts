@@ -89,7 +89,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
         'hard state: term 4, a vote for node-2 in it',
         'identity: node-1 of cluster c, store s, boot 2',
         'snapshot: none',
-        'The log is whole.',
+        'The log is intact.',
       ])
     }
   })
@@ -116,7 +116,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     const { lines, warnings } = await dump({ from: 1 })
     expect(lines).toHaveLength(3)
     expect(warnings).toEqual(['the log begins at entry 4; a snapshot holds what came before'])
-    await expect(dump({ to: 3 })).rejects.toThrow('holds the entries 4..6, and none of those asked for')
+    await expect(dump({ to: 3 })).rejects.toThrow('holds the entries 4..6, and none in the requested range')
   })
 
   it('log dump prints one line per entry, with values only on request', async () => {

@@ -34,5 +34,5 @@ it('members that announce the same client address cause a warning only with --fo
   see(member('a', { resp: 'h:1' }), member('b', { resp: 'h:2' }), member('c', {}), member('d', {}))
   expect(lines).toEqual([])
   see(...all)
-  expect(lines).toEqual([expect.stringMatching(/^a, b tell clients the same address, proxy:6379, .* --announce/)])
+  expect(lines).toEqual([expect.stringMatching(/^a, b announce the same client address, proxy:6379, .* --announce/)])
 })

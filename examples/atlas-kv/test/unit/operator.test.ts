@@ -42,8 +42,8 @@ describe('atlasctl status', () => {
 
   it.each([
     [30, true, 'healthy: all 1 members answer'],
-    [9_000, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
-    [null, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
+    [9_000, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
+    [null, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
   ])(
     "atlasctl status rates a member without client ports by the leader's last contact: %s ms",
     async (lastContactMs, isWell, verdict) => {
@@ -130,7 +130,7 @@ describe('atlasctl and a node that hangs', () => {
   it('a membership change has a long timeout, and its error warns that the change may still happen', async () => {
     const address = await hang()
     const limits = endLimits()
-    const told = `no answer from ${address} within 150 seconds; what was asked for may still happen`
+    const told = `no answer from ${address} within 150 seconds; the request may still take effect`
     await expect(runOperatorCommand(command('members add node-4 h:2', address))).rejects.toThrow(told)
     expect(limits).toEqual([150_000])
   })
@@ -147,7 +147,7 @@ describe('atlasctl and a node that hangs', () => {
 describe('interrupting atlasctl while it waits', () => {
   it.each([
     ['members add node-4 h:2', /^interrupted by SIGINT: the cluster is still adding node-4; .* members remove node-4 /],
-    ['members remove node-4', /^interrupted by SIGINT: what was asked for may still happen: see .* status /],
+    ['members remove node-4', /^interrupted by SIGINT: the request may still take effect: see .* status /],
   ])('an interrupted atlasctl %s reports that the change may continue', async (line, told) => {
     const abort = new AbortController()
     const address = await httpNode(() => abort.abort(new Error('interrupted by SIGINT')))

@@ -92,7 +92,7 @@ describe('RAFT', () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     expect(await runner.ask('RAFT', 'TRANSFER')).toBe(
-      "-ERR 'node-1' does not lead, and only the leader hands over: ask 'node-2' at 127.0.0.1:6380\r\n",
+      "-ERR 'node-1' is not the leader, and only the leader can transfer leadership: ask 'node-2' at 127.0.0.1:6380\r\n",
     )
   })
 

@@ -35,26 +35,26 @@ describe('SettingsReload', () => {
     const { run, applied } = reloader('atlas: {data_dir: a, log_level: info}')
     const next = 'atlas: {data_dir: b, log_level: debug, raft: {election_timeout: 2s}}'
     const stays =
-      '[WARN] raft: atlas.data_dir (f.yaml:1:19) has changed, but needs a restart of this server: the old value stays setting=data-dir'
+      '[WARN] raft: atlas.data_dir (f.yaml:1:19) has changed, but needs a restart of this server: keeping the old value setting=data-dir'
     expect(await run(next)).toEqual([
       stays,
       '[INFO] raft: New value setting=election-timeout value=2s',
       '[INFO] raft: New value setting=log-level value=debug',
-      '[INFO] raft: Settings read again changed=2',
+      '[INFO] raft: Settings reloaded changed=2',
     ])
     expect(applied.at(-1)).toMatchObject({ logLevel: 'debug', electionTimeoutMs: 2_000 })
-    expect(await run(next)).toEqual([stays, '[INFO] raft: Settings read again changed=0'])
+    expect(await run(next)).toEqual([stays, '[INFO] raft: Settings reloaded changed=0'])
     expect(await run('atlas: {data_dir: a, log_level: debug}')).toEqual([
       '[INFO] raft: New value setting=election-timeout value=default',
-      '[INFO] raft: Settings read again changed=1',
+      '[INFO] raft: Settings reloaded changed=1',
     ])
   })
 
   it('a reload with invalid settings changes nothing and logs each problem', async () => {
     const { run, applied } = reloader('atlas: {data_dir: a}')
     expect(await run('atlas: {listen: 1, http: 2}')).toEqual([
-      expect.stringMatching(/^\[ERROR\] raft: The settings stay as they were: atlas\.listen \(f\.yaml:1:17\) is "1"/),
-      expect.stringMatching(/^\[ERROR\] raft: The settings stay as they were: atlas\.http \(f\.yaml:1:26\) is "2"/),
+      expect.stringMatching(/^\[ERROR\] raft: Keeping the previous settings: atlas\.listen \(f\.yaml:1:17\) is "1"/),
+      expect.stringMatching(/^\[ERROR\] raft: Keeping the previous settings: atlas\.http \(f\.yaml:1:26\) is "2"/),
     ])
     expect(await run('')).toEqual([expect.stringContaining('f.yaml is empty')])
     expect(await run('raft: {election_timeout: 7s}')).toEqual([expect.stringContaining('not that one')])

@@ -9,9 +9,7 @@ const warning = (line: string, address = '127.0.0.1:8080'): readonly string[] =>
 describe('singleNodeWarning', () => {
   it('the single-node warning names the flags that suggest a cluster, and the flags that would create one', () => {
     const [what, way] = warning('--raft-node-id node-2 --raft-addr 127.0.0.1:7001')
-    expect(what).toMatch(
-      /^CLUSTER OF ONE: no peers configured: .* though --raft-node-id, --raft-addr speak of a cluster/,
-    )
+    expect(what).toMatch(/^CLUSTER OF ONE: no peers configured: .* though --raft-node-id, --raft-addr imply a cluster/)
     expect(way).toMatch(
       /--raft-peers node-1:127\.0\.0\.1:7000,node-3:127\.0\.0\.1:7002\. .*--raft-join 127\.0\.0\.1:8080\..*--raft=false/,
     )

@@ -52,7 +52,7 @@ describe('TLS flags', () => {
     [['--tls-key=a.key'], /add --tls-cert FILE/],
     [['--tls-cert=a.crt'], /add --tls-key FILE/],
     [pair, /add --tls-ca FILE, or --tls-ports resp,http/],
-    [[...pair, '--tls-ports=redis'], /--tls-ports holds "redis", but it must be some of raft, resp, http/],
+    [[...pair, '--tls-ports=redis'], /--tls-ports holds "redis", but each item must be one of raft, resp, http/],
   ])('the inconsistent flags %j are rejected', (args, message) => {
     expect(() => optionsOf(args)).toThrow(message)
   })

@@ -173,7 +173,7 @@ describe('Door', () => {
     for (let i = 0; i < 5; i++) await echo(plain(port), '\x16\x03\x01\x00\x05hello, this is no TLS at all')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
     const fields = { address: '127.0.0.1', reason: expect.stringMatching(/^[a-z ]+$/) }
-    expect(lines).toEqual([{ message: 'A client failed at TLS', fields }])
+    expect(lines).toEqual([{ message: 'A client failed the TLS handshake', fields }])
   })
 
   it('large HTTP bodies pass through the TLS listener intact, over TLS and plaintext', async () => {
@@ -228,7 +228,7 @@ describe('Certificates', () => {
         }, 5)
       })
     writeFileSync(mine.cert, 'half a certif')
-    await told('the old one stays')
+    await told('keeping the old one')
     expect((await secure(port)).getPeerCertificate().subject.CN).toBe('node-1')
     copyFileSync(other.cert, mine.cert)
     copyFileSync(other.key, mine.key)
@@ -255,7 +255,7 @@ describe('Certificates', () => {
     expect(make({ key: other.key })).toThrow(/do not belong together/)
     const locked = join(directory, 'locked.key')
     writeFileSync(locked, '-----BEGIN ENCRYPTED PRIVATE KEY-----\nMA==\n-----END ENCRYPTED PRIVATE KEY-----\n')
-    expect(make({ key: locked })).toThrow(/encrypted by a passphrase: write it without one/)
+    expect(make({ key: locked })).toThrow(/encrypted with a passphrase: decrypt it with/)
     expect(make({ cert: files.key })).toThrow(/one of them is not PEM|no certificate/)
     expect(make({ ca: join(directory, 'none') })).toThrow(/cannot read .*none" \(--tls-ca\)/)
   })

@@ -23,7 +23,7 @@ test.each([
   [{ OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://a b' }, /^OTEL_EXPORTER_OTLP_TRACES_ENDPOINT is not a URL/],
   [
     { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' },
-    /^OTEL_EXPORTER_OTLP_PROTOCOL asks for a protocol that this server doesn't have: use http\/protobuf/,
+    /^OTEL_EXPORTER_OTLP_PROTOCOL specifies an unsupported protocol: use http\/protobuf/,
   ],
 ])('the environment %j is rejected without showing the value', async (environment, message) => {
   const error = await open(environment as never).catch((thrown: Error) => thrown)

@@ -82,7 +82,7 @@ describe('leaveUnusedCluster', () => {
       await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
       expect(left()).toEqual([false, 1, undefined])
-      expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
+      expect(lines).toEqual([expect.stringMatching(/^Leaving an unused single-node cluster to form a cluster/)])
       // A second call is a no-op.
       await leave()
       expect(left()).toEqual([false, 1, undefined])

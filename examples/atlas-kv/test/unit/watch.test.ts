@@ -133,7 +133,7 @@ describe('GET /watch', () => {
     expect((await events.next())?.id).toBe('3')
     for (const [path, reason] of [
       ['/watch?from=2', /after index 2, and none before/],
-      ['/watch?from=9', /another one/],
+      ['/watch?from=9', /a different cluster/],
     ] as const) {
       const gone = await ask(path)
       expect([gone.status, ((await gone.json()) as any).error.message]).toEqual([410, expect.stringMatching(reason)])
