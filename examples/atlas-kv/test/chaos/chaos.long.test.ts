@@ -44,43 +44,59 @@ function logsOf({ directory }: Run): string {
     .join('')
 }
 
-test('the chaos run detects local follower reads served as linearizable, and keeps the histories', SLOW, async () => {
-  const { code, output, directory } = await run('--seed=6 --fault=partition --break=local-reads')
-  expect(output).toMatch(/is not linearizable/)
-  expect(output).toMatch(/^availability=.* linearizable=no,\d+ /m)
-  expect(code).toBe(1)
-  expect(existsSync(directory)).toBe(true)
-  expect(readdirSync(join(directory, 'histories'))).toContain('round-1.ndjson')
-  expect(readdirSync(join(directory, 'data/node-1'))).toContain('raft')
-})
+test(
+  "the chaos test fails a cluster that serves linearizable reads from followers' local state, and saves the histories",
+  SLOW,
+  async () => {
+    const { code, output, directory } = await run('--seed=6 --fault=partition --break=local-reads')
+    expect(output).toMatch(/is not linearizable/)
+    expect(output).toMatch(/^availability=.* linearizable=no,\d+ /m)
+    expect(code).toBe(1)
+    expect(existsSync(directory)).toBe(true)
+    expect(readdirSync(join(directory, 'histories'))).toContain('round-1.ndjson')
+    expect(readdirSync(join(directory, 'data/node-1'))).toContain('raft')
+  },
+)
 
 // With seeds 9 and 10, the first fault starts after 1.2 seconds. A fault that has started always runs to completion.
 test.each([
   ['add-node', /^maintenance added=[1-9]/m],
   ['remove-node', /^maintenance added=\d+ removed=[1-9]/m],
   ['replace-node', /^maintenance added=0 removed=0 wiped=[1-9]/m],
-])('the %s fault changes the membership under load', SLOW, async (kind, steps) => {
-  const ended = await run(`--seed=9 --seconds=5 --keep --fault=${kind}`)
-  expect(ended.output).toMatch(PASSED)
-  expect(ended.output).toMatch(steps)
-  expect(ended.output).toMatch(new RegExp(`^longestPauseMs ${kind}=\\d+$`, 'm'))
-  expect(logsOf(ended)).toContain('Asking to join')
-})
+])(
+  "the chaos test's %s fault changes the cluster membership while clients keep sending requests",
+  SLOW,
+  async (kind, steps) => {
+    const ended = await run(`--seed=9 --seconds=5 --keep --fault=${kind}`)
+    expect(ended.output).toMatch(PASSED)
+    expect(ended.output).toMatch(steps)
+    expect(ended.output).toMatch(new RegExp(`^longestPauseMs ${kind}=\\d+$`, 'm'))
+    expect(logsOf(ended)).toContain('Asking to join')
+  },
+)
 
-test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))('the upgrade fault raises the state version', SLOW, async () => {
-  const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
-  expect(output).toMatch(PASSED)
-  expect(output).toMatch(/ upgraded=4 rolledBack=1 renewed=0 stateVersions=3,\d+$/m)
-})
+test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
+  "the chaos test's rolling upgrade moves the cluster to a newer state machine version",
+  SLOW,
+  async () => {
+    const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
+    expect(output).toMatch(PASSED)
+    expect(output).toMatch(/ upgraded=4 rolledBack=1 renewed=0 stateVersions=3,\d+$/m)
+  },
+)
 
-test('without git, the chaos run skips the upgrade fault but still uses TLS and scripts', SLOW, async () => {
-  const args = '--seed=10 --seconds=5 --keep --proxies --fault=upgrade --fault=certificate'
-  const ended = await run(args, { GIT_DIR: join(ROOT, 'no-such-repository') })
-  expect(ended.output).toMatch(/^no rolling upgrade: .*git fetch --unshallow/m)
-  expect(ended.output).toMatch(/ tls=yes upgradeFrom=none$/m)
-  expect(ended.output).toMatch(/ upgraded=0 rolledBack=0 renewed=[1-9]/)
-  expect(ended.output).toMatch(PASSED)
-  expect(logsOf(ended)).toContain('New certificate')
-  const history = await readHistory(join(ended.directory, 'histories/round-1.ndjson'))
-  expect(history.some(({ input, outcome }) => outcome === 'ok' && 'script' in input)).toBe(true)
-})
+test(
+  'without a git repository, the chaos test skips the rolling upgrade but still exercises TLS and Lua scripts',
+  SLOW,
+  async () => {
+    const args = '--seed=10 --seconds=5 --keep --proxies --fault=upgrade --fault=certificate'
+    const ended = await run(args, { GIT_DIR: join(ROOT, 'no-such-repository') })
+    expect(ended.output).toMatch(/^no rolling upgrade: .*git fetch --unshallow/m)
+    expect(ended.output).toMatch(/ tls=yes upgradeFrom=none$/m)
+    expect(ended.output).toMatch(/ upgraded=0 rolledBack=0 renewed=[1-9]/)
+    expect(ended.output).toMatch(PASSED)
+    expect(logsOf(ended)).toContain('New certificate')
+    const history = await readHistory(join(ended.directory, 'histories/round-1.ndjson'))
+    expect(history.some(({ input, outcome }) => outcome === 'ok' && 'script' in input)).toBe(true)
+  },
+)

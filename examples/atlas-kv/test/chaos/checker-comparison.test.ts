@@ -6,17 +6,20 @@ import { type Decision, ourDecision } from './src/cross-check/both-checkers.js'
 import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './src/cross-check/mutations.js'
 import { Comparison } from './src/cross-check/comparison.js'
 
-test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))('a single $name makes a valid history illegal', (change) => {
-  for (let seed = 1n; seed <= 10n; seed++) {
-    const random = new SimulationRandom(seed)
-    const good = correctHistory(random, { operationCount: 80, keyCount: 2, clientCount: 4, unknownRatio: 0.03 })
-    const bad = mutateHistory(good, change, random) ?? []
-    expect(bad.filter((call, at) => call !== good[at])).toHaveLength(1)
-    expect([ourDecision(good).verdict, ourDecision(bad).verdict], `seed ${seed}`).toEqual(['ok', 'illegal'])
-  }
-})
+test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))(
+  "the linearizability checker rejects a valid history after one '$name' anomaly is injected",
+  (change) => {
+    for (let seed = 1n; seed <= 10n; seed++) {
+      const random = new SimulationRandom(seed)
+      const good = correctHistory(random, { operationCount: 80, keyCount: 2, clientCount: 4, unknownRatio: 0.03 })
+      const bad = mutateHistory(good, change, random) ?? []
+      expect(bad.filter((call, at) => call !== good[at])).toHaveLength(1)
+      expect([ourDecision(good).verdict, ourDecision(bad).verdict], `seed ${seed}`).toEqual(['ok', 'illegal'])
+    }
+  },
+)
 
-test('a single lost script makes a valid history illegal', () => {
+test("the linearizability checker rejects a history in which one Lua script's write is lost", () => {
   const input = {
     op: 'transaction',
     group: 'g',
@@ -42,7 +45,7 @@ test.each([
   ['ok', 'ok', 'illegal', false, 'agreed=1 disagreed=0 undecided=0 wrong=1'],
   ['undecided', 'undecided', 'ok', false, 'agreed=0 disagreed=0 undecided=1 wrong=0'],
 ] as const)(
-  'with verdicts %s (ours) and %s (Porcupine) and expected verdict %s, Comparison.holds is %s',
+  'if our checker says %s, Porcupine says %s and the expected verdict is %s, Comparison.holds is %s',
   (ours, porcupine, expected, holds, counts) => {
     const comparison = new Comparison()
     const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })

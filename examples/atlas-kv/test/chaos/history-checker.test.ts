@@ -35,23 +35,23 @@ const swap = {
   ],
 } as const
 
-test("the checker accepts a linearizable history that matches the nodes' final state", () => {
+test("the history checker accepts a linearizable history that matches the nodes' final state", () => {
   const history = [done(set, 'OK'), done(get, 'v'), unknown(add), done(add, 1), done(swap, ['OK', null])]
   for (const n of ['1', '2']) expect(checkHistory(history, [inTheEnd({ k: 'v', n, a: 'x' })])).toMatchObject(NONE)
 })
 
-test('the checker detects a stale read', () => {
+test('the history checker detects a stale read', () => {
   const verdict = checkHistory([done(set, 'OK'), done(get, null)], [])
   expect(verdict).toMatchObject({ ...NONE, illegal: 1 })
   expect(verdict.failures[0]).toContain('get k')
 })
 
-test('the checker detects acknowledged writes missing from the final state, and a write applied twice', () => {
+test('the history checker detects acknowledged writes missing from the final state, and a write applied twice', () => {
   const history = [done(set, 'OK'), unknown(add), done(add, 1), done(swap, ['OK', null])]
   expect(checkHistory(history, [inTheEnd({ n: '3' })])).toMatchObject({ ...NONE, lost: 3 })
 })
 
-test('the checker detects a transaction that ignored its precondition, and one that was not atomic', () => {
+test('the history checker detects a transaction that ignored its precondition, and one that was not atomic', () => {
   expect(checkHistory([done(swap, ['OK', null]), done(swap, ['OK', null])], [])).toMatchObject({ ...NONE, illegal: 1 })
   expect(checkHistory([done(swap, null)], [])).toMatchObject({ ...NONE, illegal: 1 })
   const look = { ...swap, expects: {}, steps: [{ op: 'get', key: 'a' }] } as const

@@ -4,14 +4,14 @@ import { parseChaosArguments } from './src/chaos-arguments.js'
 import { FAULT_KINDS, planRound } from './src/faults/plan.js'
 import { Pauses } from './src/load/pauses.js'
 
-test("a round's fault plan is determined by the seed and contains each fault kind once", () => {
+test('the fault plan for a chaos test round is determined by the seed, and contains each type of fault once', () => {
   const plan = planRound(new SimulationRandom(7n), FAULT_KINDS)
   expect(planRound(new SimulationRandom(7n), FAULT_KINDS)).toEqual(plan)
   expect(planRound(new SimulationRandom(8n), FAULT_KINDS)).not.toEqual(plan)
   expect(plan.map(({ kind }) => kind).sort()).toEqual([...FAULT_KINDS].sort())
 })
 
-test('a round starts with the upgrade, and adds a node before it removes one', () => {
+test('a chaos test round starts with the rolling upgrade, and adds a node before it removes one', () => {
   for (let seed = 1n; seed <= 20n; seed++) {
     const kinds = planRound(new SimulationRandom(seed), FAULT_KINDS).map(({ kind }) => kind)
     expect(kinds[0]).toBe('upgrade')
@@ -19,7 +19,7 @@ test('a round starts with the upgrade, and adds a node before it removes one', (
   }
 })
 
-test('command-line flags select the fault kinds and the duration', () => {
+test("the chaos test's command-line flags select which faults to inject and how long to run", () => {
   const parse = (line: string): unknown => parseChaosArguments(line.split(' '))
   expect(parse('--minutes 30')).toMatchObject({ forMs: 1_800_000, kinds: FAULT_KINDS })
   expect(parse('--seconds 5 --fault kill --fault stop --without stop')).toMatchObject({ forMs: 5_000, kinds: ['kill'] })
@@ -28,7 +28,7 @@ test('command-line flags select the fault kinds and the duration', () => {
   expect(() => parse('--minutes 1 --seconds 5')).toThrow(/use one of them/)
 })
 
-test("a pause is attributed to every overlapping fault, and counts as 'alone' only if just one overlaps", () => {
+test('a pause in writes is attributed to every fault active during it, and also recorded separately if only one was active', () => {
   const pauses = new Pauses()
   const endKill = pauses.begin('kill')
   pauses.record(700)

@@ -77,7 +77,7 @@ describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine (re
     })
   }
 
-  test('Porcupine rejects an operation that has no model', () => {
+  test('the Porcupine checker throws on an operation type that its key-value model does not define', () => {
     expect(() => verdictOf(inTurn([[{ op: 'append', key } as never, null]]))).toThrow(/operation 1: op is "append"/)
   })
 })

@@ -132,7 +132,7 @@ describe('helios-atlasd', () => {
   })
 
   it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
-    'a standalone server with data warns that it stays a single-node cluster despite %s',
+    'a standalone server with data warns that it ignores %s and remains a single-node cluster',
     async (flag) => {
       const directory = tempDirectory()
       const [port = 0] = await freePorts(1)

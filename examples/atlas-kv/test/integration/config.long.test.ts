@@ -61,7 +61,7 @@ it('cluster-node1.yaml to cluster-node3.yaml start a cluster', async () => {
   for (const { stdout } of processes) expect(stdout).not.toContain('CLUSTER OF ONE')
 })
 
-it('raft.yaml starts each node of its cluster', async () => {
+it('three nodes started from the sample raft.yaml form a cluster, each with its own directories', async () => {
   const { cwd } = await configsWithFreePorts()
   const ports = await freePorts(3)
   // The client ports are derived from the file rather than listed in it.

@@ -99,7 +99,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
   })
 
-  it('a standalone server with data keeps it when given --raft-peers, and its peers do not bootstrap without it', async () => {
+  it('a standalone server restarted with --raft-peers keeps its data, and the listed peers wait instead of bootstrapping', async () => {
     const [first, ...others] = await threeNodes()
     const before = first.alone()
     await before.waitForOutput(/is the LEADER/)
@@ -112,7 +112,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
-  it('when one node lacks --raft-peers, all logs give the same advice, and following it forms the cluster', async () => {
+  it("if one node was started without --raft-peers, every node's log advises adding the flag, and doing so forms the cluster", async () => {
     const nodes = await threeNodes()
     const [first, ...others] = nodes
     const called = first.alone()

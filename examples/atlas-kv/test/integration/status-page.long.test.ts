@@ -103,7 +103,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     await shows(page, 'all 3 members take part')
   })
 
-  it('the status page shows a paused process as silent, not down', async () => {
+  it("the status page shows a node paused with SIGSTOP as 'silent' rather than down", async () => {
     const cluster = await AtlasCluster.start(STABLE_LEADER_TIMINGS)
     const leader = await cluster.leader()
     const [frozen = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
@@ -118,7 +118,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     await shows(page, `'${frozen}' is back`)
   })
 
-  it('the status page shows a node with a wiped disk as refused', async () => {
+  it('the status page shows that the leader refuses a node whose disk was wiped', async () => {
     const cluster = await AtlasCluster.start(STABLE_LEADER_TIMINGS)
     const leader = await cluster.leader()
     const [wiped = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)

@@ -30,7 +30,7 @@ const who = (access: Access, name: string | null, password: string): string | nu
 }
 
 describe('passwords', () => {
-  it('guests have admin rights only when no password is configured', async () => {
+  it('unauthenticated clients have admin rights only when no password is configured', async () => {
     expect((await accessOf({})).guest).toEqual({ name: 'default', right: 'admin' })
     expect((await accessOf({ password: 'a' })).guest).toBeNull()
   })
@@ -81,7 +81,7 @@ describe('passwords', () => {
     await expect(accessOf({ passwordFile: directory })).rejects.toThrow(`cannot read --requirepass-file`)
   })
 
-  it('reload picks up a changed password file, ignores an empty one, and revokes logins made with a removed password', async () => {
+  it('reloading the password file applies changes, ignores an empty file, and revokes logins made with a removed password', async () => {
     const access = await accessOf({ passwordFile: file('old\n') }, logger)
     const old = access.check(null, Buffer.from('old'))
     if (old === null) throw new Error('not accepted')
@@ -101,7 +101,7 @@ describe('passwords', () => {
     expect(lines.join('')).not.toMatch(/\b(new|old)\b/)
   })
 
-  it('the signing key is the same on every node and differs for each password', async () => {
+  it('nodes derive the same request-signing key from the same password, and different keys from different passwords', async () => {
     const [one, two] = [await accessOf({ password: 'a' }), await accessOf({ passwordFile: file('b\na\n') })]
     const own = await one.ownKey()
     const keys = await two.keysOf('default')
@@ -141,7 +141,7 @@ describe('wrong passwords', () => {
     expect(show('10.0.0.3', 'right')).toMatchObject({ name: 'default' })
   })
 
-  it('wrong passwords from one IPv6 /64 network are counted together', () => {
+  it('failed logins from the same IPv6 /64 network count towards one throttling limit', () => {
     const guesses = new LoginThrottle(0)
     for (let i = 0; i < 16; i++) void guesses.recordFailure(`2001:db8::${i}`, digest(`${i}`))
     expect(guesses.isThrottled('2001:db8:0:0:ffff::1')).toBe(true)

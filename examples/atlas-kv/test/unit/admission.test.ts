@@ -66,7 +66,7 @@ describe('Admission', () => {
     return sums
   }
 
-  it('Admission keeps throughput steady and latency bounded under a tenfold overload', async () => {
+  it('admission control keeps throughput steady and latency bounded under a tenfold overload', async () => {
     const usual = await load(50, 20)
     const tenfold = await load(50, 1_000)
     expect(usual.refused).toBe(0)
@@ -76,7 +76,7 @@ describe('Admission', () => {
     expect(tenfold.slowestMs).toBeLessThan(5_000)
   })
 
-  it('Admission does not let heavy clients starve a light one', async () => {
+  it('admission control does not let clients that write heavily starve a client that sends a single write', async () => {
     const [admission, cluster] = [new Admission({ now }), new SlowCluster(2_000)]
     const greedy = async (): Promise<void> => {
       while (now() < 20_000) {
@@ -109,7 +109,7 @@ describe('Backlog', () => {
     }
   }
 
-  it('Backlog rejects requests that waited too long once the delay persists, but not newer ones', async () => {
+  it('under sustained overload, Backlog rejects requests that have been queued too long but accepts newer ones', async () => {
     const backlog = backlogOf(50)
     await send(backlog, 4_000)
     backlog.beginBatch(400)
@@ -121,7 +121,7 @@ describe('Backlog', () => {
     expect(backlog.isTooLate).toBe(false)
   })
 
-  it('once Backlog starts rejecting, it keeps only the last second of requests, so that those finish in time', async () => {
+  it('once Backlog starts shedding load, it rejects all queued requests except those received in the last second', async () => {
     const backlog = backlogOf(50)
     await send(backlog, 4_000)
     expect(backlog.beginBatch(400)).toBe(false)
@@ -135,7 +135,7 @@ describe('Backlog', () => {
     expect(backlog.beginBatch(250)).toBe(false)
   })
 
-  it('Backlog does not reject a long pipeline sent in one burst, or a backlog when there are only a few clients', async () => {
+  it('Backlog sheds no load for a long pipeline sent in one burst, or when only a few clients are connected', async () => {
     const [burst, one] = [backlogOf(50), backlogOf(3)]
     burst.add(1_000_000)
     burst.beginBatch(1_000_000)

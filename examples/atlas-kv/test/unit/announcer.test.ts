@@ -62,7 +62,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([{ zone: 'b', ...ADDRESSES }])
   })
 
-  it('Announcer announces an address that changes', async () => {
+  it("Announcer updates the node's membership metadata when its HTTP address changes", async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     void announce(node)
@@ -73,7 +73,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([{ ...ADDRESSES, http: 'h:81' }])
   })
 
-  it('Announcer announces again after the node is removed and re-added without its metadata', async () => {
+  it("Announcer publishes the node's client addresses again after the node is removed and re-added without them", async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     void announce(node)
@@ -86,7 +86,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([ADDRESSES])
   })
 
-  it('Announcer.run resolves on stop() even when there is nothing to announce', async () => {
+  it("Announcer.run resolves on stop() even if the node's client addresses were already published", async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     const run = announce(node)

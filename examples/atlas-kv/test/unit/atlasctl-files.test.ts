@@ -114,7 +114,7 @@ describe('startLine', () => {
     )
   })
 
-  it('startLine adds --raft-data-dir for a separate log, quotes for the shell, and adds --insecure off loopback', () => {
+  it('the suggested start command is shell-quoted, with --raft-data-dir for a separate log and --insecure if not on loopback', () => {
     const place = { ...placeOf("it's here"), raftDirectory: '/log', raft: '10.0.0.1:7000' }
     expect(startLine(place)).toBe(
       "npx helios-atlasd --data-dir 'it'\\''s here' --raft-data-dir /log --raft-node-id node-1 --raft-addr 10.0.0.1:7000 --insecure --http 127.0.0.1:8080",

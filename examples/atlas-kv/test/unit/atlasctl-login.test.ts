@@ -159,7 +159,7 @@ describe('atlasctl status for a member without HTTP', () => {
     expect(await printed('status --requirepass-file @password', secured)).toMatch(row)
   })
 
-  it('atlasctl status explains why a RESP-only member gave no status', async () => {
+  it('atlasctl status explains why it could not get the status of a member that has no HTTP port', async () => {
     const secured = () => accessOf({ passwordFile: file('password'), usersFile: file('users') })
     expect(await printed('status', await secured())).toMatch(/unhealthy: node-1 refuses the password/)
     expect(await printed('status --requirepass-file @wrong', await secured())).toMatch(/node-1 refuses the password/)
@@ -209,7 +209,7 @@ describe('server certificate checks', () => {
   const problem = (subjectaltname: string, id: string | null, namesNodes = true) =>
     identityProblem({ host: 'h', id, namesNodes }, { subjectaltname } as never)?.message
 
-  it('a server certificate must name the node, or the host where that is sufficient', () => {
+  it('a server certificate must contain the expected node id, or the host name if node ids are not required', () => {
     expect(problem('URI:raft://c/node-1', 'node-1')).toBeUndefined()
     expect(problem('URI:raft://c/node-2, DNS:node-1', 'node-1')).toMatch(/and not node-1$/)
     expect(problem('DNS:node-1', 'node-1')).toBeUndefined()

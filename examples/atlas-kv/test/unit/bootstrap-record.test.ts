@@ -12,7 +12,7 @@ describe('the bootstrap record', () => {
     directory = tempDirectory('atlas-test-')
   })
 
-  it('the bootstrap record stores the initial members or that the node joined, and is absent until written', async () => {
+  it('the bootstrap record is absent until written, then holds the initial members, or null for a node that joined later', async () => {
     expect(readBootstrapRecord(directory)).toBeUndefined()
     expect(readBootstrapRecord(join(directory, 'nowhere'))).toBeUndefined()
     const founders = [{ id: 'node-1', address: '127.0.0.1:7000' }]
@@ -26,7 +26,7 @@ describe('the bootstrap record', () => {
     ['is empty', ''],
     ['holds zeros', '\0'.repeat(64)],
   ])(
-    'a bootstrap record whose file %s, as after a power failure, counts as absent and can be rewritten',
+    'a bootstrap record file that %s after a power failure is treated as missing and can be rewritten',
     async (_, text) => {
       writeFileSync(join(directory, 'founding.json'), text)
       expect(readBootstrapRecord(directory)).toBeUndefined()

@@ -95,7 +95,7 @@ it('RESP, TLS and garbage on the HTTP port are each counted and logged', async (
   ])
 })
 
-it('a repeated client fault is logged once per address every ten minutes, and at most twenty lines in total', () => {
+it('client protocol errors are logged once per address and at most twenty times in total, per ten-minute window', () => {
   for (let client = 0; client < 1_000; client++) faults.add('badTls', `10.0.0.${client % 30}`)
   expect(faults.count('badTls')).toBe(1_000)
   expect(lines).toHaveLength(20)

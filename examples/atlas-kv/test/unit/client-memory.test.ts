@@ -6,7 +6,7 @@ describe('ClientMemory', () => {
   const evicted: string[] = []
   const client = (name: string, waitingMs: number): MemoryHolder => ({ waitingMs, evict: () => evicted.push(name) })
 
-  it('ClientMemory evicts the largest stalled clients first, then the largest others, until the total fits', () => {
+  it('over its limit, ClientMemory evicts stalled clients first and then active ones, each in order of memory use', () => {
     const memory = new ClientMemory(100)
     memory.hold(client('fast', 0), 60)
     memory.hold(client('slow', 2_000), 10)

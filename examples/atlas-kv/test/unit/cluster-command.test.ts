@@ -35,7 +35,7 @@ describe('CLUSTER', () => {
     expect(await ids(seen(LEADER))).toContain(seen(LEADER).send('CLUSTER', 'MYID').split('\r\n')[1])
   })
 
-  it('a node claims the slots itself if the leader is unreachable or has no address, and omits members without one', async () => {
+  it('CLUSTER SLOTS assigns all slots to the queried node if the leader is unreachable, and omits members with no address', async () => {
     expect((await slots(seen({ ...FOLLOWER, quorumOk: false })))[0]).toBe('three 6380')
     expect((await slots(seen({ ...FOLLOWER, leader: null })))[0]).toBe('three 6380')
     const [one = MEMBERS[0], , three = MEMBERS[0]] = MEMBERS
@@ -54,14 +54,14 @@ describe('CLUSTER', () => {
     expect(await answer).toMatch(/^\*1\r\n\*5\r\n/)
   })
 
-  it('members that the leader has not heard from are omitted from SLOTS and marked as failed in NODES and SHARDS', async () => {
+  it('members that do not respond to the leader are omitted from CLUSTER SLOTS and marked failed in CLUSTER NODES and SHARDS', async () => {
     const runner = seen({ ...LEADER, peers: [peer('node-2', null), peer('node-3', 60_000)] })
     expect(await slots(runner)).toEqual(['10.0.0.1 6379'])
     expect(runner.send('CLUSTER', 'NODES')).toMatch(/ three:6380@7003 slave,fail [0-9a-f]{40} 0 0 3 disconnected\n/)
     expect(runner.send('CLUSTER', 'SHARDS').match(/failed/g)).toHaveLength(2)
   })
 
-  it('a follower asks the leader which members are up, and lists them all if it gets no response', async () => {
+  it('for CLUSTER SLOTS, a follower asks the leader which members are up, and lists every member if the leader does not reply', async () => {
     const status = { ...STATUS, configuration: { members: MEMBERS, votersOutgoing: [] }, ...FOLLOWER }
     const asked = { ...STATUS, id: 'node-2', configuration: status.configuration, leader: MEMBERS[1] }
     const view = clusterView({ ...asked, peers: [peer('node-1', 60_000), peer('node-3', 5)] } as never)

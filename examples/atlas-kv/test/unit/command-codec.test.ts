@@ -16,7 +16,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('versionOf returns 1 only for commands that the version 1 release can decode', () => {
+  it('versionOf(command) is 1 exactly when a release with state machine version 1 can decode the command', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         expect(versionOf(command) === 1).toBe((kvCommandCodec.encode(command)[0] ?? 0) <= 9)

@@ -25,7 +25,7 @@ it.each([
   expect(compareStates(one, other).differing).toEqual(differing)
 })
 
-it('compareStates ignores a key that has expired in the meantime', () => {
+it("compareStates ignores a key that is missing from one state if the key has expired by that state's clock", () => {
   const [one, other] = [stateOf([0, 'a', entry('1', 2_000)]), stateOf()]
   expect(compareStates(one, other)).toEqual({ keys: 1, differing: ['a'] })
   other.advance(2_000)

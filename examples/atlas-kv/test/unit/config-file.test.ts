@@ -79,7 +79,7 @@ describe('a configuration file', () => {
     expect(() => resolve(content, ['--raft-node-id=nod2'])).toThrow("doesn't list: did you mean node2?")
   })
 
-  it('a shared config file that sets node_id uses its directories as written', () => {
+  it('a cluster-wide config file that sets node_id uses its directory paths unchanged, without per-node subdirectories', () => {
     const content = sample('raft.yaml').replace('raft:\n', 'raft:\n  node_id: node2\n')
     expect(resolve(content)).toMatchObject({ dataDirectory: './data', http: { port: 8080 }, resp: { port: 6380 } })
   })
@@ -101,14 +101,14 @@ describe('a configuration file', () => {
     expect(text).toMatch(/^log-level +debug +observability\.log_level \(f\.yaml:2:28\)$/m)
   })
 
-  it('the lowest of several snapshot thresholds or intervals applies', () => {
+  it('if a config file sets the snapshot threshold or interval in several places, the lowest value applies', () => {
     const content = 'atlas: {snapshot_interval_cmds: 500, raft: {snapshot_threshold: 9000, snapshot_interval: 5m}}'
     expect(resolve(content).snapshot).toMatchObject({ everyEntries: 500, everyMs: 300_000 })
     expect(resolve(content.replace('500', '90000')).snapshot.everyEntries).toBe(9_000)
     expect(resolve(`${content}\nraft: {snapshot_interval: 1m}`).snapshot.everyMs).toBe(60_000)
   })
 
-  it('both config layouts accept passwords, certificates and the Raft secret, and --print-config hides the secrets', () => {
+  it('both config file formats accept passwords, certificates and the Raft secret, and --print-config hides the secrets', () => {
     const security = 'security: {requirepass: geheim, tls_cert: c, tls_key: k, tls_ca: a, raft_secret: "geheim  2"}'
     for (const shape of ['atlas: {data_dir: d}', 'storage: {data_dir: d}']) {
       const content = `${shape}\n${security}`
@@ -283,7 +283,7 @@ describe('the configs folder', () => {
     return [...sample(name).matchAll(/bin\/helios-atlasd (--config configs\/(\S+\.yaml).*)/g)]
   })
 
-  it('the sample configs show a command line for every file', () => {
+  it('every sample config file has an example command line that uses it', () => {
     expect(new Set(commands.map(([, , name]) => name))).toEqual(new Set(readdirSync(CONFIGS)))
   })
 

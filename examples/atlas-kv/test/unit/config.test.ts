@@ -67,7 +67,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve(line).peers).toEqual([{ id: 'n2', address: '127.0.0.1:7001' }])
   })
 
-  it('the store comes from --store, then ATLAS_STORE, and is otherwise left to the data directory', () => {
+  it('the storage engine is chosen by --store, then by ATLAS_STORE, and is left unset if neither is given', () => {
     expect(resolve('').store).toBeNull()
     expect(resolve('', { ATLAS_STORE: '' }).store).toBeNull()
     expect(resolve('', { ATLAS_STORE: 'level' }).store).toBe('level')
@@ -94,13 +94,13 @@ describe('resolveAtlasOptions', () => {
       expect(resolve(`--raft ${no} --raft-node-id a`).clusterSettings).toEqual([])
   })
 
-  it('peers are also read from ATLAS_RAFT_PEERS, since a node without peers would bootstrap its own cluster', () => {
+  it('peers are read from ATLAS_RAFT_PEERS, which takes precedence over HELIOS_RAFT_PEERS', () => {
     const environment = { ATLAS_RAFT_PEERS: 'b:h:1', HELIOS_RAFT_PEERS: 'c:h:1' }
     expect(resolve('--raft-node-id a', environment).peers).toEqual([{ id: 'b', address: 'h:1' }])
     expect(() => resolve('--raft-node-id a --raft-join h:1', environment)).toThrow(/^ATLAS_RAFT_PEERS creates/)
   })
 
-  it('clusterSettings lists the given settings that imply a cluster, and is empty with --raft=false', () => {
+  it('clusterSettings lists the cluster-related flags and variables that the user set, and is empty with --raft=false', () => {
     expect(resolve('--listen :1 --http :2').clusterSettings).toEqual([])
     const environment = { ATLAS_RAFT_ADDR: '127.0.0.1:7001', ATLAS_RAFT_PEERS: '', HELIOS_RAFT_PEERS: '' }
     expect(resolve('--raft-node-id n1', environment).clusterSettings).toEqual([

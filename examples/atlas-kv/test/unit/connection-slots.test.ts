@@ -28,7 +28,7 @@ describe('Places', () => {
     expect(closed.splice(0)).toEqual(['large', 'middle'])
   })
 
-  it('when all slots are taken, the oldest connection of the address with the most idle ones is closed', () => {
+  it('at the HTTP connection limit, the server closes the oldest connection of the IP address with the most idle connections', () => {
     const [server, places] = [new EventEmitter(), new ConnectionSlots(3)]
     places.watch(server as never)
     connect(server, 'alone', '10.0.0.1')

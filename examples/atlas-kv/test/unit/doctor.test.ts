@@ -65,7 +65,7 @@ describe('atlasctl doctor', () => {
     expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
   })
 
-  it("doctor's advice does not make the cluster unhealthy, and the simple output omits the fix", async () => {
+  it("doctor reports a cluster with only an advisory finding as healthy, and its 'simple' format omits the suggested remedy", async () => {
     const doctor = await serve(['a', 'b'])
     const cause = 'advice: There are two voters: when either of them is away, nothing can be written.'
     const text = `${cause}\n  Add a voter, or make one of them a learner.`
@@ -112,7 +112,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple', place, 'own')).toEqual(answer)
   })
 
-  it('doctor diagnoses a member that the others never reached, when given its HTTP address', async () => {
+  it("atlasctl doctor finds out why a member is unreachable for its peers when given that member's HTTP address", async () => {
     const lost = new TestCluster({ ids: ['c'], options: { clusterId: 'alone', addresses: { c: 'c:2' } } })
     closes.push(() => lost.stop())
     await lost.start()

@@ -66,7 +66,7 @@ describe('/admin', () => {
     ])
   })
 
-  it('during a joint change, GET /admin/nodes marks joining, leaving and demoting members as voters', async () => {
+  it('during joint consensus, GET /admin/nodes lists members that are being added, removed or demoted as voters', async () => {
     const [one, two, three, four] = [1, 2, 3, 4].map((n) => {
       return { id: `node-${n}`, address: `h:${n}`, suffrage: 'voter' as const }
     })
@@ -221,7 +221,7 @@ describe('/admin', () => {
     }
   })
 
-  it('a follower forwards a transfer to the leader at most once, and relays its response or error', async () => {
+  it('a follower forwards a leadership transfer request to the leader at most once, and relays the response or error', async () => {
     const seen = await follow(200, { leader: 'node-3' })
     expect(await send('POST', '/admin/transfer', '{"to":"node-3"}')).toMatchObject({ body: { leader: 'node-3' } })
     expect(seen[0]).toMatchObject({ body: '{"to":"node-3"}', request: { url: '/admin/transfer' } })
@@ -234,7 +234,7 @@ describe('/admin', () => {
     })
   })
 
-  it("a transfer that cannot be forwarded names the leader, and an unreachable leader gives outcome 'unknown'", async () => {
+  it("a follower that cannot forward a leadership transfer names the leader, or reports outcome 'unknown' if the request fails", async () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     const unreachable = await send('POST', '/admin/transfer')

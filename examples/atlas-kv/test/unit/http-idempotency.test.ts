@@ -111,7 +111,7 @@ describe('Idempotency-Key', () => {
     expect(Buffer.from(machine.state.get('d')?.value ?? []).toString()).toBe('1')
   })
 
-  it("the result stored for an Idempotency-Key does not retain the key's previous value", async () => {
+  it('the cached result of a PUT with an Idempotency-Key does not include the value that the PUT overwrote', async () => {
     await put('/kv/f', 'key-11', JSON.stringify({ value: 'x'.repeat(500) }))
     await put('/kv/f', 'key-12', '{"value":"1"}')
     const session = await node.openSession({ id: 'http:key-12' })
@@ -138,7 +138,7 @@ describe('Idempotency-Key', () => {
     [new RaftError('RAFT_SESSION_EXPIRED', 'over'), 409],
     [new RaftError('RAFT_SESSION_EXPIRED', 'over', { outcome: 'unknown' }), 504],
     [new RaftError('RAFT_OVERLOADED', 'the sessions take up their whole room'), 429],
-  ])('an idempotent request whose session fails with %s returns %i', async (error, status) => {
+  ])('a request with an Idempotency-Key whose Raft session fails with %s returns status %i', async (error, status) => {
     const fake = new SingleNode()
     Object.assign(fake, { openSession: () => Promise.reject(error) })
     const headers = { Host: '127.0.0.1:8080', 'Idempotency-Key': 'k' }

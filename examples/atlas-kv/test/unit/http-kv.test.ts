@@ -71,7 +71,7 @@ describe('DELETE of a key', () => {
 describe('unsupported parameters and headers', () => {
   const CONDITIONS = ['If-Match', 'If-None-Match', 'If-Unmodified-Since', 'Idempotency-Key', 'Content-Range']
 
-  it('an unsupported parameter or header returns 400 and has no effect, on every route except the probes', async () => {
+  it('an unsupported parameter or header returns 400 and has no effect, on every route except /healthz, /readyz and /version', async () => {
     const routes = app.routes.filter(({ method, path }) => method !== 'ALL' && path !== '/*')
     const seen = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:\w+/, 'node-2')}`))
     expect(seen.size).toBeGreaterThan(15)

@@ -63,7 +63,7 @@ describe('the HTTP server', () => {
     return socket
   }
 
-  it('a large body gets 429 while other requests hold 512 MiB, and is accepted once one disconnects', async () => {
+  it('a large request body gets 429 while other uploads reserve 512 MiB, and is accepted once one of those disconnects', async () => {
     const announce = async (bytes: number): Promise<Socket> => {
       const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\nExpect: 100-continue`
       const socket = await connect(`PUT /kv/a HTTP/1.1\r\n${headers}\r\n\r\n`)
@@ -101,7 +101,7 @@ describe('the HTTP server', () => {
     expect(reported).toEqual([])
   })
 
-  it('with all slots busy, the HTTP server still responds to probes and returns 503 to other requests', async () => {
+  it('at its connection limit, the HTTP server still responds to health checks and returns 503 to other requests', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => {
       open = resolve
@@ -143,7 +143,7 @@ describe('the HTTP server', () => {
     expect(reported).toEqual([])
   })
 
-  it('a backup that is not being read loses its slot to a new one', async () => {
+  it('at the limit of concurrent backups, a new backup request replaces a download whose client has stopped reading', async () => {
     const request = 'GET /admin/backup HTTP/1.1\r\nHost: localhost\r\n\r\n'
     for (let i = 0; i < MAX_BACKUPS; i++) (await connect(request)).pause()
     await vi.waitFor(() => expect(backups).toBe(MAX_BACKUPS), 30_000)

@@ -28,7 +28,7 @@ describe('HTTP with a password', () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOf({ password: 'geh:eim' }))
   })
 
-  it('with a password set, only the probes and /version are accessible without it', async () => {
+  it('with a password set, only /healthz, /readyz and /version are accessible without authentication', async () => {
     for (const path of ['/healthz', '/readyz', '/version']) expect(await statusOf('GET', path)).toBe(200)
     for (const path of [
       '/readyz?verbose',
@@ -73,7 +73,7 @@ describe('HTTP with a password', () => {
       expect(await statusOf('GET', '/admin/status', headers)).toBe(401)
   })
 
-  it('each user can make only the HTTP requests that their right allows', async () => {
+  it('each user can make only the HTTP requests allowed by their permission level (read, write or admin)', async () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOfUsers('ann read a', 'bob write b'))
     const requests = [
       ['GET', '/kv/none', 404, 404, 404],

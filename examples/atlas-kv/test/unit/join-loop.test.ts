@@ -55,7 +55,7 @@ const membershipStatus = (isInside: boolean) => ({
 })
 
 describe('JoinLoop', () => {
-  it('JoinLoop reports a store mismatch and retries if it is already a member but the cluster never contacts it', async () => {
+  it("JoinLoop warns that the node's storage may have been replaced, and retries, if it is a member but is never contacted", async () => {
     const seen: string[] = []
     const answers = [
       [200, {}],
@@ -75,7 +75,7 @@ describe('JoinLoop', () => {
     ])
   })
 
-  it('JoinLoop finishes once it is told that it is already a member and the cluster contacts it', async () => {
+  it('JoinLoop finishes when the join response says the node is already a member and the cluster has contacted the node', async () => {
     const seen: string[] = []
     const member = await listen(httpMember(seen, [[200, {}]]))
     const { loop, lines } = joinLoop([member], () => membershipStatus(seen.length > 0))
@@ -87,7 +87,7 @@ describe('JoinLoop', () => {
     ['learner', 2],
     ['voter', 1],
   ])(
-    'JoinLoop ignores a stale voter entry seen while catching up: if it is really a %s, it sends %i request(s)',
+    'JoinLoop does not trust an old configuration that lists the node as a voter: a current %s sends %i join request(s)',
     async (current, requests) => {
       const seen: string[] = []
       const member = await listen(
@@ -195,7 +195,7 @@ describe('JoinLoop', () => {
     expect(lines.at(-1)).toBe('Joined the cluster')
   })
 
-  it('JoinLoop asks no other member while the leader is in contact, as during a large state transfer', async () => {
+  it('JoinLoop does not send its join request to a second member while the leader is in contact, as in a long catch-up', async () => {
     let looks = 0
     let catchesUp = (): void => {}
     const hasCaughtUp = new Promise<void>((resolve) => (catchesUp = resolve))

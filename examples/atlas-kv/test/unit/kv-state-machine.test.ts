@@ -18,7 +18,7 @@ function machineAt(): { machine: KvStateMachine; run(command: KvCommand, timesta
 }
 
 describe('log time', () => {
-  it('a key expires exactly when expireAt ≤ log time', () => {
+  it("a key expires exactly when the replicated clock (the log entries' timestamp) reaches its expireAt", () => {
     const { machine, run } = machineAt()
     run(set('k', 'v', { expiry: { inMs: 100 } }), 1_000)
     run({ type: 'tick' }, 1_099)
@@ -29,7 +29,7 @@ describe('log time', () => {
     expect(machine.state.nextExpiry()).toBeNull()
   })
 
-  it('a leader whose clock is an hour behind does not rewind log time or revive expired keys (H74, H127)', () => {
+  it('a leader whose clock is an hour behind does not rewind the replicated clock or revive expired keys (H74, H127)', () => {
     const { machine, run } = machineAt()
     const now = 10_000_000
     run(set('k', 'v', { expiry: { inMs: 50 } }), now)
@@ -68,7 +68,7 @@ describe('log time', () => {
     )
   })
 
-  it('the digest matches older releases for long keys, long values and large indexes, so mixed clusters agree', () => {
+  it('the state checksum for long keys, long values and large indexes equals the one that older releases compute', () => {
     const machine = new KvStateMachine()
     let index = 2 ** 32 - 3
     const write = (key: string, value: string, changes: Partial<SetCommand> = {}): void => {
@@ -82,7 +82,7 @@ describe('log time', () => {
     expect(machine.digest()).toBe('8/2/1800000000000/2021570321')
   })
 
-  it('the digest matches the release before numbered databases, so mixed clusters agree', () => {
+  it('the state checksum equals the one computed by the release that predates multiple databases', () => {
     const { machine, run } = machineAt()
     run(set('a', '1'), 1_000)
     run(set('b', '2'.repeat(300), { expiry: { inMs: 5_000 } }), 1_100)
@@ -180,7 +180,7 @@ describe('many keys', () => {
     expect(freed()).toBe(1)
   })
 
-  it('a large write or delete is spread over several event loop turns, with the same result', async () => {
+  it('writing or deleting many keys in one command is spread over several event loop turns, and still affects every key', async () => {
     const machine = new KvStateMachine()
     const keys = Array.from({ length: 2 * TURN_STEPS }, (_, i) => `key-${i}`)
     const pairs = keys.map((key) => [key, new Uint8Array(1)] as const)
@@ -296,7 +296,7 @@ describe('snapshot and restore', () => {
     expect((await snapshotBytes(target.machine)).equals(content)).toBe(true)
   })
 
-  it('a snapshot stops when its signal is aborted', async () => {
+  it('streaming a snapshot stops with an error when its AbortSignal is aborted', async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 3; i++) run(set(`key-${i}`, 'x'.repeat(CHUNK_BYTES)), 1)
     const ended = new AbortController()

@@ -216,7 +216,7 @@ describe('entryLine', () => {
     expect(shown(set(Buffer.from('é').toString('latin1'), ''))).toBe('set "é" (0 bytes)')
   })
 
-  it('entryLine decodes session entries, and tolerates commands from other programs', () => {
+  it("log dump decodes client session entries, and labels commands that are not Atlas KV's instead of failing", () => {
     const facts = { id: 'me', openedAt: 4 }
     const inner = kvCommandCodec.encode(set('a', 'b'))
     const step = encodeSessionEntry({ type: 'command', ...facts, sequence: 5, acknowledged: 4, command: inner })
@@ -229,7 +229,7 @@ describe('entryLine', () => {
   })
 })
 
-it('Progress reports every two seconds during a long run', () => {
+it('Progress prints the number of log entries processed every two seconds', () => {
   let now = 0
   const said: string[] = []
   const progress = new Progress(

@@ -14,7 +14,7 @@ function observed(followerWrites: 'forward' | 'moved') {
   return { lines, see: (...members: readonly Member[]) => observe({ members, votersOutgoing: [] }) }
 }
 
-it('a member without a password among members that have one causes one warning', () => {
+it('one warning is logged when some members require a client password and another member does not', () => {
   const { lines, see } = observed('forward')
   const [a, b, old] = [member('a', { login: 'password' }), member('b', { login: 'none' }), member('c', {})]
   see(a, old)

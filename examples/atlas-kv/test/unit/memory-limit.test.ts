@@ -19,7 +19,7 @@ describe('DataCapacity', () => {
   const used = { bytes: 500, heapBytes: 100 }
   const own = { allBytes: 1000, heapBytes: 1000 }
 
-  it('the memory limit is that of the smallest member, whether or not it is up', () => {
+  it('the memory limit is the lowest limit of any cluster member, even a member that is down', () => {
     const room = new DataCapacity(own, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
     const small = limitsText({ allBytes: 400, heapBytes: Number.POSITIVE_INFINITY })
@@ -29,7 +29,7 @@ describe('DataCapacity', () => {
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
   })
 
-  it('the heap has its own limit, because only heap exhaustion crashes the process', () => {
+  it('the data counts as full when it reaches the separate heap limit, even if the total memory limit is not reached', () => {
     const room = new DataCapacity({ allBytes: 1000, heapBytes: 100 }, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([true, 500])
   })

@@ -18,14 +18,14 @@ async function begin(store: 'wal' | 'level'): Promise<void> {
 }
 
 describe('the store of a node', () => {
-  it('a new directory uses the wal store unless another is requested', async () => {
+  it("a new data directory uses the 'wal' storage engine unless another engine is requested", async () => {
     expect(await storageFor(directory, null, '--data-dir')).toMatchObject({ store: 'wal', isFound: false })
     expect(await storageFor(directory, 'level', '--data-dir')).toMatchObject({ store: 'level', isFound: false })
     expect(readdirSync(directory)).toEqual([])
   })
 
   it.each(['wal', 'level'] as const)(
-    'an existing %s log keeps its store, and requesting the other one fails',
+    'a log created with the %s storage engine reopens with that engine, and requesting a different engine fails',
     async (store) => {
       await begin(store)
       for (const storage of [
@@ -49,7 +49,7 @@ describe('the store of a node', () => {
     expect(readdirSync(join(directory, 'data', 'cluster'))).toHaveLength(nodes.length)
   })
 
-  it('storageIn fails instead of creating a log where none exists', async () => {
+  it('existingStorage fails for a directory without a Raft log, instead of creating one', async () => {
     await expect(existingStorage(directory, 'DIR')).rejects.toThrow(/\(DIR\): no node has a log there/)
     await expect(existingStorage(join(directory, 'none'), 'DIR')).rejects.toThrow(/there is no such file or directory/)
     expect(readdirSync(directory)).toEqual([])

@@ -45,7 +45,7 @@ describe('atlasctl status', () => {
     [9_000, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
     [null, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
   ])(
-    "atlasctl status rates a member without client ports by the leader's last contact: %s ms",
+    'atlasctl status judges the health of a member without client ports by its last contact with the leader (%s ms ago)',
     async (lastContactMs, isWell, verdict) => {
       const member = { id: 'node-1', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
       const nodes = [{ ...member, resp: null, replication: 'replicate', lag: 0, lastContactMs }]
@@ -118,7 +118,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([5_000])
   })
 
-  it('atlasctl get has a longer timeout, because a value may be large', async () => {
+  it('atlasctl get waits 150 seconds before timing out, because a value may be large', async () => {
     const address = await hang()
     const limits = endLimits()
     const get = resolveAtlasctlOptions(['get', 'key', '--addr', address]) as DataCommand

@@ -5,7 +5,7 @@ import { brokenReferencesIn, read } from '../../../../test/unit/docs/references.
 const page = read('examples/atlas-kv/docs/promises.md')
 const rows = [...page.matchAll(/^\| (?!-|promise|what goes wrong)(.+) \| ([^|]+) \|$/gm)]
 
-it('every documented promise names a test that exists', () => {
+it('every guarantee listed in docs/promises.md cites a test that exists', () => {
   expect(rows.length).toBeGreaterThan(30)
   const complaints = rows.flatMap(([, promise, proof = '']) => {
     if (!/^`[^`]+` "[^"]+"/.test(proof)) return [`${promise}: no test is named`]

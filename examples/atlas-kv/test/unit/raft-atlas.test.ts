@@ -96,7 +96,7 @@ describe('RaftAtlas', () => {
     await expect(atlas.set('k', 'v', { ttlMs: 0.5 })).rejects.toThrow('ttlMs is 0.5: use whole milliseconds above 0')
   })
 
-  it("the README's embedded example runs", async () => {
+  it('the README example that embeds Atlas KV in a program runs successfully', async () => {
     const samples = samplesOf('examples/atlas-kv/README.md')
     const [port = 0] = await freePorts(1)
     const sample = join(samples, 'embedded.mjs')

@@ -18,7 +18,7 @@ describe.skipIf(!hasRedis)('comparison with redis-server', () => {
   })
   afterAll(() => server.stop())
 
-  it('every command shared with Redis is either compared or listed with a reason', async () => {
+  it('every command that Redis also has is either tested against Redis or listed as excluded with a reason', async () => {
     const names = (reply: string): string[] => reply.split('\r\n').filter((line) => /^[a-z_]+$/.test(line))
     const command = ['COMMAND', 'LIST'].map((word) => Buffer.from(word))
     const theirs = new Set(names(await redis.send(command)))

@@ -140,7 +140,7 @@ describe('the RESP server', () => {
     expect(descriptors.refusals).toEqual({ count: 30, sinceLastMs: 500 })
   })
 
-  it('a new client takes the slot of one that has never sent anything', async () => {
+  it('at the connection limit, a new client evicts an idle client that has never sent anything', async () => {
     let clock = 0
     await listen({ maxConnections: 2, now: () => clock })
     const [busy, silent] = [await connect(), await connect()]

@@ -78,7 +78,7 @@ describe('a server with passwords', () => {
     expect(await exchange('AUTH ann a', 'AUTH x', 'GET a')).toBe(`+OK\r\n${WRONGPASS}$-1\r\n`)
   })
 
-  it('each user can run only the commands that their right allows', async () => {
+  it('each user can run only the commands allowed by their permission level (read, write or admin)', async () => {
     const reads = ['GET a', 'PING', 'CLIENT ID', 'RAFT CONSISTENCY']
     const read = '$-1\r\n+PONG\r\n:1\r\n$12\r\nlinearizable\r\n'
     expect(await exchange('AUTH ann a', ...reads, 'SET a 1', 'DEL a')).toBe(
@@ -164,7 +164,7 @@ it('a connection is closed when the password it authenticated with is revoked', 
   ops?.destroy()
 })
 
-it('when all slots are taken, a new client evicts an unauthenticated one but not an authenticated one', async () => {
+it('at the connection limit, a new client evicts an unauthenticated client but not an authenticated one', async () => {
   let clock = 0
   await listen(await accessOf({ password: 'secret' }), { maxConnections: 2, now: () => clock })
   const ask = async (line: string): Promise<string> => {

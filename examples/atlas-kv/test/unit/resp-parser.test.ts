@@ -51,7 +51,7 @@ describe('RespParser', () => {
     }
   })
 
-  it('skipSimilar skips only rejected commands with the same name', () => {
+  it('RespParser.skipSimilar skips only commands that have the same name as the command just rejected', () => {
     const refusalOf = (name: Buffer): string | null => (name.toString('latin1') === 'SET' ? 'BUSY' : null)
     const arbArg = fc.constantFrom('SET', 'SET ', 'GET', '', 'x'.repeat(12), '\r\n', '$1')
     const arbArray = fc

@@ -42,7 +42,7 @@ describe('RespServer', () => {
     expect(reported).toEqual([])
   })
 
-  it('consecutive pipelined writes share one append and consecutive reads one read round, with replies in order', async () => {
+  it('consecutive pipelined writes are batched into one log append and reads into one Raft read, with replies in order', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -70,7 +70,7 @@ describe('RespServer', () => {
     expect(await client.until((text) => text.endsWith('$1\r\n1\r\n'))).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('a command that waits for a state version runs in pipeline order once that version is active', async () => {
+  it('a pipelined command that needs a newer state machine version waits until that version is active, and keeps its order', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -208,7 +208,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('when a client half-closes, a WAIT without a timeout is aborted, but one with a timeout gets its reply', async () => {
+  it('when a client closes its sending side, a WAIT without a timeout is aborted, but a WAIT with one still gets its reply', async () => {
     await listen()
     server.serve()
     let open = (): void => {}

@@ -13,7 +13,7 @@ const at = (index: number, version: number) => ({ index, version, term: 1, times
 afterEach(() => vi.useRealTimers())
 
 describe('a script in the log', () => {
-  it('a script applied before state version 4 keeps the old integer formatting, even after newer scripts ran', () => {
+  it('a Lua script applied before state machine version 4 keeps the old integer formatting, even after newer scripts ran', () => {
     const machine = new KvStateMachine()
     const command = script(`return redis.call('incr', ${NAME})`)
     expect([3, 4, 4].map((version, i) => machine.apply(command, at(i + 1, version)))).toEqual([1, 1, 2])
@@ -27,7 +27,7 @@ describe('a script in the log', () => {
     ["return {tonumber('18bcfe56800', 16), #('hello'):sub(2, 2^31)}", [4294967295, 0]],
     ['return {{double = 1.5}, {map = {a = 1}}}', [[], []]],
     ['return type(cjson.encode_sparse_array) == "nil"', 1],
-  ])('at state version 3, a script returns what that release returned: %s', (text, answer) => {
+  ])('at state machine version 3, a Lua script returns the same result as in the older release: %s', (text, answer) => {
     expect(new KvStateMachine().apply(script(text), at(1, 3))).toEqual(answer)
   })
 
@@ -40,7 +40,7 @@ describe('a script in the log', () => {
   })
 
   it.each([0, 27, 28, 40])(
-    'a script result with maps nested %i deep is unchanged when stored in a session',
+    "a Lua script result with maps nested %i deep gives the same reply after being encoded for the session's result cache",
     (depth) => {
       const text = `local t = {{double = 0.5}, {set = {[2^60] = 1}}} for i = 1, ${depth} do t = {map = {k = t}} end return t`
       const command = { type: 'transaction' as const, watched: [], commands: [script(text)] }
@@ -65,12 +65,15 @@ describe('a script in the log', () => {
 })
 
 describe('EVAL_RO', () => {
-  it.each([3, 4])('EVAL_RO formats a key name the same way as EVAL at state version %i', (version) => {
-    const runner = new CommandRunner()
-    runner.dataVersion.inForce = version
-    runner.send('EVAL', `redis.call('set', ${NAME}, 'v')`, '0')
-    expect(runner.send('EVAL_RO', `return redis.call('get', ${NAME})`, '0')).toBe('$1\r\nv\r\n')
-  })
+  it.each([3, 4])(
+    'EVAL_RO and EVAL format a large number in a key name identically at state machine version %i',
+    (version) => {
+      const runner = new CommandRunner()
+      runner.dataVersion.inForce = version
+      runner.send('EVAL', `redis.call('set', ${NAME}, 'v')`, '0')
+      expect(runner.send('EVAL_RO', `return redis.call('get', ${NAME})`, '0')).toBe('$1\r\nv\r\n')
+    },
+  )
 
   it('EVAL_RO sees time advance without any write', () => {
     const runner = new CommandRunner()

@@ -68,7 +68,7 @@ describe('the Lua interpreter', () => {
   })
 
   // Nodes of two releases apply the same log. Changing one of these needs a new state machine version: see lua-module.ts.
-  it("the Lua interpreter's code and step counts are unchanged for state version 3", () => {
+  it("the Lua interpreter's code and scripts' step counts match the values recorded for state machine version 3", () => {
     const path = createRequire(import.meta.resolve('../../package.json')).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
     const hash = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex').slice(0, 16)
     const code = [metered(readFileSync(path), 512), PRELUDE, ...librariesOf(bytes('cjson cmsgpack struct'), 1)].map(
@@ -93,7 +93,7 @@ describe('the Lua interpreter', () => {
     ])
   })
 
-  it('the Lua libraries and script outcomes are unchanged for state version 4', () => {
+  it('the Lua libraries and script results match the hash recorded for state machine version 4', () => {
     const machine = new LuaMachine()
     const more = [
       "return {string.format('%d %#x %s', 2^40, -1, 'a'), tonumber('fffffffff', 16), ('abc'):sub(2, 2^40), ('abc'):find('b')}",
@@ -104,7 +104,7 @@ describe('the Lua interpreter', () => {
     expect(createHash('sha256').update(all).digest('hex').slice(0, 16)).toBe('d376e55e58bceff2')
   })
 
-  it('the set of commands that scripts can call is unchanged for this state version', () => {
+  it('the commands that Lua scripts can call match the list recorded for the current state machine version', () => {
     expect([...DATA_COMMANDS.keys()].sort().join(' ')).toBe(
       'append copy dbsize decr decrby del exists expire expireat expiretime flushall flushdb get getdel getex getset incr incrby incrbyfloat keys mget mset msetnx persist pexpire pexpireat pexpiretime psetex pttl rename renamenx scan set setex setnx strlen touch ttl type unlink',
     )
@@ -186,7 +186,7 @@ describe('script limits', () => {
       expect(await rounds[i], what).toEqual({ error: expect.stringMatching(/more than 5000000 steps/) })
   })
 
-  it('scripts in one transaction share a step budget, so repeating one cannot stall the cluster', async () => {
+  it('Lua scripts in one transaction share one execution limit, so many endless scripts cannot stall the cluster', async () => {
     const machine = new KvStateMachine()
     const commands = Array.from({ length: 20 }, () => script('while true do end'))
     const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }

@@ -31,7 +31,7 @@ function reloader(first: string) {
 }
 
 describe('SettingsReload', () => {
-  it('a reload applies live settings, and warns every time about changes that need a restart', async () => {
+  it('a config reload applies the settings that can change at runtime, and warns every time about those that need a restart', async () => {
     const { run, applied } = reloader('atlas: {data_dir: a, log_level: info}')
     const next = 'atlas: {data_dir: b, log_level: debug, raft: {election_timeout: 2s}}'
     const stays =

@@ -61,7 +61,7 @@ const joinerOf = (own: Access) => ({
 })
 
 describe('a signed request', () => {
-  it("a signed request has its user's rights, and gets a signed response", async () => {
+  it("a signed request between nodes runs with the signing user's permissions, and gets a signed response", async () => {
     const port = await httpNode()
     expect(await clientOf(access).ask(at(port), SNAPSHOT)).toEqual({ status: 200, text: '{"index":7,"term":3}' })
     const add = { ...SNAPSHOT, path: '/admin/nodes', body: { id: 'node-4', address: 'h:4' } }
@@ -69,7 +69,7 @@ describe('a signed request', () => {
     expect(node.adminCalls.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
   })
 
-  it('a signed request is rejected by a node with another password, and by a node it is not addressed to', async () => {
+  it('a signed request is rejected by a node that has a different password or is not the intended recipient', async () => {
     const port = await httpNode()
     const other = await accessOf({ password: 'another password' })
     const wrong = await clientOf(other).ask(at(port), SNAPSHOT)
@@ -142,18 +142,21 @@ describe('joining a cluster with a password', () => {
   it.each([
     ['http', 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nthis port takes TLS only: use https://\n'],
     ['resp', '-ERR this port takes TLS only: redis-cli --tls --cacert FILE\r\n'],
-  ])('joining over %s reports that the port requires TLS and this node has none', async (_protocol, refusal) => {
-    const door = createServer((socket) => {
-      socket.on('error', () => {})
-      socket.once('data', () => socket.end(refusal))
-    })
-    const member = { host: '127.0.0.1', port: await listen(door) }
-    for (const own of [access, await accessOf({})]) {
-      await expect(requestJoin(member, joinerOf(own), SNAPSHOT.signal)).rejects.toThrow(/TLS only: .* --tls-cert/)
-    }
-  })
+  ])(
+    "joining over %s without TLS fails with an error saying that the member's port requires TLS",
+    async (_protocol, refusal) => {
+      const door = createServer((socket) => {
+        socket.on('error', () => {})
+        socket.once('data', () => socket.end(refusal))
+      })
+      const member = { host: '127.0.0.1', port: await listen(door) }
+      for (const own of [access, await accessOf({})]) {
+        await expect(requestJoin(member, joinerOf(own), SNAPSHOT.signal)).rejects.toThrow(/TLS only: .* --tls-cert/)
+      }
+    },
+  )
 
-  it('a join request to an older member over RESP is sent unsigned', async () => {
+  it('a join request over RESP is sent unsigned if the member runs an older release without RAFT CHALLENGE', async () => {
     const seen: string[] = []
     const older = createServer((socket) => {
       socket.on('error', () => {})
@@ -174,7 +177,7 @@ describe('joining a cluster with a password', () => {
 })
 
 describe('Challenges', () => {
-  it('a challenge is valid for one minute, for one use, and only in the process that issued it', () => {
+  it('an authentication challenge is valid for one minute, for one use, and only in the process that issued it', () => {
     let now = 1_000
     const challenges = new Challenges(() => now)
     const [first, second] = [challenges.issue(), challenges.issue()]
@@ -193,7 +196,7 @@ describe('Challenges', () => {
     expect(challenges.isValid(second)).toBe(false)
   })
 
-  it('Challenges tracks a bounded number of used challenges, until they expire', () => {
+  it('at most 16,384 used authentication challenges are remembered, and new ones are accepted again once those expire', () => {
     let now = 0
     const challenges = new Challenges(() => now)
     let taken = 0

@@ -7,7 +7,7 @@ const warning = (line: string, address = '127.0.0.1:8080'): readonly string[] =>
   singleNodeWarning(resolveAtlasOptions(line.split(' '), {}) as never, address)
 
 describe('singleNodeWarning', () => {
-  it('the single-node warning names the flags that suggest a cluster, and the flags that would create one', () => {
+  it('the warning about an unintended single-node cluster names the flags that triggered it and the flags to add', () => {
     const [what, way] = warning('--raft-node-id node-2 --raft-addr 127.0.0.1:7001')
     expect(what).toMatch(/^CLUSTER OF ONE: no peers configured: .* though --raft-node-id, --raft-addr imply a cluster/)
     expect(way).toMatch(
@@ -15,19 +15,19 @@ describe('singleNodeWarning', () => {
     )
   })
 
-  it('the single-node warning suggests peers for numbered node ids, and otherwise shows the format', () => {
+  it('the single-node cluster warning suggests a --raft-peers list if the node id ends in a number, and a template otherwise', () => {
     const of = (line: string) => /--raft-peers (\S+)\./.exec(warning(line)[1] ?? '')?.[1]
     expect(of('--raft-node-id node-1')).toBe('node-2:127.0.0.1:7001,node-3:127.0.0.1:7002')
     expect(of('--raft-node-id n3 --raft-addr 10.0.0.3:7000 --insecure')).toBe('n1:HOST:7000,n2:HOST:7000')
     expect(of('--raft-node-id here')).toBe('ID:HOST:PORT,ID:HOST:PORT')
   })
 
-  it('there is no single-node warning if no flag suggests a cluster, or with --raft=false', () => {
+  it('no warning about running as a single node is logged if no cluster-related flag is set, or with --raft=false', () => {
     expect(warning('--listen 127.0.0.1:6380')).toEqual([])
     expect(warning('--raft=false --raft-node-id node-2')).toEqual([])
   })
 
-  it('the single-node warning names the directory whose existing cluster overrides --raft-join or --raft-peers', () => {
+  it('if --raft-join or --raft-peers is ignored because a directory already holds a cluster, the warning names the directory', () => {
     const [joining, way] = warning('--data-dir d --raft-node-id a --raft-join h:1', '')
     expect(joining).toMatch(/^CLUSTER OF ONE: --raft-join changes nothing, because "d" already holds a cluster/)
     expect(way).toMatch(/move "d" away .* --raft-join HOST:PORT\.$/)

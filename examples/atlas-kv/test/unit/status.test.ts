@@ -44,7 +44,7 @@ it("atlasctl status polls again when a member's commit index lags", async () => 
   expect(polls).toBe(2)
 })
 
-it('atlasctl status does not report matching commit indexes if they never converge', async () => {
+it("atlasctl status does not claim that the members' commit indexes match while one member keeps lagging", async () => {
   commits = [9]
   const text = await status()
   expect(text).toContain('healthy: all 1 members answer')
@@ -58,9 +58,12 @@ it.each([
   [-1, undefined, -1],
   [undefined, undefined, null],
   ['many', undefined, null],
-])('atlasctl status shows the fault tolerance when the leader reports %s', async (said, line, inJson) => {
-  commits = [10]
-  lossesBorne = said
-  expect(/^.*may fail$/m.exec(await status())?.[0]).toBe(line)
-  expect(JSON.parse(await status('-o', 'json'))).toMatchObject({ faultTolerance: inJson, lossesBorne: inJson })
-})
+])(
+  'atlasctl status shows how many voters may fail only if the leader reports a valid count (reported: %s)',
+  async (said, line, inJson) => {
+    commits = [10]
+    lossesBorne = said
+    expect(/^.*may fail$/m.exec(await status())?.[0]).toBe(line)
+    expect(JSON.parse(await status('-o', 'json'))).toMatchObject({ faultTolerance: inJson, lossesBorne: inJson })
+  },
+)

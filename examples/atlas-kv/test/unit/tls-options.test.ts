@@ -32,7 +32,7 @@ describe('TLS flags', () => {
     ])
   })
 
-  it('the Raft port may be exposed to the network with either TLS or a secret', () => {
+  it('the Raft port may listen on a non-loopback address if it is protected by TLS or a shared secret', () => {
     const listen = '--raft-addr=10.0.0.1:7000'
     expect(() => optionsOf([listen, ...pair, '--tls-ports=http'])).toThrow(/--tls-cert, --raft-secret-file/)
     expect(optionsOf([listen, ...pair, '--tls-ca=ca.crt']).warnings).toEqual([])

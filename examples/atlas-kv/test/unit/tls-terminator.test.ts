@@ -123,7 +123,7 @@ describe('Door', () => {
     ).rejects.toThrow()
   })
 
-  it('with takesPlain, plaintext connections are accepted alongside TLS, even if they are initially silent', async () => {
+  it('with takesPlain set, the TLS listener also accepts plaintext connections, even ones that send nothing at first', async () => {
     const { port } = await open({ takesPlain: true })
     expect(await echo(plain(port), 'PING')).toBe('PING')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
@@ -143,7 +143,7 @@ describe('Door', () => {
     }
   })
 
-  it('a refused connection, or one that hangs up during the handshake, is closed immediately', async () => {
+  it('the TLS listener immediately closes a rejected plaintext connection, and one whose client hangs up mid-handshake', async () => {
     const { port } = await open({ handshakeMs: 1_000_000 })
     for (const sent of ['PING\r\n', '\x16\x03\x01']) {
       const socket = plain(port)

@@ -26,7 +26,7 @@ describe('MULTI over a socket', () => {
     await server.close()
   })
 
-  it('a transaction rejected because a member supports only state version 1 changes nothing', async () => {
+  it('a transaction is rejected and changes nothing while a member runs a release without transaction support', async () => {
     node.version = 1
     await client.set('other', '1')
     for (let i = 0; i < 3; i++) {
@@ -40,7 +40,7 @@ describe('MULTI over a socket', () => {
     await expect(client.get('paid')).resolves.toBe('3')
   })
 
-  it('MULTI returns CLUSTERDOWN or LOADING, not a version error, while the state version is unknown', async () => {
+  it('MULTI returns CLUSTERDOWN without a leader and LOADING while catching up, rather than blaming an older release', async () => {
     node.version = 1
     await client.set('other', '1')
     node.changes = { leader: null }
@@ -109,7 +109,7 @@ describe('a cluster at state version 1', () => {
     expect(runner.send('GET', 'k')).toBe('$1\r\nv\r\n')
   })
 
-  it('at state version 1, only commands that an older release cannot decode are rejected', () => {
+  it('at state machine version 1, only the commands that older releases cannot decode are rejected', () => {
     const runner = new CommandRunner()
     runner.dataVersion.inForce = 1
     expect(runner.send('GETSET', 'k', 'v')).toBe('$-1\r\n')

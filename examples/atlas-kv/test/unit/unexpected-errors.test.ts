@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { unexpectedErrors } from '../../src/log/unexpected-errors.js'
 
-it('unexpectedErrors logs at most ten lines per ten seconds, and later reports how many it dropped', () => {
+it('at most ten unexpected errors are logged per ten seconds, and the next log line says how many were suppressed', () => {
   const lines: object[] = []
   let clock = 0
   const report = unexpectedErrors({ error: (fields) => void lines.push(fields) }, () => clock)

@@ -77,7 +77,7 @@ const set: KvCommand = {
 
 describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
-    'with --raft-join, an unused standalone log in the %s store is moved aside',
+    "with --raft-join, a standalone node's log (%s store) is archived if no client ever wrote to it",
     async (store) => {
       await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
@@ -89,13 +89,13 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it('with --raft-peers, an unused standalone log is moved aside even for non-loopback addresses', async () => {
+  it("with --raft-peers, a standalone node's log with no client writes is archived, even if the peers are on other hosts", async () => {
     await runStandalone()
     await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('the log of an initial member that stopped before its peers stored any entry is kept', async () => {
+  it("a bootstrapping node's log is not archived as unused if the node stopped before its peers stored any entry", async () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
@@ -143,14 +143,14 @@ describe('leaveUnusedCluster', () => {
         await adding.catch(() => {})
       },
     ],
-  ])('a standalone log is kept if it has %s', async (_what, use) => {
+  ])("a standalone node's log is not archived for joining a cluster if it has %s", async (_what, use) => {
     await runStandalone(use)
     await leave()
     await leave('--raft-peers=node-2:127.0.0.1:7001')
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('a standalone log is kept while in use, without a join flag, or for an unauthenticated join over the network', async () => {
+  it("a standalone node's log is not archived while it is open, without a join flag, or for an unauthenticated remote join", async () => {
     await runStandalone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
@@ -160,7 +160,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('the log is kept if the node bootstrapped with peers or joined a cluster', async () => {
+  it("a node's log is not archived as unused if the node bootstrapped with peers or joined a cluster", async () => {
     await runStandalone()
     for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeBootstrapRecord(directory, founders)
@@ -169,7 +169,7 @@ describe('leaveUnusedCluster', () => {
     }
   })
 
-  it('a bootstrap record inside the log directory is moved aside with the log', async () => {
+  it('when an unused standalone log is archived, a bootstrap record file in the log directory is archived with it', async () => {
     await runStandalone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
@@ -178,7 +178,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('an unused log is kept if its directory also holds certificates or other files', async () => {
+  it('an unused standalone log is not archived if its directory also holds certificates or other files', async () => {
     await runStandalone()
     writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
     await leave()
@@ -186,14 +186,14 @@ describe('leaveUnusedCluster', () => {
     expect(lines).toEqual([expect.stringContaining('there are other files in --raft-data-dir')])
   })
 
-  it('an unused log is moved aside even if --raft-data-dir ends with a slash', async () => {
+  it('an unused standalone log is archived before joining a cluster, even if --raft-data-dir ends with a slash', async () => {
     await runStandalone()
     await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
     expect(left()).toEqual([false, 1, undefined])
   })
 
   it.each(['', sep])(
-    'an unused log is kept if "raft%s" is a symlink, because the new log would be on another disk',
+    'an unused standalone log is not archived if its directory "raft%s" is a symlink, as the new log would be on another disk',
     async (end) => {
       await runStandalone()
       renameSync(join(directory, 'raft'), join(directory, 'disk'))
@@ -204,7 +204,7 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it('leaveUnusedCluster completes a move that a crash interrupted between its two steps', async () => {
+  it('leaveUnusedCluster finishes archiving an unused log if a crash interrupted it after the log directory was renamed', async () => {
     await runStandalone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()

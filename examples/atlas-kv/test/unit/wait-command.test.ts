@@ -44,18 +44,18 @@ describe('WAIT', () => {
     expect(await runner.ask('WAIT', '9', '500')).toBe(':0\r\n')
   })
 
-  it('WAIT on a learner does not subtract the node itself from the count', async () => {
+  it('WAIT on a learner counts all voters that have the write, since the learner itself is not one of them', async () => {
     answer(3, { ...STATUS, suffrage: 'learner' })
     expect(await runner.ask('WAIT', '3', '500')).toBe(':3\r\n')
     expect(asked[0]?.[1]).toBe(3)
   })
 
-  it('WAIT before the first write counts the voters that have the first log entry', async () => {
+  it('WAIT on a connection that has not written yet counts the other voters that have the first log entry', async () => {
     expect(await runner.ask('WAIT', '0', '500')).toBe(':2\r\n')
     expect(asked[0]?.slice(0, 2)).toEqual([1, 1])
   })
 
-  it('a WAIT timeout of 0 waits until the client disconnects, unless no replica is requested', async () => {
+  it('WAIT with timeout 0 has no time limit and ends if the client disconnects, but waits at most 1 s for 0 replicas', async () => {
     await runner.ask('WAIT', '1', '0')
     expect(asked[0]?.[2]).toEqual({ timeoutMs: Number.POSITIVE_INFINITY, signal: runner.client.ended })
     await runner.ask('WAIT', '0', '0')

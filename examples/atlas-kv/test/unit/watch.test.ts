@@ -268,7 +268,7 @@ describe('ChangeHistory', () => {
 
   const change = { type: 'delete', key: 'x'.repeat(800) } as const
 
-  it('the size of ChangeHistory shrinks with the heap, to leave space for the data', () => {
+  it('the memory limit for the /watch change history is lower on a smaller heap, to leave space for the data', () => {
     const MIB = 1024 * 1024
     expect([historyBytes(4096 * MIB), historyBytes(128 * MIB)]).toEqual([64 * MIB, 8 * MIB])
   })

@@ -79,14 +79,14 @@ describe('Writer', () => {
     writer = new Writer({ node: node as never, now: () => time })
   })
 
-  it('on the leader, Writer proposes directly and opens no session', async () => {
+  it('on the leader, Writer proposes writes directly, without opening a client session', async () => {
     node.isLeader = true
     await writer.write([INCR, GETSET, GETSET])
     expect(node.log).toEqual(['increment set set'])
     expect(writer.endsAppend(GETSET)).toBe(false)
   })
 
-  it("on the leader, each client's write is proposed separately, so one unknown outcome does not affect the others", async () => {
+  it("the leader proposes each client's write separately, so a timeout of one write does not fail the others", async () => {
     node.isLeader = true
     const error = unknown('RAFT_TIMEOUT')
     node.proposeErrors.push(null, error)
@@ -99,13 +99,13 @@ describe('Writer', () => {
     expect(node.log).toEqual(['increment', 'increment', 'increment increment'])
   })
 
-  it('on a follower, Writer reuses one session and sends a pipeline as one call', async () => {
+  it('on a follower, Writer reuses one client session and forwards pipelined commands to the leader in one call', async () => {
     expect(await writer.write([INCR, INCR])).toHaveLength(2)
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: increment increment', '1: increment'])
   })
 
-  it('a write rejected because leadership was lost is forwarded within the original deadline', async () => {
+  it('a write rejected because the node lost leadership is forwarded to the new leader, keeping its original deadline', async () => {
     node.isLeader = true
     node.proposeErrors.push(new RaftError('RAFT_LEADERSHIP_LOST', 'x'))
     node.onProposed = () => {
@@ -119,14 +119,14 @@ describe('Writer', () => {
   it.each([
     ['unknown', new RaftError('RAFT_LEADERSHIP_LOST', 'x', { outcome: 'unknown' })],
     ['final', new RaftError('RAFT_TOO_LARGE', 'x')],
-  ])('Writer does not retry a write whose failure on the leader is %s', async (_, error) => {
+  ])('on the leader, Writer does not retry a failed write whose outcome is %s', async (_, error) => {
     node.isLeader = true
     node.proposeErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
     expect(node.log).toEqual(['increment'])
   })
 
-  it('writes from the same turn share a session as separate calls, so one unknown outcome does not affect the others', async () => {
+  it('writes forwarded in the same event loop turn share a session, but a timeout of one does not fail the others', async () => {
     await writer.write([INCR])
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(null, null, error)
@@ -146,12 +146,15 @@ describe('Writer', () => {
   it.each([
     ['commands', Array.from({ length: TURN_COMMANDS }, () => INCR)],
     ['bytes', [set('k', 'v'.repeat(TURN_BYTES))]],
-  ])('Writer switches to another session within a turn once one has enough %s for a proposal', async (_, commands) => {
-    await Promise.all([[INCR], [INCR], commands, [INCR]].map((each) => writer.write(each)))
-    expect(node.calls.map((line) => line.split(':')[0])).toEqual(['1', '1', '2', '3'])
-  })
+  ])(
+    'Writer forwards further writes through another session once the current one has a full batch of %s',
+    async (_, commands) => {
+      await Promise.all([[INCR], [INCR], commands, [INCR]].map((each) => writer.write(each)))
+      expect(node.calls.map((line) => line.split(':')[0])).toEqual(['1', '1', '2', '3'])
+    },
+  )
 
-  it('each write that returns a value gets its own session, up to MAX_FORWARD_SESSIONS, and then they share', async () => {
+  it('concurrent forwarded writes that return a value use separate sessions, and share them beyond MAX_FORWARD_SESSIONS', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => (open = resolve))
     const writes = Array.from({ length: MAX_FORWARD_SESSIONS + 1 }, () => writer.write([GETSET]))
@@ -162,7 +165,7 @@ describe('Writer', () => {
     expect(node.log.filter((line) => line === `${MAX_FORWARD_SESSIONS}: set`)).toHaveLength(1)
   })
 
-  it('a write with an unknown outcome fails, and its session is reused with forgetAbandonedCalls', async () => {
+  it('after a forwarded write times out with an unknown outcome, its session (opened with forgetAbandonedCalls) is reused', async () => {
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
@@ -171,21 +174,21 @@ describe('Writer', () => {
     expect(node.forgetsAbandonedCalls).toBe(true)
   })
 
-  it('a session is closed if it may retain a value as the result of a write with an unknown outcome', async () => {
+  it('Writer closes the session after a GETSET with an unknown outcome, because the session may have cached a large result', async () => {
     node.sessionErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'unknown' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: set', 'close 1', 'open 2', '2: increment'])
   })
 
-  it('a session is kept after a write that was definitely rejected', async () => {
+  it('Writer keeps using its client session after a forwarded write is rejected without being applied', async () => {
     node.sessionErrors.push(new RaftError('RAFT_TIMEOUT', 'x'))
     await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'rejected' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: set', '1: increment'])
   })
 
-  it('a write rejected by an expired session is retried in a new one, and equally old idle sessions are dropped', async () => {
+  it('a write rejected because its session expired is retried in a new session, and equally old idle sessions are discarded', async () => {
     // The first write starts immediately, and the others together in one turn.
     await Promise.all([INCR, GETSET, GETSET].map((command) => writer.write([command])))
     node.log.splice(0)
@@ -194,20 +197,20 @@ describe('Writer', () => {
     expect(node.log).toEqual(['1: increment', 'close 1', 'open 3', '3: increment'])
   })
 
-  it('a write with an unknown outcome in an expired session is not retried', async () => {
+  it('Writer does not retry a forwarded write if its session expired and the write may already have been applied', async () => {
     node.sessionErrors.push(unknown('RAFT_SESSION_EXPIRED'))
     await expect(writer.write([INCR])).rejects.toMatchObject({ outcome: 'unknown' })
     expect(node.log).toEqual(['open 1', '1: increment', 'close 1'])
   })
 
-  it('if opening a session has an unknown outcome, the write is rejected and the next write opens a new session', async () => {
+  it('if opening a client session times out, the write is reported as not applied, and the next write opens a new session', async () => {
     node.openErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([INCR])).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', 'open 2', '2: increment'])
   })
 
-  it('Writer proposes without a session when the session table is full', async () => {
+  it("Writer proposes a write without a client session when the cluster's session limit is reached", async () => {
     node.openErrors.push(new RaftError('RAFT_OVERLOADED', 'x'))
     await writer.write([INCR])
     node.sessionErrors.push(new RaftError('RAFT_OVERLOADED', 'x'))
@@ -218,14 +221,17 @@ describe('Writer', () => {
   it.each([
     [0, false],
     [1, true],
-  ])('a session that would retain %i bytes more than MAX_KEPT_BYTES is closed: %s', async (beyond, isClosed) => {
-    node.result = new Uint8Array(MAX_KEPT_BYTES + beyond)
-    await writer.write([GETSET])
-    await Promise.resolve()
-    expect(node.log.includes('close 1')).toBe(isClosed)
-  })
+  ])(
+    'Writer closes a session only if its cached result exceeds MAX_KEPT_BYTES (%i bytes over, closed: %s)',
+    async (beyond, isClosed) => {
+      node.result = new Uint8Array(MAX_KEPT_BYTES + beyond)
+      await writer.write([GETSET])
+      await Promise.resolve()
+      expect(node.log.includes('close 1')).toBe(isClosed)
+    },
+  )
 
-  it('a write that returns a value ends its batch, and a batch with one before its end bypasses sessions', async () => {
+  it('on a follower, a write that returns a value ends its batch; a batch with such a write in the middle uses no session', async () => {
     expect(writer.endsAppend(GETSET)).toBe(true)
     expect(writer.endsAppend(set('k', 'v'))).toBe(false)
     await writer.write([INCR, GETSET])

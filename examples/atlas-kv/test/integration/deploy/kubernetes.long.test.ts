@@ -141,7 +141,7 @@ afterEach(async () => {
   await cleanUp()
 })
 
-it('the manifest lets pods resolve each other before they are ready', () => {
+it("the Kubernetes manifest lets pods resolve each other's DNS names before they are ready", () => {
   expect(service.spec).toMatchObject({ clusterIP: 'None', publishNotReadyAddresses: true })
   expect(set.podManagementPolicy).toBe('Parallel')
   for (const { name, port } of service.spec.ports) expect(container.ports).toContainEqual({ name, containerPort: port })

@@ -88,7 +88,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  'the systemd units start three machines from one settings file, and take a backup',
+  'the systemd units start a three-machine cluster from the same config file, and take a backup',
   async () => {
     const machines = ['atlas-1', 'atlas-2', 'atlas-3'].map((id) => ({ id, here: machine(id) }))
     for (const { id, here } of machines) {

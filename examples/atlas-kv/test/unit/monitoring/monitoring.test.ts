@@ -43,7 +43,7 @@ describe('dashboards and alerts', () => {
     expect(asked).not.toEqual([])
   })
 
-  it('metricsIn extracts the metric names from an expression, including unknown ones', () => {
+  it('metricsIn extracts every metric name from a PromQL expression, including metrics that do not exist', () => {
     const expression = 'sum by (job) (rate(raft_gone_total{node="n"}[5m])) / on(job) raft_state and up == bool 1'
     expect(metricsIn(expression)).toEqual(['raft_gone_total', 'raft_state', 'up'])
     expect(names.has('raft_gone_total')).toBe(false)
