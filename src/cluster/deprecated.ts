@@ -1,4 +1,4 @@
-// The former names of `helios-raft/cluster`. They are translated here, so the rest of the code knows only the current ones.
+// Translates the deprecated API names of `helios-raft/cluster`, so that the rest of the code uses only the current ones.
 import { type Rename, renameOptions } from '../renamed-options.js'
 import type { QueueSummary, Worker } from './queues/types.js'
 import type { Grant, Health, RoleHandle } from './types.js'

@@ -1,4 +1,4 @@
-// The former names of `helios-raft/status-page`. They are translated here, so the rest of the code knows only the current ones.
+// Translates the deprecated API names of `helios-raft/status-page`, so that the rest of the code uses only the current ones.
 import type { PageNode } from './recorder.js'
 import type { StatusPageQueue } from './view/queues.js'
 

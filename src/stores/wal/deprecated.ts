@@ -1,4 +1,4 @@
-// The former names of `helios-raft/wal`. They are translated here, so the rest of the code knows only the current ones.
+// Translates the deprecated API names of `helios-raft/wal`, so that the rest of the code uses only the current ones.
 import { renamedValue } from '../../renamed-options.js'
 import type { LogFiles } from './log-files.js'
 

@@ -1,4 +1,4 @@
-// The former names of `helios-raft/tcp`. They are translated here, so the rest of the code knows only the current ones.
+// Translates the deprecated API names of `helios-raft/tcp`, so that the rest of the code uses only the current ones.
 import { renamedValue } from '../../renamed-options.js'
 
 export const DEPRECATED_TLS_KEYS: readonly string[] = ['withdrawn']
