@@ -45,7 +45,7 @@ function logsOf({ directory }: Run): string {
 }
 
 test(
-  "the chaos test fails a cluster that serves linearizable reads from followers' local state, and saves the histories",
+  'the chaos test detects a deliberately broken cluster that serves stale reads from followers, and saves the recorded client operations',
   SLOW,
   async () => {
     const { code, output, directory } = await run('--seed=6 --fault=partition --break=local-reads')
@@ -86,7 +86,7 @@ test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
 )
 
 test(
-  'without a git repository, the chaos test skips the rolling upgrade but still exercises TLS and Lua scripts',
+  'without a git repository to get an older release from, the chaos test skips the rolling upgrade but still exercises TLS and Lua scripts',
   SLOW,
   async () => {
     const args = '--seed=10 --seconds=5 --keep --proxies --fault=upgrade --fault=certificate'

@@ -7,7 +7,7 @@ import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './src/cro
 import { Comparison } from './src/cross-check/comparison.js'
 
 test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))(
-  "the linearizability checker rejects a valid history after one '$name' anomaly is injected",
+  "the linearizability checker accepts a correct operation history, and rejects that history once the anomaly '$name' is injected",
   (change) => {
     for (let seed = 1n; seed <= 10n; seed++) {
       const random = new SimulationRandom(seed)
@@ -45,7 +45,7 @@ test.each([
   ['ok', 'ok', 'illegal', false, 'agreed=1 disagreed=0 undecided=0 wrong=1'],
   ['undecided', 'undecided', 'ok', false, 'agreed=0 disagreed=0 undecided=1 wrong=0'],
 ] as const)(
-  'if our checker says %s, Porcupine says %s and the expected verdict is %s, Comparison.holds is %s',
+  'comparing two linearizability checkers: if ours returns %s, Porcupine returns %s and the expected verdict is %s, hasPassed is %s',
   (ours, porcupine, expected, holds, counts) => {
     const comparison = new Comparison()
     const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })

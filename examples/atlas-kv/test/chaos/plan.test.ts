@@ -4,14 +4,14 @@ import { parseChaosArguments } from './src/chaos-arguments.js'
 import { FAULT_KINDS, planRound } from './src/faults/plan.js'
 import { Pauses } from './src/load/pauses.js'
 
-test('the fault plan for a chaos test round is determined by the seed, and contains each type of fault once', () => {
+test('the same seed gives the chaos test the same sequence of faults, and the sequence contains each type of fault once', () => {
   const plan = planRound(new SimulationRandom(7n), FAULT_KINDS)
   expect(planRound(new SimulationRandom(7n), FAULT_KINDS)).toEqual(plan)
   expect(planRound(new SimulationRandom(8n), FAULT_KINDS)).not.toEqual(plan)
   expect(plan.map(({ kind }) => kind).sort()).toEqual([...FAULT_KINDS].sort())
 })
 
-test('a chaos test round starts with the rolling upgrade, and adds a node before it removes one', () => {
+test("the chaos test's fault schedule always starts with the rolling upgrade, and adds a node before removing a node", () => {
   for (let seed = 1n; seed <= 20n; seed++) {
     const kinds = planRound(new SimulationRandom(seed), FAULT_KINDS).map(({ kind }) => kind)
     expect(kinds[0]).toBe('upgrade')
@@ -28,7 +28,7 @@ test("the chaos test's command-line flags select which faults to inject and how 
   expect(() => parse('--minutes 1 --seconds 5')).toThrow(/use one of them/)
 })
 
-test('a pause in writes is attributed to every fault active during it, and also recorded separately if only one was active', () => {
+test('the chaos test attributes a write outage to every fault active at the time, and separately tracks outages with a single active fault', () => {
   const pauses = new Pauses()
   const endKill = pauses.begin('kill')
   pauses.record(700)

@@ -72,7 +72,7 @@ describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine (re
   }
 
   for (const [verdict, name, ...steps] of CASES) {
-    test(`Porcupine and our checker both return '${verdict}' for ${name}`, () => {
+    test(`the Porcupine linearizability checker and our own checker both return '${verdict}' for ${name}`, () => {
       expect([verdictOf(inTurn(steps)), ourDecision(inTurn(steps)).verdict]).toEqual([verdict, verdict])
     })
   }

@@ -41,7 +41,7 @@ async function fails(server: AtlasProcess, code: number, ...texts: (string | Reg
 }
 
 describe('helios-atlasd', () => {
-  it('helios-atlasd exits if its parent disconnects during startup', async () => {
+  it('the helios-atlasd server exits if the IPC channel to its parent process closes during startup', async () => {
     const server = new AtlasProcess('helios-atlasd.js', [`--data-dir=${tempDirectory()}`, '--listen=127.0.0.1:0'])
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
@@ -73,7 +73,7 @@ describe('helios-atlasd', () => {
     ['listen', 'RESP'],
     ['raft-addr', 'Raft'],
     ['http', 'HTTP'],
-  ])('helios-atlasd exits with 1 when the port of --%s is in use', async (flag, what) => {
+  ])('the helios-atlasd server exits with code 1 when the port given to --%s is already in use', async (flag, what) => {
     const port = await takenPort()
     const server = await single(tempDirectory(), `--${flag}=127.0.0.1:${port}`)
     await fails(server, 1, `cannot listen for ${what} on 127.0.0.1:${port} (--${flag})`, /the port is taken/)
@@ -132,7 +132,7 @@ describe('helios-atlasd', () => {
   })
 
   it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
-    'a standalone server with data warns that it ignores %s and remains a single-node cluster',
+    'a standalone server that already holds data warns that the flag %s is ignored, and remains a single-node cluster',
     async (flag) => {
       const directory = tempDirectory()
       const [port = 0] = await freePorts(1)
@@ -173,14 +173,14 @@ describe('helios-atlasd', () => {
     expect(first.stdout + second.stdout).not.toMatch(/is the LEADER/)
   })
 
-  it("helios-atlasd exits when its parent's IPC channel closes", async () => {
+  it('a running helios-atlasd server exits when the IPC channel to its parent process closes', async () => {
     const server = await single(tempDirectory())
     await server.waitForOutput('Serving clients')
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
   })
 
-  it('a second signal makes helios-atlasd exit immediately, even with a client waiting for a quorum', async () => {
+  it("a second termination signal makes the helios-atlasd server exit immediately, even while a client's write is waiting for a quorum", async () => {
     const [resp, one, two] = await freePorts(3)
     const server = await single(
       tempDirectory(),

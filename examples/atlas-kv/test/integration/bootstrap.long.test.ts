@@ -35,7 +35,7 @@ async function get(port: number, key: string): Promise<unknown> {
 const longEnough = () => new Promise((resolve) => setTimeout(resolve, 10 * ELECTION_TIMEOUT_MS))
 
 describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three initial members', (wiped) => {
-  it('bootstrap waits for all members, and a wiped member cannot vote until it is removed and added again', {
+  it('a new cluster forms only once all initial members are up, and a member whose disk was wiped cannot vote until removed and re-added', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.create()
@@ -90,7 +90,9 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
 })
 
 describe('H122: accepting messages from other nodes', () => {
-  it('a node with a stale configuration, or none, still accepts the current leader', { timeout: 180_000 }, async () => {
+  it('a node whose membership list is outdated or empty still accepts messages from the current leader', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     await set(cluster.node('node-2').resp, 'k', 'v')
     // A joiner has no configuration at all.

@@ -46,7 +46,7 @@ describe('a cluster of three processes', () => {
     expect(binary?.equals(Buffer.of(0, 13, 10, 255))).toBe(true)
   })
 
-  it('pipelined commands are answered in order and read their own writes, also on a follower', async () => {
+  it('pipelined Redis commands are answered in order, and each read sees the earlier writes in the pipeline, even on a follower', async () => {
     const cluster = await AtlasCluster.start()
     for (const { id } of cluster.nodes) {
       const pipeline = connect(cluster, id).pipeline()
@@ -66,7 +66,7 @@ describe('a cluster of three processes', () => {
     expect(await connect(cluster, 'node-1').get('n')).toBe('150')
   })
 
-  it('a key expires on all nodes without any further write', async () => {
+  it('a key with a TTL expires on all nodes even if clients write nothing else', async () => {
     const cluster = await AtlasCluster.start()
     const all = cluster.nodes.map(({ id }) => connect(cluster, id))
     await all[0]?.set('short', 'v', 'PX', 200)

@@ -54,7 +54,7 @@ it('default.yaml starts a standalone node without warnings', async () => {
   expect(process?.stdout).not.toContain('[WARN]')
 })
 
-it('cluster-node1.yaml to cluster-node3.yaml start a cluster', async () => {
+it('servers started from the three sample config files, cluster-node1.yaml to cluster-node3.yaml, form a cluster', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const nodes = [1, 2, 3].map((at) => [portOf(6378 + at), '--config', `configs/cluster-node${at}.yaml`] as const)
   const processes = await expectCluster(cwd, nodes)
@@ -74,7 +74,7 @@ it('three nodes started from the sample raft.yaml form a cluster, each with its 
   expect(readdirSync(join(cwd, 'wal')).sort()).toEqual(['node1', 'node2', 'node3'])
 })
 
-it('raft-example also reads its addresses from raft.yaml', async () => {
+it('the raft-example program reads its node addresses from the sample config file raft.yaml', async () => {
   const { cwd, portOf } = await configsWithFreePorts()
   const flags = ['--config', 'configs/raft.yaml']
   const nodes = ['node1', 'node2', 'node3'].map(

@@ -13,7 +13,7 @@ const IN_PARTS = `
 it.skipIf(process.platform === 'win32').each([
   ['from its bin script', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
   ['unbundled', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
-])('Atlas KV loads under a low open file limit, %s', async (_, program) => {
+])('the Atlas KV server program (%s) loads with a limit of only 90 open files', async (_, program) => {
   const limited = ['-c', 'ulimit -n 90; exec "$@"', 'sh', process.execPath, ...program, '--version']
   const { stdout } = await promisify(execFile)('sh', limited)
   expect(stdout).toMatch(/^helios-atlasd \d/)

@@ -76,14 +76,14 @@ describe('atlasctl doctor', () => {
 
   afterAll(cleanUp)
 
-  it('doctor reports clock skew', async () => {
+  it("atlasctl doctor reports a node whose clock is ahead of the other nodes' clocks", async () => {
     const id = await follower()
     injectFault(id, { clockMs: 90_000 })
     await waitForFinding('clock', new RegExp(`^The clock of '${id}' is \\d+ s ahead of those of the others\\.$`))
     injectFault(id, { clockMs: 0 })
   }, 360_000)
 
-  it('doctor reports an asymmetric partition', async () => {
+  it('atlasctl doctor reports a one-way network partition', async () => {
     const id = await follower()
     injectFault(id, { mutePorts: cluster.nodes.map(({ raft }) => raft) })
     await waitForFinding('partition', new RegExp(`^Messages pass in one direction only: '${id}' hears`))
@@ -91,14 +91,14 @@ describe('atlasctl doctor', () => {
     await cluster.ready()
   }, 360_000)
 
-  it('doctor reports a nearly full disk', async () => {
+  it('atlasctl doctor reports a node whose disk is nearly full', async () => {
     const id = await follower()
     injectFault(id, { isFull: true })
     await waitForFinding('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MB are free\\.$`))
     injectFault(id, { isFull: false })
   }, 360_000)
 
-  it('doctor reports a member that was added with a wrong address', async () => {
+  it('atlasctl doctor reports a member that was added with a wrong address', async () => {
     const [resp = 0, raft = 0, http = 0, wrong = 0] = await freePorts(4)
     const lost = await startStandalone('node-4', { resp, raft, http })
     const { http: member } = cluster.node(await cluster.leader())
@@ -117,7 +117,7 @@ describe('atlasctl doctor', () => {
     await cluster.request(member, 'DELETE', '/admin/nodes/node-4')
   }, 360_000)
 
-  it('doctor reports a member that is down, and then a different cluster at its address', async () => {
+  it("atlasctl doctor reports a member that is down, and also detects a node of another cluster running at that member's address", async () => {
     const id = await follower()
     await cluster.kill(id)
     await waitForFinding('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
@@ -128,7 +128,7 @@ describe('atlasctl doctor', () => {
     await cluster.ready()
   }, 360_000)
 
-  it('doctor reports a slow disk, the lagging learner that it causes, and an even number of voters', async () => {
+  it('atlasctl doctor reports a learner that has a slow disk and is falling behind, and an even number of voters', async () => {
     const id = await follower()
     await cluster.request(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
     injectFault(id, { writeMs: 40_000 })

@@ -36,7 +36,7 @@ class CountingClient {
 describe('writes through a follower', () => {
   afterEach(cleanUp)
 
-  it('forwarded writes are acknowledged and applied exactly once across leader kills and leadership transfers', {
+  it('writes that a non-leader forwards to the leader are applied exactly once, even when leaders are killed or leadership is transferred', {
     timeout: 360_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
@@ -72,7 +72,7 @@ describe('writes through a follower', () => {
     operator.close()
   })
 
-  it('forwarded writes have the same size limit and the same exact replies as writes on the leader', {
+  it('writes that a follower forwards to the leader have the same size limit and replies as writes sent directly to the leader', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()

@@ -31,7 +31,7 @@ async function startLimited(store: string) {
 }
 
 it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
-  'a server on the %s store rejects new clients before it runs out of file descriptors, and logs the rejection',
+  'a server using the %s storage engine rejects new clients before running out of file descriptors, and logs the rejection',
   { timeout: 120_000 },
   async (store) => {
     const { resp, http, log } = await startLimited(store)

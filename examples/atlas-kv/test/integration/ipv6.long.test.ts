@@ -12,7 +12,7 @@ const LOOPBACK = 'ip link set lo up && ip route get ::1 >&2'
 const hasNamespaces = spawnSync('unshare', [...UNSHARE, LOOPBACK]).status === 0
 
 describe.skipIf(!hasNamespaces)('nodes on bare ports (needs unshare and ip)', () => {
-  it('nodes on bare ports bootstrap and join a cluster over IPv6, and format addresses as Redis does', async () => {
+  it('nodes whose listen addresses specify only a port form a cluster over IPv6, and format IPv6 addresses as Redis does', async () => {
     const directory = tempDirectory('atlas-ipv6-')
     const line = [...UNSHARE, `${LOOPBACK} && exec "$0" "$@"`, process.execPath, PROGRAM, directory]
     const { stdout } = await promisify(execFile)('unshare', line, { timeout: 50_000, killSignal: 'SIGKILL' })

@@ -43,7 +43,7 @@ async function call(...words: [string, ...string[]]): Promise<unknown> {
 }
 
 describe('the log of a server', () => {
-  it('a server keeps using the store its log was created with, and rejects a conflicting --store', async () => {
+  it('a restarted server keeps the storage engine that its log was created with, and refuses to start if --store names a different engine', async () => {
     const first = server('--store=level')
     await first.waitForOutput(/is the LEADER/)
     expect(await call('SET', 'k', 'v')).toBe('OK')

@@ -151,7 +151,7 @@ function verdict({ load, benchmarks }: Drill): string {
 
 describe('membership changes under redis-benchmark', () => {
   it.skipIf(!isThere)(
-    'under redis-benchmark, a cluster grows from 3 to 5, replaces a dead leader, removes a live one and shrinks to 3',
+    'under redis-benchmark load, a cluster grows from 3 to 5 nodes, replaces a killed leader, removes a running leader and shrinks to 3 nodes',
     { timeout: 360_000 },
     async () => {
       const cluster = await AtlasCluster.start()

@@ -11,7 +11,7 @@ describe('the demo', () => {
     ['without protection', []],
     ['with TLS on every port and a password', ['--secure']],
   ])(
-    'the demo survives losing its leader and ends with matching commit indexes, %s',
+    "the demo program's cluster survives losing its leader, and all nodes end with the same commit index (%s)",
     async (_how, flags) => {
       const demo = new AtlasProcess('demo.js', flags)
       expect(await demo.exited, `${demo.stdout}${demo.stderr}`).toEqual({ code: 0, signal: null })
@@ -30,7 +30,7 @@ describe('the demo', () => {
     180_000,
   )
 
-  it('the demo rejects an unknown flag', async () => {
+  it('the demo program rejects an unknown flag and suggests the closest valid flag', async () => {
     const demo = new AtlasProcess('demo.js', ['--kep'])
     expect(await demo.exited).toEqual({ code: 2, signal: null })
     expect(demo.stderr).toBe('demo: unknown flag --kep: did you mean --keep?\n')
@@ -38,7 +38,7 @@ describe('the demo', () => {
 })
 
 describe('raft-example', () => {
-  it('raft-example writes its sample keys only once, even across a restart of all nodes', async () => {
+  it('the raft-example program does not write its sample keys again after all nodes restart', async () => {
     const cwd = tempDirectory()
     const start = (): AtlasProcess[] =>
       ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))

@@ -25,7 +25,7 @@ async function call(port: number, ...words: string[]): Promise<unknown> {
 const set = (port: number, key: string) => poll(async () => (await call(port, 'SET', key, 'v')) === 'OK')
 
 describe('atlasctl recover', () => {
-  it('atlasctl recover makes a survivor the only voter, and isolates it from the old majority', {
+  it('after quorum loss, atlasctl recover makes a surviving node the only voter, and that node refuses the former members if they return', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
@@ -79,7 +79,7 @@ describe('atlasctl recover', () => {
     expect(await call(two.resp, 'GET', 'theirs')).toBeNull()
   })
 
-  it("atlasctl recover rejects a directory that is missing, empty or another node's, and creates nothing", async () => {
+  it('atlasctl recover rejects a data directory that is missing, is empty or belongs to another node, and creates no files', async () => {
     const directory = join(tempDirectory(), 'none')
     const missing = await atlasctl('recover', '--data-dir', directory, '--members', 'node-1=h:1')
     expect(missing).toMatchObject({ code: 1, stdout: '' })

@@ -18,7 +18,7 @@ function residentBytes(pid: number | undefined): number {
 }
 
 it.runIf(process.platform === 'linux')(
-  '60 clients that each request 60 MB and never read use less than 400 MiB of server memory',
+  "the server's memory grows by less than 400 MiB when 60 clients each request 60 MB and never read the reply",
   async () => {
     const [resp = 0, raft] = await freePorts(2)
     const server = new AtlasProcess('helios-atlasd.js', [

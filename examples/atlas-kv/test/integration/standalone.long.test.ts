@@ -99,7 +99,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
   })
 
-  it('a standalone server restarted with --raft-peers keeps its data, and the listed peers wait instead of bootstrapping', async () => {
+  it('a standalone server with data keeps the data when restarted with --raft-peers, and the listed peers wait instead of forming a cluster', async () => {
     const [first, ...others] = await threeNodes()
     const before = first.alone()
     await before.waitForOutput(/is the LEADER/)
@@ -112,7 +112,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
-  it("if one node was started without --raft-peers, every node's log advises adding the flag, and doing so forms the cluster", async () => {
+  it('if one node was started without --raft-peers, the logs advise adding the flag, and restarting that node with the flag forms the cluster', async () => {
     const nodes = await threeNodes()
     const [first, ...others] = nodes
     const called = first.alone()

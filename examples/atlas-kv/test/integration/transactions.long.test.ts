@@ -9,7 +9,7 @@ afterEach(async () => {
 })
 
 describe('transactions on a cluster of three processes', () => {
-  it('MULTI/EXEC counts correctly on every node immediately after startup', async () => {
+  it('INCR inside MULTI/EXEC is applied exactly once on whichever node receives it, even immediately after the cluster starts', async () => {
     const cluster = await AtlasCluster.start()
     for (const { id } of cluster.nodes) {
       const client = connect(cluster, id)

@@ -6,7 +6,7 @@ import { AtlasCluster, cleanUp } from './atlas-process.js'
 describe('per-connection durability and consistency', () => {
   afterEach(cleanUp)
 
-  it('WAIT on any node waits for the other voters and returns how many have the write', {
+  it('the Redis WAIT command, sent to any node, waits for the last write to replicate and returns how many other voters have that write', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
@@ -27,7 +27,7 @@ describe('per-connection durability and consistency', () => {
     }
   })
 
-  it('lease reads over RESP and HTTP see earlier writes on every node', {
+  it('on every node, reads with leader-lease consistency see earlier writes, over both the Redis protocol and HTTP', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()

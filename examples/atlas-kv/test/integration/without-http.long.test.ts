@@ -9,7 +9,7 @@ import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 afterEach(cleanUp)
 
 it.each([[{}], [{ ATLAS_REQUIREPASS: 'a password for tests' }]])(
-  'atlasctl status falls back to RESP for a node without --http, with environment %o',
+  'atlasctl status falls back to the Redis protocol for a node started without --http (environment variables: %o)',
   async (env) => {
     const [port = 0, raft = 0, nobody = 0] = await freePorts(3)
     const flags = [`--data-dir=${tempDirectory()}`, `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]

@@ -44,7 +44,7 @@ describe('passwords', () => {
     expect(who(access, 'ann', 'new one')).toBeNull()
   })
 
-  it('a users file defines users with their passwords and rights', async () => {
+  it('each user listed in the --users-file can log in with their password and gets the listed permission level', async () => {
     const usersFile = file('# who\nann read a b\nbob\twrite  b#\nops admin c\nops admin d')
     const access = await accessOf({ password: 'root', usersFile })
     expect(who(access, 'ann', 'a b')).toBe('ann read')
@@ -129,7 +129,7 @@ describe('wrong passwords', () => {
     expect(guesses.isThrottled('10.0.0.1')).toBe(false)
   })
 
-  it('a throttled address can still log in with a password that it used successfully before', async () => {
+  it('an IP address throttled for failed logins can still log in with a password that previously worked from that address', async () => {
     const access = await accessOf({ password: 'right' })
     const show = (address: string, password: string) =>
       access.logIn({ address, name: null, password: Buffer.from(password) })

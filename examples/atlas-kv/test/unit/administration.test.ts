@@ -5,7 +5,7 @@ import { Administration } from '../../src/admin/administration.js'
 
 const stateless = { apply: () => null, async *snapshot() {}, async restore() {} }
 
-it('remove() on a stopping node fails with RAFT_STOPPED instead of reporting an unknown member', async () => {
+it("removing a member through a node that is shutting down fails with RAFT_STOPPED, not with an 'unknown member' error", async () => {
   const network = new MemoryNetwork()
   const start = async (id: string, place: object): Promise<RaftNode> => {
     const parts = { stateMachine: stateless, transport: network.transport(id), ...memoryStorage() }

@@ -109,7 +109,7 @@ describe('Backlog', () => {
     }
   }
 
-  it('under sustained overload, Backlog rejects requests that have been queued too long but accepts newer ones', async () => {
+  it('under sustained overload, load shedding rejects requests that have been queued too long but accepts newer requests', async () => {
     const backlog = backlogOf(50)
     await send(backlog, 4_000)
     backlog.beginBatch(400)
@@ -121,7 +121,7 @@ describe('Backlog', () => {
     expect(backlog.isTooLate).toBe(false)
   })
 
-  it('once Backlog starts shedding load, it rejects all queued requests except those received in the last second', async () => {
+  it('once load shedding starts on a connection, all queued requests are rejected except those received in the last second', async () => {
     const backlog = backlogOf(50)
     await send(backlog, 4_000)
     expect(backlog.beginBatch(400)).toBe(false)
@@ -135,7 +135,7 @@ describe('Backlog', () => {
     expect(backlog.beginBatch(250)).toBe(false)
   })
 
-  it('Backlog sheds no load for a long pipeline sent in one burst, or when only a few clients are connected', async () => {
+  it('load shedding rejects nothing when a long pipeline arrives in one burst, or when only a few clients are connected', async () => {
     const [burst, one] = [backlogOf(50), backlogOf(3)]
     burst.add(1_000_000)
     burst.beginBatch(1_000_000)

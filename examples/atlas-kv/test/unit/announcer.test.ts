@@ -53,7 +53,7 @@ function announce(node: FakeNode): Promise<void> {
 }
 
 describe('Announcer', () => {
-  it("Announcer adds missing addresses to the member's metadata and keeps other keys", async () => {
+  it('a node publishes its client addresses in its membership metadata if they are missing, and keeps the other metadata keys', async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: { zone: 'b' } }]
     const updated = node.updated()
@@ -62,7 +62,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([{ zone: 'b', ...ADDRESSES }])
   })
 
-  it("Announcer updates the node's membership metadata when its HTTP address changes", async () => {
+  it('a node updates its membership metadata when its HTTP address changes', async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     void announce(node)
@@ -86,7 +86,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([ADDRESSES])
   })
 
-  it("Announcer.run resolves on stop() even if the node's client addresses were already published", async () => {
+  it("the task that publishes a node's client addresses to the cluster ends on stop(), even if there was nothing to publish", async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     const run = announce(node)

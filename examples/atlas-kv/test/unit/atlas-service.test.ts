@@ -11,7 +11,7 @@ import { freePorts, poll } from '../integration/atlas-process.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
-it('a server that gave up standalone mode to join a cluster returns to it if that cluster never adds the server', async () => {
+it('a server that left standalone mode to join a cluster becomes standalone again if that cluster never adds the server', async () => {
   const directory = tempDirectory('atlas-service-')
   const [resp = 0, raft = 0] = await freePorts(2)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
@@ -64,7 +64,7 @@ it('a server that gave up standalone mode to join a cluster returns to it if tha
   }
 })
 
-it('a server waits to be added while a bootstrapping peer is connected, and returns to standalone mode once it disconnects', async () => {
+it('a standalone server contacted by a peer that is forming a cluster waits to be added, and becomes standalone again if the peer disconnects', async () => {
   const directory = tempDirectory('atlas-service-')
   const [resp = 0, raft = 0, other = 0] = await freePorts(3)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]

@@ -81,7 +81,7 @@ describe('atlasctl backup', () => {
   }
   const { signal } = new AbortController()
 
-  it('a backup to standard output is verified, and a truncated one fails with advice to discard the output', async () => {
+  it('atlasctl backup can stream to standard output, and fails with advice to discard the output if the backup is truncated', async () => {
     const { whole, node } = await backup()
     const to = new PassThrough()
     const seen = buffer(to)
@@ -108,13 +108,13 @@ describe('atlasctl backup', () => {
 })
 
 describe('startLine', () => {
-  it('startLine returns the command used in the guides, including --http', () => {
+  it('the server start command that atlasctl suggests matches the command in the guides, including --http', () => {
     expect(startLine(placeOf('./data/new-1'))).toBe(
       'npx helios-atlasd --data-dir ./data/new-1 --raft-node-id node-1 --raft-addr 127.0.0.1:7000 --http 127.0.0.1:8080',
     )
   })
 
-  it('the suggested start command is shell-quoted, with --raft-data-dir for a separate log and --insecure if not on loopback', () => {
+  it('the server start command that atlasctl suggests is shell-quoted, and includes --raft-data-dir and --insecure when they are needed', () => {
     const place = { ...placeOf("it's here"), raftDirectory: '/log', raft: '10.0.0.1:7000' }
     expect(startLine(place)).toBe(
       "npx helios-atlasd --data-dir 'it'\\''s here' --raft-data-dir /log --raft-node-id node-1 --raft-addr 10.0.0.1:7000 --insecure --http 127.0.0.1:8080",

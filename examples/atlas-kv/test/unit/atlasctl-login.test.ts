@@ -150,7 +150,7 @@ describe('atlasctl status for a member without HTTP', () => {
     return await run(line, asked)
   }
 
-  it('atlasctl status queries a member without HTTP over RESP, without sending the password', async () => {
+  it('atlasctl status uses the Redis protocol to query a member that has no HTTP port, without sending the password itself', async () => {
     const row =
       /\nnode-1 +h:1 +leader +yes +3 +8 +7 +0 +0 ms +-\nhealthy: all 1 members answer, node-1 leads in term 3$/
     const secured = await accessOf({ passwordFile: file('password'), usersFile: file('users') })
@@ -209,7 +209,7 @@ describe('server certificate checks', () => {
   const problem = (subjectaltname: string, id: string | null, namesNodes = true) =>
     identityProblem({ host: 'h', id, namesNodes }, { subjectaltname } as never)?.message
 
-  it('a server certificate must contain the expected node id, or the host name if node ids are not required', () => {
+  it("a server's TLS certificate must name the expected node id, but a matching host name is enough when node ids are not required", () => {
     expect(problem('URI:raft://c/node-1', 'node-1')).toBeUndefined()
     expect(problem('URI:raft://c/node-2, DNS:node-1', 'node-1')).toMatch(/and not node-1$/)
     expect(problem('DNS:node-1', 'node-1')).toBeUndefined()

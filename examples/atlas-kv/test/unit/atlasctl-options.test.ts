@@ -23,7 +23,7 @@ describe('resolveAtlasctlOptions', () => {
     })
   })
 
-  it('the status, doctor, members, transfer-leader and snapshot commands are parsed', () => {
+  it('atlasctl parses the arguments of its status, doctor, members, transfer-leader and snapshot commands', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const status = { command: 'status', node, output: 'table', watch: false }
     const resp = { ...node, port: 6379 }
@@ -51,7 +51,7 @@ describe('resolveAtlasctlOptions', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it('get, put, del and bench are parsed, and arguments after -- may start with a dash', () => {
+  it('atlasctl parses its get, put, del and bench commands, and arguments after -- may start with a dash', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const put = { command: 'put', node, key: 'k', ttl: null }
     const bench = { command: 'bench', node: { host: '127.0.0.1', port: 6379 }, output: 'table' }
@@ -67,7 +67,7 @@ describe('resolveAtlasctlOptions', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it('backup and drill accept a file, and backup accepts - for standard output', () => {
+  it("atlasctl's backup and drill (trial restore) commands accept a file name, and backup accepts - for standard output", () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const cases: readonly (readonly [string, object])[] = [
       ['backup -', { command: 'backup', file: null, node, force: false }],
@@ -79,7 +79,7 @@ describe('resolveAtlasctlOptions', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it("recover is parsed with the survivor's directory, id and address", () => {
+  it("atlasctl parses the surviving node's data directory, id and address from the arguments of the recover command", () => {
     const line = 'recover --data-dir d --members n1=10.0.0.1:7000'
     const recover = {
       command: 'recover',
@@ -112,7 +112,7 @@ describe('resolveAtlasctlOptions', () => {
     expect(refused).toThrow(message)
   })
 
-  it('log verify and log dump are parsed with a directory and an index range', () => {
+  it("atlasctl parses the directory argument of 'log verify' and 'log dump', and the index range of 'log dump'", () => {
     const of = (line: string) => resolveAtlasctlOptions(line.split(' '))
     expect(of('log verify d')).toEqual({ command: 'log verify', directory: 'd' })
     expect(of('log dump d')).toEqual({ command: 'log dump', directory: 'd', from: null, to: null, values: false })
@@ -137,7 +137,7 @@ describe('resolveAtlasctlOptions', () => {
     ['log dump d --from 0', /^--from is "0", but the index of an entry is needed, 1 or more/],
     ['log dump d --to 1e3', /^--to is "1e3"/],
     ['log dump d --from 4 --to 3', /^--from 4 is greater than --to 3/],
-  ])("the invalid log command '%s' throws a UsageError", (line, message) => {
+  ])("atlasctl rejects the invalid command line '%s' with a UsageError", (line, message) => {
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(UsageError)
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(message)
   })
@@ -192,7 +192,7 @@ describe('resolveAtlasctlOptions', () => {
     [['members', 'remove', 'n4', '--learner'], '--learner belongs to members add'],
     [['transfer-leader', 'a', 'b'], 'unexpected argument "b": atlasctl transfer-leader [ID]'],
     [['restore', 'f'], 'restore needs --data-dir DIR: an empty directory for the new node'],
-  ])('the arguments %j throw a specific UsageError', (argv, message) => {
+  ])('atlasctl rejects the arguments %j with a UsageError that explains the problem', (argv, message) => {
     expect(() => resolveAtlasctlOptions(argv)).toThrow(new UsageError(message))
   })
 })

@@ -12,7 +12,7 @@ describe('the bootstrap record', () => {
     directory = tempDirectory('atlas-test-')
   })
 
-  it('the bootstrap record is absent until written, then holds the initial members, or null for a node that joined later', async () => {
+  it('the file that records how a node entered its cluster stores the initial members, or null for a node that joined later', async () => {
     expect(readBootstrapRecord(directory)).toBeUndefined()
     expect(readBootstrapRecord(join(directory, 'nowhere'))).toBeUndefined()
     const founders = [{ id: 'node-1', address: '127.0.0.1:7000' }]
@@ -26,7 +26,7 @@ describe('the bootstrap record', () => {
     ['is empty', ''],
     ['holds zeros', '\0'.repeat(64)],
   ])(
-    'a bootstrap record file that %s after a power failure is treated as missing and can be rewritten',
+    "if the file that records a cluster's initial members %s after a power failure, the file is treated as missing and can be rewritten",
     async (_, text) => {
       writeFileSync(join(directory, 'founding.json'), text)
       expect(readBootstrapRecord(directory)).toBeUndefined()
@@ -36,7 +36,7 @@ describe('the bootstrap record', () => {
   )
 
   it.each(['[]', '{}', '{"founders":[{"id":1}]}', '{"founders":{}}'])(
-    'reading the malformed bootstrap record %j throws instead of guessing',
+    "reading the file that records a cluster's initial members throws if the file has the malformed content %j",
     (text) => {
       writeFileSync(join(directory, 'founding.json'), text)
       expect(() => readBootstrapRecord(directory)).toThrow(

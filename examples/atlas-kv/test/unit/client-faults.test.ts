@@ -60,7 +60,7 @@ async function speakTls(port: number): Promise<void> {
   await once(socket, 'error')
 }
 
-it('HTTP, TLS and garbage on the RESP port are each counted and logged', async () => {
+it('HTTP requests, TLS handshakes and invalid data sent to the Redis protocol port are each logged and counted as protocol errors', async () => {
   expect(await say(resp.port, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n')).toBe(
     '-ERR Protocol error: this port speaks RESP, not HTTP\r\n',
   )
@@ -74,7 +74,7 @@ it('HTTP, TLS and garbage on the RESP port are each counted and logged', async (
   ])
 })
 
-it('the HTTP probes that atlasctl and joining nodes send to the RESP port are not counted as client faults', async () => {
+it('the HTTP requests that atlasctl and joining nodes send to the Redis protocol port are not logged or counted as protocol errors', async () => {
   const client = await AdminClient.open({ node: { host: '127.0.0.1', port: resp.port } })
   await expect(askForNodes(client)).rejects.toMatchObject({ cause: { code: expect.stringMatching(/^HPE_/) } })
   for (const request of ['GET /version', 'POST /admin/nodes'])
@@ -82,7 +82,7 @@ it('the HTTP probes that atlasctl and joining nodes send to the RESP port are no
   expect([lines, resp.host.counters.protocolErrors]).toEqual([[], 0])
 })
 
-it('RESP, TLS and garbage on the HTTP port are each counted and logged', async () => {
+it('Redis commands, TLS handshakes and invalid data sent to the HTTP port are each logged and counted as protocol errors', async () => {
   expect(await say(http.port, '*1\r\n$4\r\nPING\r\n')).toMatch(/^-ERR this port speaks HTTP, not RESP/)
   await speakTls(http.port)
   expect(await say(http.port, 'what is this?\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\nConnection: close/)
@@ -95,7 +95,7 @@ it('RESP, TLS and garbage on the HTTP port are each counted and logged', async (
   ])
 })
 
-it('client protocol errors are logged once per address and at most twenty times in total, per ten-minute window', () => {
+it('in each ten-minute window, the server logs at most one protocol error per client address and at most twenty in total', () => {
   for (let client = 0; client < 1_000; client++) faults.add('badTls', `10.0.0.${client % 30}`)
   expect(faults.count('badTls')).toBe(1_000)
   expect(lines).toHaveLength(20)

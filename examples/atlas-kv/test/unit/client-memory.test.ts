@@ -6,7 +6,7 @@ describe('ClientMemory', () => {
   const evicted: string[] = []
   const client = (name: string, waitingMs: number): MemoryHolder => ({ waitingMs, evict: () => evicted.push(name) })
 
-  it('over its limit, ClientMemory evicts stalled clients first and then active ones, each in order of memory use', () => {
+  it('when client connections exceed their shared memory limit, stalled clients are evicted before active clients, largest memory user first', () => {
     const memory = new ClientMemory(100)
     memory.hold(client('fast', 0), 60)
     memory.hold(client('slow', 2_000), 10)

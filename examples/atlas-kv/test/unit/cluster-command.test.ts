@@ -25,7 +25,7 @@ const slots = async (runner: CommandRunner): Promise<string[]> =>
   )
 
 describe('CLUSTER', () => {
-  it('every node assigns all slots to the leader and reports the same node ids', async () => {
+  it('in Redis CLUSTER replies, the leader and a follower both assign all hash slots to the leader and report the same node ids', async () => {
     expect(await slots(seen(LEADER))).toEqual(['10.0.0.1 6379', 'fd00::2 6379', 'three 6380'])
     expect(await slots(seen(FOLLOWER))).toEqual(['fd00::2 6379', '10.0.0.1 6379', 'three 6380'])
     expect(seen(LEADER).send('CLUSTER', 'SLOTS')).toMatch(/^\*1\r\n\*5\r\n:0\r\n:16383\r\n/)
@@ -35,7 +35,7 @@ describe('CLUSTER', () => {
     expect(await ids(seen(LEADER))).toContain(seen(LEADER).send('CLUSTER', 'MYID').split('\r\n')[1])
   })
 
-  it('CLUSTER SLOTS assigns all slots to the queried node if the leader is unreachable, and omits members with no address', async () => {
+  it('CLUSTER SLOTS assigns all hash slots to the queried node if the leader is unreachable, and omits members that have no client address', async () => {
     expect((await slots(seen({ ...FOLLOWER, quorumOk: false })))[0]).toBe('three 6380')
     expect((await slots(seen({ ...FOLLOWER, leader: null })))[0]).toBe('three 6380')
     const [one = MEMBERS[0], , three = MEMBERS[0]] = MEMBERS
@@ -47,7 +47,7 @@ describe('CLUSTER', () => {
     expect(await slots(seen(LEADER, [member('node-1', 7001, '')] as never))).toEqual(['127.0.0.1 6379'])
   })
 
-  it('CLUSTER SLOTS in a new cluster waits until the other members have announced their addresses', async () => {
+  it('in a new cluster, the reply to CLUSTER SLOTS is delayed until the other members have published their client addresses', async () => {
     const status = { ...STATUS, ...LEADER, configuration: { members: [member('node-1', 7001)], votersOutgoing: [] } }
     const answer = new CommandRunner(status).ask('CLUSTER', 'SLOTS')
     status.configuration = { members: MEMBERS, votersOutgoing: [] }
@@ -61,7 +61,7 @@ describe('CLUSTER', () => {
     expect(runner.send('CLUSTER', 'SHARDS').match(/failed/g)).toHaveLength(2)
   })
 
-  it('for CLUSTER SLOTS, a follower asks the leader which members are up, and lists every member if the leader does not reply', async () => {
+  it('to answer CLUSTER SLOTS, a follower asks the leader which members are up, and lists every member if the leader does not reply', async () => {
     const status = { ...STATUS, configuration: { members: MEMBERS, votersOutgoing: [] }, ...FOLLOWER }
     const asked = { ...STATUS, id: 'node-2', configuration: status.configuration, leader: MEMBERS[1] }
     const view = clusterView({ ...asked, peers: [peer('node-1', 60_000), peer('node-3', 5)] } as never)
@@ -71,7 +71,7 @@ describe('CLUSTER', () => {
     expect(await slotsBy(() => new Promise(() => {}))).toEqual(['fd00::2 6379', '10.0.0.1 6379', 'three 6380'])
   })
 
-  it('CLUSTER reports the cluster as down on a node without a membership or a quorum', () => {
+  it('the Redis CLUSTER command reports the cluster as down when the node knows no members or has no quorum', () => {
     expect(seen({}, []).send('CLUSTER', 'SLOTS')).toMatch(/^-CLUSTERDOWN /)
     expect(seen(LEADER).send('CLUSTER', 'INFO')).toContain('cluster_state:ok\r\n')
     expect(seen({ quorumOk: false }).send('CLUSTER', 'INFO')).toContain('cluster_state:fail\r\n')

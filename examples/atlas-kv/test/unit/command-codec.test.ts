@@ -6,7 +6,7 @@ import { commandSize, kvCommandCodec } from '../../src/state-machine/command-cod
 import { arbCommand, set } from './commands.js'
 
 describe('kvCommandCodec', () => {
-  it('every command round-trips, and its encoding has the size that commandSize predicts', () => {
+  it('every key-value command is unchanged by encoding and decoding, and commandSize predicts its encoded size', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
@@ -16,7 +16,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('versionOf(command) is 1 exactly when a release with state machine version 1 can decode the command', () => {
+  it('a key-value command is marked as state machine version 1 if and only if a version 1 release can decode the command', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         expect(versionOf(command) === 1).toBe((kvCommandCodec.encode(command)[0] ?? 0) <= 9)
@@ -24,7 +24,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('decoding a command rejects every truncation and a trailing byte', () => {
+  it('decoding a key-value command throws if the data is truncated at any position or has an extra byte at the end', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
@@ -36,7 +36,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('decoding arbitrary bytes throws only RAFT_CORRUPTION, and never allocates a declared length (H91)', () => {
+  it('the command decoder throws only RAFT_CORRUPTION on random bytes, and rejects a huge length prefix without allocating memory (H91)', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (data) => {
         try {
@@ -51,11 +51,11 @@ describe('kvCommandCodec', () => {
     expect(() => kvCommandCodec.decode(Uint8Array.of(2, 128, 128, 128, 128, 128, 128, 1))).toThrow(/can't hold/)
   })
 
-  it('decoding rejects a number that is not in its shortest encoding', () => {
+  it('the command decoder rejects a variable-length integer that is encoded with more bytes than necessary', () => {
     expect(() => kvCommandCodec.decode(Uint8Array.of(5, 0x81, 0x00, 97))).toThrow(/shortest form/)
   })
 
-  it('decoding does not copy values; the state machine copies those it keeps (H96)', () => {
+  it('the command decoder returns a value as a view of the input buffer instead of copying the bytes (H96)', () => {
     const encoded = Uint8Array.from(kvCommandCodec.encode(set('key', 'value')))
     const decoded = kvCommandCodec.decode(encoded)
     expect(decoded.type === 'set' ? decoded.value.buffer : null).toBe(encoded.buffer)

@@ -20,12 +20,12 @@ it.each([
   ['an expiry differs', stateOf([0, 'a', entry('1', 9_000)], [3, 'b', entry('2')]), ['a']],
   ['a key is missing', stateOf([0, 'a', entry('1')]), ['b']],
   ['there is an extra key', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')], [0, 'c', entry('')]), ['c']],
-])('compareStates reports the differing keys when %s', (_what, other, differing) => {
+])('comparing two key-value states reports which keys differ when %s', (_what, other, differing) => {
   const one = stateOf([0, 'a', entry('1')], [3, 'b', entry('2')])
   expect(compareStates(one, other).differing).toEqual(differing)
 })
 
-it("compareStates ignores a key that is missing from one state if the key has expired by that state's clock", () => {
+it('comparing two key-value states ignores a key that one state lacks because the key has already expired there', () => {
   const [one, other] = [stateOf([0, 'a', entry('1', 2_000)]), stateOf()]
   expect(compareStates(one, other)).toEqual({ keys: 1, differing: ['a'] })
   other.advance(2_000)

@@ -55,7 +55,7 @@ describe('a configuration file', () => {
     expect(resolve(apart).resp.port).toBe(6379)
   })
 
-  it('a config file with a cluster section serves all nodes, each with its own directories and ports', () => {
+  it('all nodes can share one config file with a cluster section, and each node gets its own directories and ports', () => {
     const content = sample('raft.yaml')
     expect(resolve(content, ['--raft-node-id', 'node1'])).toMatchObject({
       dataDirectory: 'data/node1',
@@ -101,7 +101,7 @@ describe('a configuration file', () => {
     expect(text).toMatch(/^log-level +debug +observability\.log_level \(f\.yaml:2:28\)$/m)
   })
 
-  it('if a config file sets the snapshot threshold or interval in several places, the lowest value applies', () => {
+  it('if a config file sets the snapshot threshold or interval under several equivalent keys, the lowest value applies', () => {
     const content = 'atlas: {snapshot_interval_cmds: 500, raft: {snapshot_threshold: 9000, snapshot_interval: 5m}}'
     expect(resolve(content).snapshot).toMatchObject({ everyEntries: 500, everyMs: 300_000 })
     expect(resolve(content.replace('500', '90000')).snapshot.everyEntries).toBe(9_000)
@@ -159,7 +159,7 @@ const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => stri
 ]
 
 describe('sample config files in other encodings and styles', () => {
-  it.each(SAVED_AGAIN)('each sample config parses to the same settings when saved %s', (_, save) => {
+  it.each(SAVED_AGAIN)('each sample config file parses to the same settings when saved %s', (_, save) => {
     for (const name of readdirSync(CONFIGS)) {
       const args = name === 'raft.yaml' ? ['--raft-node-id=node2'] : []
       expect(meaning(save(sample(name)), args), name).toEqual(meaning(sample(name), args))

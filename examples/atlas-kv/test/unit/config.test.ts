@@ -11,7 +11,7 @@ const resolve = (line: string, environment: Record<string, string> = {}) => {
 }
 
 describe('resolveAtlasOptions', () => {
-  it('without flags, the server defaults to a standalone node on loopback', () => {
+  it('without flags, the server defaults to a single-node cluster that listens only on the loopback interface', () => {
     const options = resolve('')
     expect(options).toMatchObject({
       nodeId: 'node-1',
@@ -62,7 +62,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('--raft=false', environment).peers).toEqual([])
   })
 
-  it("a node's own entry is removed from a peer list shared by all nodes", () => {
+  it('a node leaves itself out when parsing --raft-peers, so all nodes can be given the same peer list', () => {
     const line = '--raft-node-id n1 --raft-addr 127.0.0.1:7000 --raft-peers n1:127.0.0.1:7000,n2:127.0.0.1:7001'
     expect(resolve(line).peers).toEqual([{ id: 'n2', address: '127.0.0.1:7001' }])
   })
@@ -100,7 +100,7 @@ describe('resolveAtlasOptions', () => {
     expect(() => resolve('--raft-node-id a --raft-join h:1', environment)).toThrow(/^ATLAS_RAFT_PEERS creates/)
   })
 
-  it('clusterSettings lists the cluster-related flags and variables that the user set, and is empty with --raft=false', () => {
+  it('the parsed server options list which cluster-related flags and environment variables the user set, and list none with --raft=false', () => {
     expect(resolve('--listen :1 --http :2').clusterSettings).toEqual([])
     const environment = { ATLAS_RAFT_ADDR: '127.0.0.1:7001', ATLAS_RAFT_PEERS: '', HELIOS_RAFT_PEERS: '' }
     expect(resolve('--raft-node-id n1', environment).clusterSettings).toEqual([
@@ -118,7 +118,7 @@ describe('resolveAtlasOptions', () => {
     ])
   })
 
-  it('all invalid settings are reported together, each with its source', () => {
+  it('all invalid server settings are reported in one error, which names the flag or environment variable that set each value', () => {
     const environment = { ATLAS_HTTP: '8080', ATLAS_LOG_LEVEL: 'loud' }
     expect(() => resolve('--listen 6379', environment)).toThrow(
       /^--listen is "6379", but .*\nATLAS_HTTP is "8080", but .*\nATLAS_LOG_LEVEL is "loud", but .*$/,
@@ -244,7 +244,7 @@ describe('resolveAtlasOptions', () => {
     ['--raft=false --raft-node-id n4 --raft-join h:1', '--raft=false runs a single node, but --raft-join'],
     ['--raft-node-id n4 --raft-join h:1 --raft-addr 0.0.0.0:7000 --insecure', "0.0.0.0:7000 can't be dialled"],
     ['--raft-addr 0.0.0.0:7000', 'is open to the network without encryption'],
-  ])('the command line %j throws a specific UsageError', (line, message) => {
+  ])('the server rejects the command line %j with a UsageError that explains the problem', (line, message) => {
     expect(() => resolve(line)).toThrow(UsageError)
     expect(() => resolve(line)).toThrow(message)
   })
@@ -280,7 +280,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('--election-timeout 300ms').electionTimeoutMs).toBe(300)
   })
 
-  it('--raft-listen can differ from --raft-addr, and is the address checked for network exposure', () => {
+  it('--raft-listen can differ from the advertised --raft-addr, and the check for an exposed unencrypted port uses the listen address', () => {
     const line = '--raft-addr 10.0.0.1:7000 --raft-listen'
     const { raft, raftListen } = resolve(`${line} :7001 --raft-secret-file secret`)
     expect([raft, raftListen]).toEqual([

@@ -17,7 +17,7 @@ describe('Places', () => {
     server.emit('connection', socket)
   }
 
-  it('the connections with the largest unsent responses are closed until a new response fits', () => {
+  it('when unsent HTTP responses fill the memory limit, the connections buffering the most data are closed until a new response fits', () => {
     const [server, places] = [new EventEmitter(), new ConnectionSlots(10)]
     places.watch(server as never)
     for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))

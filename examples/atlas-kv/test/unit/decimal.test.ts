@@ -14,11 +14,11 @@ describe('addDecimal', () => {
     ['1e20', '1', '100000000000000000000'],
     ['1e25', '0', '10000000000000000000000000'],
     ['0x10', '.5', '16.5'],
-  ])('addDecimal(%s, %s) returns %s', (value, by, sum) => {
+  ])('the decimal addition used by INCRBYFLOAT computes %s + %s as %s', (value, by, sum) => {
     expect(addDecimal(value, by)).toBe(sum)
   })
 
-  it('addDecimal distinguishes an invalid number from a sum that is not finite', () => {
+  it('the decimal addition used by INCRBYFLOAT reports different errors for an invalid number and for an infinite result', () => {
     for (const text of ['', ' 1', '1 ', 'x', '1e', '1e5000', '1e-5000', '1e99999999999', 'nan', '1,5']) {
       expect(isDecimal(text), text).toBe(false)
       expect(addDecimal(text, '1'), text).toEqual({ failure: 'notFloat' })

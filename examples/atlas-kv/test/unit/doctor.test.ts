@@ -59,13 +59,13 @@ async function serve(
 }
 
 describe('atlasctl doctor', () => {
-  it("doctor reports 'nothing is wrong' for a healthy cluster", async () => {
+  it("atlasctl doctor reports 'nothing is wrong' for a healthy cluster", async () => {
     const doctor = await serve(['a', 'b', 'c'])
     expect(await doctor('table')).toEqual({ text: 'nothing is wrong', isHealthy: true })
     expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
   })
 
-  it("doctor reports a cluster with only an advisory finding as healthy, and its 'simple' format omits the suggested remedy", async () => {
+  it("atlasctl doctor treats a cluster as healthy if it only has advice to give, and the 'simple' output format omits the suggested fix", async () => {
     const doctor = await serve(['a', 'b'])
     const cause = 'advice: There are two voters: when either of them is away, nothing can be written.'
     const text = `${cause}\n  Add a voter, or make one of them a learner.`
@@ -73,7 +73,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text: cause, isHealthy: true })
   })
 
-  it('doctor warns about a node that refused clients within the last minute', async () => {
+  it('atlasctl doctor warns about a node that refused clients at its connection limit within the last minute', async () => {
     const told: Record<string, object> = {
       b: { count: 127, sinceLastMs: 59_999 },
       c: { count: 5, sinceLastMs: 60_000 },
@@ -83,7 +83,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('doctor warns when a node reports a nearly full disk', async () => {
+  it('atlasctl doctor warns when a node reports a nearly full disk', async () => {
     const room = await diskSpaceOf('.')()
     expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)
     expect(await diskSpaceOf('no/such/directory')()).toBeNull()
@@ -94,7 +94,7 @@ describe('atlasctl doctor', () => {
     expect(isHealthy).toBe(false)
   })
 
-  it('doctor warns about a disk that is low on inodes, unless its file system reports none', async () => {
+  it('atlasctl doctor warns about a disk that is low on inodes, but not about a file system that does not report inode counts', async () => {
     const space = { freeBytes: 1e10, sizeBytes: 1e10 }
     const disks = { a: [0, 0], b: [12, 3_000], c: [150, 3_000] } as Record<string, number[]>
     const doctor = await serve(['a', 'b', 'c'], (id, status) => {
@@ -104,7 +104,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('doctor examines the cluster even if one of the given addresses is down, including the first', async () => {
+  it('atlasctl doctor still examines the cluster when one of the given addresses is unreachable, even if that address is listed first', async () => {
     const doctor = await serve(['a', 'b', 'c'])
     const place = await unusedAddress()
     const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }
@@ -112,7 +112,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple', place, 'own')).toEqual(answer)
   })
 
-  it("atlasctl doctor finds out why a member is unreachable for its peers when given that member's HTTP address", async () => {
+  it('given the HTTP address of a member that its peers cannot reach, atlasctl doctor finds that the peers have the wrong address', async () => {
     const lost = new TestCluster({ ids: ['c'], options: { clusterId: 'alone', addresses: { c: 'c:2' } } })
     closes.push(() => lost.stop())
     await lost.start()
@@ -129,7 +129,7 @@ describe('atlasctl doctor', () => {
   })
 
   it.each([[{}], [null], [{ id: 'b', role: 'follower', peers: [], configuration: { members: [7] } }]])(
-    'doctor treats a member with the malformed status %j as not responding',
+    'atlasctl doctor treats a member that returns the malformed status %j as not responding',
     async (strange) => {
       const doctor = await serve(['a', 'b', 'c'], (id, status) => (id === 'b' ? strange : status))
       const { text, isHealthy } = await doctor('json')

@@ -8,7 +8,7 @@ function members(voters: number, learners = 0): readonly Member[] {
   return suffrages.map((suffrage, i) => ({ id: `node-${i}`, address: `h:${i}`, suffrage }))
 }
 
-it('an even number of voters causes one warning, after the membership change completes', () => {
+it('the server logs one warning about an even number of voters, and only after the membership change has completed', () => {
   const lines: string[] = []
   const observe = evenVoters({ warn: (_, message) => void lines.push(message) })
   const inForce = (configuration: Partial<Configuration>): void =>

@@ -19,7 +19,7 @@ const step = fc.oneof(
 )
 
 describe('ExpiryTree', () => {
-  it('ExpiryTree.takeDue returns exactly the expired keys and their count, and next() returns the earliest expiry time', () => {
+  it('the index of key expiry times (ExpiryTree) removes and returns exactly the keys that have expired by a given time', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         // Small leaves, so that few keys make many branches.
@@ -52,7 +52,7 @@ describe('ExpiryTree', () => {
     )
   })
 
-  it('ExpiryTree.takeDue returns 100,000 expired keys as a few subtrees, whether their expiry times are equal or consecutive', () => {
+  it('the index of key expiry times (ExpiryTree) removes 100,000 expired keys in bulk, as whole subtrees rather than key by key', () => {
     for (const spread of [0, 1]) {
       const tree = new ExpiryTree()
       const start = 1_800_000_000_000

@@ -66,7 +66,7 @@ describe('/admin', () => {
     ])
   })
 
-  it('during joint consensus, GET /admin/nodes lists members that are being added, removed or demoted as voters', async () => {
+  it('during a joint-consensus membership change, GET /admin/nodes shows members being added, removed or demoted as voters with a pending change', async () => {
     const [one, two, three, four] = [1, 2, 3, 4].map((n) => {
       return { id: `node-${n}`, address: `h:${n}`, suffrage: 'voter' as const }
     })
@@ -86,7 +86,7 @@ describe('/admin', () => {
     expect((await send('GET', '/admin/nodes')).body).toMatchObject({ isJoint: false, nodes: [{ change: null }, {}] })
   })
 
-  it("GET /admin/nodes on a follower returns the leader's view, or its own if the leader fails", async () => {
+  it("GET /admin/nodes on a follower returns the leader's member list, or the follower's own list if the leader returns an error", async () => {
     const seen = await follow(200, { nodes: ['as the leader sees them'] })
     expect((await send('GET', '/admin/nodes')).body).toEqual({ nodes: ['as the leader sees them'] })
     expect(seen[0]?.request.headers['x-forwarded-by']).toBe('node-1')
@@ -128,7 +128,7 @@ describe('/admin', () => {
     expect(node.adminCalls).toEqual([])
   })
 
-  it("POST /admin/nodes reports outcome 'unknown' if an unreachable node was added only as a learner", async () => {
+  it("POST /admin/nodes returns 504 with outcome 'unknown' if the new node was added as a learner but timed out before becoming a voter", async () => {
     const refusal = new RaftError('RAFT_TIMEOUT', "'node-5' was not heard from for 5000 ms: it stays a learner")
     node.adminErrors.push(refusal)
     const body = '{"id":"node-5","address":"localhost:8085"}'
@@ -163,7 +163,7 @@ describe('/admin', () => {
     expect(node.adminCalls.map(([wish]) => wish)).toEqual(['demote', 'promote', 'remove'])
   })
 
-  it("PATCH changes a member's address, and DELETE forces a removal with ?force=true", async () => {
+  it("PATCH /admin/nodes/:id changes a member's address, and DELETE with ?force=true forcibly removes the member", async () => {
     const moved = await send('PATCH', '/admin/nodes/node-2', '{"address":"localhost:8084"}')
     expect(moved).toMatchObject({ status: 200, body: { id: 'node-2', address: 'localhost:8084' } })
     expect((await send('PATCH', '/admin/nodes/node-9', '{"address":"localhost:8084"}')).status).toBe(404)
@@ -196,7 +196,7 @@ describe('/admin', () => {
     expect(node.adminCalls).toHaveLength(2)
   })
 
-  it('a membership change without a leader fails with RAFT_NO_LEADER before it is attempted', async () => {
+  it('when the cluster has no leader, an HTTP request to change the membership fails with RAFT_NO_LEADER and no change is attempted', async () => {
     node.error = new RaftError('RAFT_TIMEOUT', 'late')
     node.changes = { role: 'follower', leader: null, explanation: 'it waits for node-2' }
     const answer = await send('DELETE', '/admin/nodes/node-2')
@@ -209,7 +209,7 @@ describe('/admin', () => {
     expect(await send('POST', '/admin/snapshot')).toMatchObject({ status: 200, body: { index: 7, term: 3 } })
   })
 
-  it('POST /admin/transfer transfers leadership to the named node, or by default to the best one', async () => {
+  it('POST /admin/transfer transfers leadership to the named node, or lets the leader choose if no node is named', async () => {
     expect((await send('POST', '/admin/transfer', '{"to":"node-2"}')).status).toBe(200)
     expect((await send('POST', '/admin/transfer')).status).toBe(200)
     expect(node.adminCalls).toEqual([
@@ -234,7 +234,7 @@ describe('/admin', () => {
     })
   })
 
-  it("a follower that cannot forward a leadership transfer names the leader, or reports outcome 'unknown' if the request fails", async () => {
+  it('POST /admin/transfer on a follower names the leader if the leader has no HTTP address, and returns 504 if forwarding the request fails', async () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     const unreachable = await send('POST', '/admin/transfer')

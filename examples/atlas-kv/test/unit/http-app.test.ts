@@ -96,7 +96,7 @@ describe('HTTP', () => {
       await expect(answer.arrayBuffer()).rejects.toThrow('stops')
     })
 
-    it('cancelling the response ends the backup, and HEAD does not start one', async () => {
+    it('cancelling a download from /admin/backup stops the backup, and a HEAD request does not start a backup', async () => {
       await (await get()).body?.cancel()
       expect(returned).toBe(1)
       expect((await get('HEAD')).status).toBe(405)
@@ -161,7 +161,7 @@ describe('HTTP', () => {
     expect((await put('/kv/a', '{"value":"2"}')).status).toBe(200)
   })
 
-  it("GET passes consistency, min_index and max_staleness to the node's read", async () => {
+  it('GET /kv/:key passes the query parameters consistency, min_index and max_staleness to the Raft node as read options', async () => {
     await send('/kv/a?consistency=local&min_index=7&max_staleness=1s')
     await send('/kv/a?consistency=lease')
     await send('/kv/a')

@@ -65,7 +65,7 @@ describe('Idempotency-Key', () => {
     expect(Buffer.from(machine.state.get('a')?.value ?? []).toString()).toBe('2')
   })
 
-  it('a repeated DELETE or conditional PUT returns its first response', async () => {
+  it('a DELETE or conditional PUT retried with the same Idempotency-Key returns the original response', async () => {
     await put('/kv/b', 'key-3', '{"value":"1"}')
     expect((await request('DELETE', '/kv/b', 'key-4')).body).toEqual({ deleted: true })
     expect((await request('DELETE', '/kv/b', 'key-4')).body).toEqual({ deleted: true })
@@ -79,7 +79,7 @@ describe('Idempotency-Key', () => {
     expect(machine.state.get('b')).toBeNull()
   })
 
-  it('a repeated conditional DELETE returns its first response', async () => {
+  it('a DELETE with If-Match that is retried with the same Idempotency-Key returns the original response', async () => {
     const { etag } = await put('/kv/i', 'key-13', '{"value":"1"}')
     const condition = { headers: { 'If-Match': etag } }
     expect((await request('DELETE', '/kv/i', 'key-14', condition)).status).toBe(200)
@@ -138,11 +138,14 @@ describe('Idempotency-Key', () => {
     [new RaftError('RAFT_SESSION_EXPIRED', 'over'), 409],
     [new RaftError('RAFT_SESSION_EXPIRED', 'over', { outcome: 'unknown' }), 504],
     [new RaftError('RAFT_OVERLOADED', 'the sessions take up their whole room'), 429],
-  ])('a request with an Idempotency-Key whose Raft session fails with %s returns status %i', async (error, status) => {
-    const fake = new SingleNode()
-    Object.assign(fake, { openSession: () => Promise.reject(error) })
-    const headers = { Host: '127.0.0.1:8080', 'Idempotency-Key': 'k' }
-    const answer = await httpAppOf(fake).request('http://127.0.0.1:8080/kv/a', { method: 'DELETE', headers })
-    expect(answer.status).toBe(status)
-  })
+  ])(
+    'if opening the Raft client session that deduplicates Idempotency-Key requests fails with %s, the HTTP status is %i',
+    async (error, status) => {
+      const fake = new SingleNode()
+      Object.assign(fake, { openSession: () => Promise.reject(error) })
+      const headers = { Host: '127.0.0.1:8080', 'Idempotency-Key': 'k' }
+      const answer = await httpAppOf(fake).request('http://127.0.0.1:8080/kv/a', { method: 'DELETE', headers })
+      expect(answer.status).toBe(status)
+    },
+  )
 })

@@ -33,7 +33,7 @@ describe('PUT with a JSON body', () => {
     expect([status, text]).toEqual([400, expect.stringContaining(reason)])
   })
 
-  it('commas inside a JSON string do not count towards the item limit, even after an escaped quote', async () => {
+  it("commas inside a JSON string do not count towards a PUT body's limit of 1,000 JSON items, even after an escaped quote", async () => {
     const value = `"${','.repeat(1_001)}`
     expect((await put('/kv/a', value)).status).toBe(201)
     expect((await send('GET', '/kv/a')).json.value).toBe(value)
@@ -52,7 +52,7 @@ describe('DELETE of a key', () => {
     expect(node.machine.state.get('a')).toBeNull()
   })
 
-  it('a conditional DELETE works without transactions while a member runs an older release', async () => {
+  it('DELETE with If-Match still works while a cluster member runs an older release that does not support transactions', async () => {
     node.version = 1
     await put('/kv/a', '1')
     expect(await statusOf('DELETE', '/kv/a', { 'If-Match': '"7"' })).toBe(412)
@@ -170,7 +170,7 @@ describe('ETags', () => {
     expect((await put('/kv/a', '4', { 'If-Match': etag })).status).toBe(200)
   })
 
-  it('a PUT response has an ETag only if a GET would return exactly the bytes sent', async () => {
+  it('the response to PUT /kv/:key has an ETag only if a later GET would return exactly the bytes that were uploaded', async () => {
     expect((await put('/kv/b', 'text')).headers.get('ETag')).toBeNull()
     const written = await send('PUT', '/kv/b', { 'Content-Type': RAW }, 'bytes')
     const read = await send('GET', '/kv/b', { Accept: RAW })

@@ -63,7 +63,7 @@ describe('the HTTP server', () => {
     return socket
   }
 
-  it('a large request body gets 429 while other uploads reserve 512 MiB, and is accepted once one of those disconnects', async () => {
+  it('a large HTTP upload gets 429 while other uploads hold the 512 MiB memory budget, and is accepted once another uploader disconnects', async () => {
     const announce = async (bytes: number): Promise<Socket> => {
       const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\nExpect: 100-continue`
       const socket = await connect(`PUT /kv/a HTTP/1.1\r\n${headers}\r\n\r\n`)
@@ -94,7 +94,7 @@ describe('the HTTP server', () => {
     return response.status
   }
 
-  it('the HTTP server stays responsive when more clients than it has slots send incomplete requests', async () => {
+  it('the HTTP server stays responsive when clients send incomplete requests on more connections than its connection limit allows', async () => {
     const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
     for (let i = 0; i < 3 * SLOTS; i++) await connect(i % 2 === 0 ? half : 'GET /')
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 404])

@@ -55,7 +55,7 @@ const membershipStatus = (isInside: boolean) => ({
 })
 
 describe('JoinLoop', () => {
-  it("JoinLoop warns that the node's storage may have been replaced, and retries, if it is a member but is never contacted", async () => {
+  it('a joining node that is told it is already a member, but is never contacted, warns that its storage may have been replaced and retries', async () => {
     const seen: string[] = []
     const answers = [
       [200, {}],
@@ -75,7 +75,7 @@ describe('JoinLoop', () => {
     ])
   })
 
-  it('JoinLoop finishes when the join response says the node is already a member and the cluster has contacted the node', async () => {
+  it('a joining node stops sending join requests once it is told it is already a member and the cluster has contacted it', async () => {
     const seen: string[] = []
     const member = await listen(httpMember(seen, [[200, {}]]))
     const { loop, lines } = joinLoop([member], () => membershipStatus(seen.length > 0))
@@ -87,7 +87,7 @@ describe('JoinLoop', () => {
     ['learner', 2],
     ['voter', 1],
   ])(
-    'JoinLoop does not trust an old configuration that lists the node as a voter: a current %s sends %i join request(s)',
+    'a joining node ignores an outdated membership that lists it as a voter: if it is currently a %s, it sends %i join request(s)',
     async (current, requests) => {
       const seen: string[] = []
       const member = await listen(
@@ -108,14 +108,14 @@ describe('JoinLoop', () => {
     },
   )
 
-  it('JoinLoop suggests the HTTP or RESP port when a connection closes without a response, as on the Raft port', async () => {
+  it("a joining node advises using a member's HTTP or Redis port when the given port closes the connection without replying, as a Raft port does", async () => {
     const raft = await listen(createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end())))
     const { loop, lines } = joinLoop([raft, await listen(httpMember([], [[201, {}]]))])
     await loop.run()
     expect(lines[1]).toMatch(/^Not joined yet it closed the connection \(\w+\): name the HTTP or RESP port of a member/)
   })
 
-  it('JoinLoop retries over HTTP until it is added, and logs each failure', async () => {
+  it('a joining node retries its HTTP join request until the cluster adds the node, and logs each failure', async () => {
     const seen: string[] = []
     const busy = { error: { message: 'another change is under way' } }
     const member = await listen(
@@ -136,7 +136,7 @@ describe('JoinLoop', () => {
     ])
   })
 
-  it("JoinLoop falls back to RESP when the member's port speaks RESP", async () => {
+  it("a joining node switches from HTTP to the RAFT ADD command when the given member's port speaks the Redis protocol", async () => {
     let seen = ''
     const member = await listen(
       createServer((socket) => {
@@ -156,7 +156,7 @@ describe('JoinLoop', () => {
   })
 
   it.each(['220 mail ready\r\n', 'SSH-2.0-OpenSSH_9.6\r\n', '*1\r\n'.repeat(10_000)])(
-    'JoinLoop logs an error and tries the next member when an unrelated server responds (case %#)',
+    'a joining node logs an error and tries the next address when an unrelated server answers its join request (case %#)',
     async (greeting) => {
       const stranger = createServer((socket) => {
         socket.on('error', () => {}).resume()
@@ -171,7 +171,7 @@ describe('JoinLoop', () => {
     },
   )
 
-  it('JoinLoop tries the next member when one refuses the connection', async () => {
+  it("a joining node tries the next member's address when the first member refuses the connection", async () => {
     const gone = await listen(createServer())
     await new Promise((resolve) => servers.shift()?.close(resolve))
     const seen: string[] = []
@@ -182,7 +182,7 @@ describe('JoinLoop', () => {
     expect(lines[1]).toMatch(/^Not joined yet no answer \(ECONNREFUSED\)/)
   })
 
-  it('JoinLoop also asks the next member while one hangs', async () => {
+  it('a joining node also sends its join request to a second member when the first member is slow to respond', async () => {
     const hung = await listen(createServer((socket) => void socket.on('error', () => {}).resume()))
     const member = await listen(httpMember([], [[201, {}]]))
     const { loop, lines } = joinLoop([hung, member], NOT_CONTACTED, 1)
@@ -195,7 +195,7 @@ describe('JoinLoop', () => {
     expect(lines.at(-1)).toBe('Joined the cluster')
   })
 
-  it('JoinLoop does not send its join request to a second member while the leader is in contact, as in a long catch-up', async () => {
+  it('a joining node does not send its join request to a second member while it is hearing from the leader, as during a long log catch-up', async () => {
     let looks = 0
     let catchesUp = (): void => {}
     const hasCaughtUp = new Promise<void>((resolve) => (catchesUp = resolve))
@@ -214,7 +214,7 @@ describe('JoinLoop', () => {
   })
 
   it.each(['voter', 'learner'])(
-    'JoinLoop finishes if the node was already added as a %s at a different address',
+    'a joining node stops sending join requests if the cluster has already added it as a %s under a different address',
     async (suffrage) => {
       const seen: string[] = []
       const refusal = { error: { message: "'node-4' is already a member at localhost:7003: update or remove it" } }
@@ -227,7 +227,7 @@ describe('JoinLoop', () => {
     },
   )
 
-  it('JoinLoop keeps asking while the node is a learner, since its promotion may have been abandoned', async () => {
+  it('a joining node keeps sending join requests while it is only a learner, since the leader may have given up promoting it to voter', async () => {
     const seen: string[] = []
     const givenUp = { error: { message: 'given up' } }
     const answers = [
@@ -249,16 +249,19 @@ describe('JoinLoop', () => {
   it.each([
     ['learner', 'Already a member'],
     ['none', 'Removed from the cluster: add it again with RAFT ADD'],
-  ])('JoinLoop sends no request if the node already has a configuration (suffrage %s)', async (suffrage, line) => {
-    const { loop, lines } = joinLoop([{ host: '127.0.0.1', port: 1 }], {
-      configuration: { members: [{ id: 'node-1' }] },
-      suffrage,
-    })
-    await loop.run()
-    expect(lines).toEqual([line])
-  })
+  ])(
+    'a node started with --raft-join sends no join request if it already has a stored cluster membership (voting status: %s)',
+    async (suffrage, line) => {
+      const { loop, lines } = joinLoop([{ host: '127.0.0.1', port: 1 }], {
+        configuration: { members: [{ id: 'node-1' }] },
+        suffrage,
+      })
+      await loop.run()
+      expect(lines).toEqual([line])
+    },
+  )
 
-  it('stop() ends JoinLoop even while it waits for a response', async () => {
+  it("stop() ends a node's attempts to join a cluster, even while a join request is waiting for a response", async () => {
     let asked = (): void => {}
     const hasAsked = new Promise<void>((resolve) => (asked = resolve))
     const member = await listen(createHttpServer(() => asked()))

@@ -18,7 +18,7 @@ function machineAt(): { machine: KvStateMachine; run(command: KvCommand, timesta
 }
 
 describe('log time', () => {
-  it("a key expires exactly when the replicated clock (the log entries' timestamp) reaches its expireAt", () => {
+  it("a key expires exactly when the timestamp of the latest applied log entry reaches the key's expiry time", () => {
     const { machine, run } = machineAt()
     run(set('k', 'v', { expiry: { inMs: 100 } }), 1_000)
     run({ type: 'tick' }, 1_099)
@@ -29,7 +29,7 @@ describe('log time', () => {
     expect(machine.state.nextExpiry()).toBeNull()
   })
 
-  it('a leader whose clock is an hour behind does not rewind the replicated clock or revive expired keys (H74, H127)', () => {
+  it("log entries from a leader whose clock is an hour behind do not move the state machine's clock back or revive expired keys (H74, H127)", () => {
     const { machine, run } = machineAt()
     const now = 10_000_000
     run(set('k', 'v', { expiry: { inMs: 50 } }), now)
@@ -53,7 +53,7 @@ describe('log time', () => {
     )
   })
 
-  it('the digest is unchanged by snapshot and restore, and changes when a value does', async () => {
+  it('the checksum of the key-value state is the same after snapshot and restore, and changes when a value changes', async () => {
     await fc.assert(
       fc.asyncProperty(arbLog, async (log) => {
         const machine = applyAll(log)
@@ -68,7 +68,7 @@ describe('log time', () => {
     )
   })
 
-  it('the state checksum for long keys, long values and large indexes equals the one that older releases compute', () => {
+  it('the checksum of a key-value state with long keys, long values and large log indexes matches the checksum that older releases compute', () => {
     const machine = new KvStateMachine()
     let index = 2 ** 32 - 3
     const write = (key: string, value: string, changes: Partial<SetCommand> = {}): void => {
@@ -82,7 +82,7 @@ describe('log time', () => {
     expect(machine.digest()).toBe('8/2/1800000000000/2021570321')
   })
 
-  it('the state checksum equals the one computed by the release that predates multiple databases', () => {
+  it('the checksum of the key-value state matches the checksum computed by the older release that supported only one database', () => {
     const { machine, run } = machineAt()
     run(set('a', '1'), 1_000)
     run(set('b', '2'.repeat(300), { expiry: { inMs: 5_000 } }), 1_100)
@@ -91,7 +91,7 @@ describe('log time', () => {
     expect(machine.digest()).toBe('2/1/1300/2357232974')
   })
 
-  it('no expired key remains in the state, and volatileCount counts the keys with an expiry', () => {
+  it('after any sequence of commands, the key-value state holds no expired key and correctly counts the keys that have a TTL', () => {
     fc.assert(
       fc.property(arbLog, (log) => {
         const machine = applyAll(log)
@@ -107,7 +107,7 @@ describe('log time', () => {
 })
 
 describe('commands', () => {
-  it('SET honours its condition, and returns the previous value on request', () => {
+  it('a conditional SET writes only if the key is present, absent or unmodified as required, and SET can return the previous value', () => {
     const { machine, run } = machineAt()
     expect(run(set('k', '1', { condition: 'present' }), 1)).toBeNull()
     expect(run(set('k', '1', { condition: 'absent' }), 1)).toBe('OK')
@@ -130,7 +130,7 @@ describe('commands', () => {
     expect(machine.state.get('k')?.expireAt).toBe(Number.POSITIVE_INFINITY)
   })
 
-  it('an expiry of zero or in the past deletes the key immediately', () => {
+  it("setting a key's TTL to zero or its expiry time to the past deletes the key immediately", () => {
     for (const time of [{ inMs: 0 }, { inMs: -1 }, { atMs: 1_000 }, { atMs: 0 }]) {
       const { machine, run } = machineAt()
       run(set('k', '1'), 1_000)
@@ -151,7 +151,7 @@ describe('commands', () => {
     }
   })
 
-  it('Object.prototype property names are ordinary keys (H103)', () => {
+  it('the key-value store treats names such as __proto__ and constructor as ordinary keys (H103)', () => {
     const { machine, run } = machineAt()
     expect(machine.state.get('__proto__')).toBeNull()
     run(set('__proto__', '1'), 1)
@@ -162,7 +162,7 @@ describe('commands', () => {
 describe('many keys', () => {
   const entryOf = (context: { index: number; timestamp: number }) => ({ ...context, term: 1, version: 2 })
 
-  it('mass-expired keys disappear immediately, and their memory is freed over later event loop turns', async () => {
+  it('when 10,000 keys expire together, they disappear immediately and their memory is freed gradually over later event loop turns', async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 10_000; i++) run(set(`key-${i}`, 'v', { expiry: { atMs: 5_000 } }), 1_000)
     run(set('other', 'v'), 1_000)
@@ -203,7 +203,7 @@ describe('many keys', () => {
   })
 })
 
-it("stored values are copied, not views of the command's buffer (H96)", () => {
+it("the key-value state machine copies the values it stores, so overwriting a command's buffer does not change them (H96)", () => {
   const { machine, run } = machineAt()
   const log = Buffer.from('v'.repeat(2 * SHORT_VALUE_BYTES))
   const [short, long] = [log.subarray(0, SHORT_VALUE_BYTES), log.subarray(0, SHORT_VALUE_BYTES + 1)]
@@ -215,7 +215,7 @@ it("stored values are copied, not views of the command's buffer (H96)", () => {
 })
 
 describe('snapshot and restore', () => {
-  it('a snapshot round-trips values of every size in chunks of at most CHUNK_BYTES (H61)', async () => {
+  it('values of any size survive snapshot and restore, and no snapshot chunk exceeds the chunk size limit (H61)', async () => {
     const { machine, run } = machineAt()
     const sizes = [
       0,
@@ -239,7 +239,7 @@ describe('snapshot and restore', () => {
     for (const size of sizes) expect(textOf(restored.state.get(`of ${size}`)?.value) === valueOf(size)).toBe(true)
   })
 
-  it('restoring a snapshot at any index and applying the rest equals applying the whole log', async () => {
+  it('restoring a snapshot taken at any log index and applying the remaining entries gives the same state as applying the whole log', async () => {
     await fc.assert(
       fc.asyncProperty(arbLog, fc.nat(60), fc.integer({ min: 1, max: 700 }), async (log, at, chunkSize) => {
         const cut = Math.min(at, log.length)
@@ -269,7 +269,7 @@ describe('snapshot and restore', () => {
     expect(chunks.length).toBeGreaterThan(5)
   })
 
-  it('restore rejects a corrupt, truncated or overlong stream, and leaves the old state intact (H60)', async () => {
+  it('restoring a snapshot that is corrupt, truncated or followed by extra bytes fails, and leaves the previous state intact (H60)', async () => {
     const source = machineAt()
     for (let i = 0; i < 20; i++) source.run(set(`key-${i}`, `value-${i}`), 1_000)
     const content = await snapshotBytes(source.machine)

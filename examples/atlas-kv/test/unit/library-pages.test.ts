@@ -35,7 +35,7 @@ describe('docs/how-to/tune.md', () => {
   })
 
   it.each(rows.filter(({ option, flag }) => option !== '' && flag !== ''))(
-    '--$flag sets $option and no other node option',
+    'as the tuning guide says, the server flag --$flag sets the Raft node option $option and no other option',
     ({ option, flag }) => {
       const { placeholder = '' } = SETTINGS.find(({ name }) => name === flag) ?? {}
       const value = flag === 'election-timeout' ? '7s' : (VALUES.get(placeholder) ?? '')

@@ -31,7 +31,7 @@ class Output {
 const LINE = `${'x'.repeat(1023)}\n`
 
 describe('lineWriter', () => {
-  it('lineWriter buffers lines while output is stalled, drops other lines before warnings, and reports how many it dropped', () => {
+  it('while its output is stalled, the logger buffers lines, drops ordinary lines before dropping warnings, and reports how many were dropped', () => {
     const output = new Output()
     const write = lineWriter(output, ({ lines, warnings }) => `left ${lines}, ${warnings} of them warnings\n`)
     for (let line = 0; line < 300; line++) write(LINE, false)

@@ -19,7 +19,7 @@ it.each(['eth0', 'br-0a1b', 'enp3s0.100', '12'])(
   },
 )
 
-it('NodeClient dials with the zone id, and omits it from the Host header', async () => {
+it("an HTTP request to a node's IPv6 link-local address connects using the zone id, but omits the zone id from the Host header", async () => {
   const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const dial = vi
@@ -38,7 +38,7 @@ it('NodeClient dials with the zone id, and omits it from the Host header', async
   expect(dial.mock.calls[0]?.[0]).toMatchObject(target.address)
 })
 
-it("a link-local address matches a certificate's IP address, which has no zone id", () => {
+it('an IPv6 link-local address with a zone id matches a TLS certificate that lists the same IP address without a zone id', () => {
   const { checkServerIdentity } = tlsOptions({ ca: undefined, namesNodes: false, takesPlain: false }, target)
   const problem = (subjectaltname: string) => checkServerIdentity?.('', { subjectaltname } as PeerCertificate)
   expect(problem('IP Address:FE80:0:0:0:0:0:0:1')).toBeUndefined()

@@ -77,7 +77,7 @@ async function dump(
 }
 
 describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
-  it('log verify accepts the data directory or the log directory, and is repeatable', async () => {
+  it("'atlasctl log verify' accepts either the data directory or the Raft log directory, and gives the same result when run again", async () => {
     await write(store)
     for (const directory of [data, join(data, 'raft'), data]) {
       const { text, isHealthy } = await verifyLog(directory)
@@ -94,7 +94,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     }
   })
 
-  it('log verify and log dump refuse a log that is open', async () => {
+  it("'atlasctl log verify' and 'atlasctl log dump' refuse to read a Raft log that a running process has open", async () => {
     await write(store)
     const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
     await logStore.open()
@@ -104,7 +104,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     await logStore.close()
   })
 
-  it('log verify reports a compacted log without a snapshot as damaged', async () => {
+  it("'atlasctl log verify' reports a Raft log as damaged if the log was compacted but there is no snapshot", async () => {
     await write(store)
     const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
     await logStore.open()
@@ -146,7 +146,7 @@ it('log verify reports the file and byte offset of a corrupt entry', async () =>
   expect(failure).toContain(name)
 })
 
-it('log verify finds corruption in a segment that startup does not read', async () => {
+it("'atlasctl log verify' finds corruption in an older log segment file that a server would not read at startup", async () => {
   await write('wal', 1)
   const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
   await logStore.open()
@@ -177,7 +177,7 @@ it('log verify and log dump do not create a log where there is none', async () =
   expect(readdirSync(data, { recursive: true })).toEqual(['raft'])
 })
 
-it('log dump stops when its output is no longer read', async () => {
+it("'atlasctl log dump' stops early when nothing is reading its output any more", async () => {
   await write('wal', 1)
   const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
   await logStore.open()
@@ -193,7 +193,7 @@ it('log dump stops when its output is no longer read', async () => {
 describe('entryLine', () => {
   const shown = (what: KvCommand, values = false) => entryLine(command(9, what), values).replace(/^(\S+ ){5}/, '')
 
-  it('entryLine describes each kind of command', () => {
+  it("'atlasctl log dump' prints a readable description of each type of key-value command", () => {
     const expiring = { ...set('a', 'b'), condition: { index: 7 }, expiry: { inMs: 500 } } as KvCommand
     expect(shown(expiring)).toBe('set "a" (1 bytes) if at index 7 expiring in 500 ms')
     expect(shown({ type: 'increment', key: 'n', by: -2n })).toBe('increment "n" by -2')
@@ -210,13 +210,13 @@ describe('entryLine', () => {
     expect(shown({ type: 'setMany', pairs }, true)).toBe('set "a" "1"')
   })
 
-  it('entryLine escapes keys so that the output stays on one line', () => {
+  it("'atlasctl log dump' escapes special characters in keys so that each log entry stays on one line", () => {
     expect(shown(set('a\nb', ''))).toBe('set "a\\nb" (0 bytes)')
     expect(shown(set('\xff\x00', ''))).toBe('set 0xff00 (0 bytes)')
     expect(shown(set(Buffer.from('é').toString('latin1'), ''))).toBe('set "é" (0 bytes)')
   })
 
-  it("log dump decodes client session entries, and labels commands that are not Atlas KV's instead of failing", () => {
+  it("'atlasctl log dump' decodes client session entries, and prints a note instead of failing on another application's command", () => {
     const facts = { id: 'me', openedAt: 4 }
     const inner = kvCommandCodec.encode(set('a', 'b'))
     const step = encodeSessionEntry({ type: 'command', ...facts, sequence: 5, acknowledged: 4, command: inner })
@@ -229,7 +229,7 @@ describe('entryLine', () => {
   })
 })
 
-it('Progress prints the number of log entries processed every two seconds', () => {
+it("the progress reporter of atlasctl's log commands prints the number of entries processed only after two seconds have passed", () => {
   let now = 0
   const said: string[] = []
   const progress = new Progress(

@@ -25,7 +25,7 @@ it('one warning is logged when some members require a client password and anothe
   expect(lines).toEqual([expect.stringMatching(/^Clients need no password at b, and one at a: .* --requirepass-file$/)])
 })
 
-it('members that announce the same client address cause a warning only with --follower-writes=moved', () => {
+it('a warning about members that advertise the same client address is logged only when followers redirect writes (--follower-writes=moved)', () => {
   const all = ['a', 'b'].map((id) => member(id, { resp: 'proxy:6379' }))
   const forwarding = observed('forward')
   forwarding.see(...all)

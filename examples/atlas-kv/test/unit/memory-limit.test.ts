@@ -29,19 +29,19 @@ describe('DataCapacity', () => {
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
   })
 
-  it('the data counts as full when it reaches the separate heap limit, even if the total memory limit is not reached', () => {
+  it('the key-value store is full once its data reaches the JavaScript heap limit, even if the total memory limit is not reached', () => {
     const room = new DataCapacity({ allBytes: 1000, heapBytes: 100 }, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([true, 500])
   })
 
-  it('in-flight writes count towards the memory limit', async () => {
+  it("writes that are still in flight count towards the key-value store's memory limit", async () => {
     const room = new DataCapacity(own, () => used)
     await room.during(500, async () => expect(room.isFull).toBe(true))
     await expect(room.during(500, () => Promise.reject(new Error('lost')))).rejects.toThrow('lost')
     expect(room.isFull).toBe(false)
   })
 
-  it('a maxmemory of 0 means no limit, and the default is derived from the heap size', () => {
+  it('--maxmemory 0 disables the memory limit, and without the flag the limit is derived from the JavaScript heap size', () => {
     expect(limitsOfProcess(0)).toBe(NO_LIMITS)
     expect(new DataCapacity(NO_LIMITS, () => used).maxBytes).toBe(0)
     expect(limitsOfProcess(MIB).allBytes).toBe(MIB)
@@ -75,7 +75,7 @@ describe('a server whose memory is full', () => {
     await server.close()
   })
 
-  it('at the memory limit, commands that add data are rejected before being proposed, and others still work', async () => {
+  it('at the memory limit, commands that add data are rejected before reaching the Raft log, while reads and deletes still work', async () => {
     const before = node.calls.length
     for (const line of ['SET a b', 'APPEND k0 x', 'INCR n', 'MSET a b', 'COPY k0 a', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r'])
       expect(await client.exchange(`${line}\n`, '\r\n')).toBe(OOM)
@@ -89,11 +89,11 @@ describe('a server whose memory is full', () => {
     expect(await client.exchange('SET a b\n', '\r\n')).toBe('+OK\r\n')
   })
 
-  it('at the memory limit, a write pipelined after a command that frees memory succeeds', async () => {
+  it('when memory is full, a SET that follows FLUSHALL in the same pipeline succeeds', async () => {
     expect(await client.exchange('FLUSHALL\nSET a b\nSET b c\n', 'OK\r\n+OK\r\n+OK\r\n')).not.toContain('OOM')
   })
 
-  it('at the memory limit, a transaction that adds data is aborted', async () => {
+  it("at the server's memory limit, a MULTI/EXEC transaction that adds data is aborted", async () => {
     const answers = await client.exchange('MULTI\nDEL k0\nSET a b\nEXEC\nEXISTS k0\n', ':1\r\n')
     expect(answers).toContain('-EXECABORT')
   })

@@ -80,7 +80,7 @@ describe('GET /metrics', () => {
     expect((await read()).get('atlas_protocol_errors_total{node="n1"}')).toBe(1)
   })
 
-  it('/metrics counts transient command errors, but not invalid requests', async () => {
+  it('the command error counter in /metrics counts temporary server errors such as BUSY, but not errors caused by invalid requests', async () => {
     const errors = async () => {
       const counts = [...(await read())].filter(([name]) => name.startsWith('atlas_command_errors_total'))
       return Object.fromEntries(counts.map(([name, count]) => [/error="(\w+)"/.exec(name)?.[1], count]))

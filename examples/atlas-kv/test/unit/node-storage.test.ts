@@ -49,7 +49,7 @@ describe('the store of a node', () => {
     expect(readdirSync(join(directory, 'data', 'cluster'))).toHaveLength(nodes.length)
   })
 
-  it('existingStorage fails for a directory without a Raft log, instead of creating one', async () => {
+  it("opening a node's existing storage fails if the directory has no Raft log, and does not create a log", async () => {
     await expect(existingStorage(directory, 'DIR')).rejects.toThrow(/\(DIR\): no node has a log there/)
     await expect(existingStorage(join(directory, 'none'), 'DIR')).rejects.toThrow(/there is no such file or directory/)
     expect(readdirSync(directory)).toEqual([])

@@ -27,7 +27,7 @@ function command(line: string, address: string): OperatorCommand {
 }
 
 describe('atlasctl status', () => {
-  it('atlasctl status reports that the queried node is no longer a member', async () => {
+  it('atlasctl status reports an unhealthy result when the queried node has been removed from the cluster', async () => {
     const member = { id: 'node-2', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
     const nodes = [{ ...member, resp: null, replication: null, lag: null, lastContactMs: null }]
     const seen = { leader: null, term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
@@ -45,7 +45,7 @@ describe('atlasctl status', () => {
     [9_000, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
     [null, false, 'unhealthy: node-1 has had no recent contact and has not announced a client address'],
   ])(
-    'atlasctl status judges the health of a member without client ports by its last contact with the leader (%s ms ago)',
+    'if a member has no client port to query, atlasctl status infers its health from its last contact with the leader (%s ms ago)',
     async (lastContactMs, isWell, verdict) => {
       const member = { id: 'node-1', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
       const nodes = [{ ...member, resp: null, replication: 'replicate', lag: 0, lastContactMs }]
@@ -73,12 +73,15 @@ describe('atlasctl against a non-HTTP port', () => {
       '',
       /the connection was closed without an answer; is it the HTTP port of a node\?/,
     ],
-  ])('atlasctl asks for the HTTP port when the server %s', async (_name, bytes, reason) => {
-    const address = await listen(
-      createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(bytes))),
-    )
-    await expect(runOperatorCommand(command('members list', address))).rejects.toThrow(reason)
-  })
+  ])(
+    'atlasctl tells the user to specify the HTTP port when the server at the given address %s',
+    async (_name, bytes, reason) => {
+      const address = await listen(
+        createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(bytes))),
+      )
+      await expect(runOperatorCommand(command('members list', address))).rejects.toThrow(reason)
+    },
+  )
 })
 
 describe('atlasctl when nothing listens', () => {
@@ -127,7 +130,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([150_000])
   })
 
-  it('a membership change has a long timeout, and its error warns that the change may still happen', async () => {
+  it('atlasctl waits 150 seconds for a membership change, and its timeout error warns that the change may still take effect', async () => {
     const address = await hang()
     const limits = endLimits()
     const told = `no answer from ${address} within 150 seconds; the request may still take effect`
@@ -135,7 +138,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([150_000])
   })
 
-  it('doctor queries all given nodes concurrently, and lists them if none responds', async () => {
+  it('atlasctl doctor queries all given addresses concurrently, and lists the addresses in its error if none responds', async () => {
     const places = [await hang(), await hang()]
     const limits = endLimits()
     const told = `no answer from ${places.join(', ')}: is a node up there`
@@ -148,9 +151,12 @@ describe('interrupting atlasctl while it waits', () => {
   it.each([
     ['members add node-4 h:2', /^interrupted by SIGINT: the cluster is still adding node-4; .* members remove node-4 /],
     ['members remove node-4', /^interrupted by SIGINT: the request may still take effect: see .* status /],
-  ])('an interrupted atlasctl %s reports that the change may continue', async (line, told) => {
-    const abort = new AbortController()
-    const address = await httpNode(() => abort.abort(new Error('interrupted by SIGINT')))
-    await expect(runOperatorCommand(command(line, address), abort.signal)).rejects.toThrow(told)
-  })
+  ])(
+    "interrupting 'atlasctl %s' with SIGINT prints a warning that the membership change may still take effect",
+    async (line, told) => {
+      const abort = new AbortController()
+      const address = await httpNode(() => abort.abort(new Error('interrupted by SIGINT')))
+      await expect(runOperatorCommand(command(line, address), abort.signal)).rejects.toThrow(told)
+    },
+  )
 })

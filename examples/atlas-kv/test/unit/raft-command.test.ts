@@ -77,10 +77,13 @@ describe('RAFT', () => {
       'CLUSTERDOWN this node is not a member of the cluster (any more, or not yet); not applied',
     ],
     [new Error('secret'), 'ERR internal error; see the log of this node'],
-  ])('RAFT ADD maps %s to a RESP error', async (error, line) => {
-    node.adminErrors.push(...Array.from({ length: 100 }, () => error))
-    expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe(`-${line}\r\n`)
-  })
+  ])(
+    'when adding a member fails with %s, the RAFT ADD command returns the corresponding Redis error reply',
+    async (error, line) => {
+      node.adminErrors.push(...Array.from({ length: 100 }, () => error))
+      expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe(`-${line}\r\n`)
+    },
+  )
 
   it('RAFT ADD without a quorum returns CLUSTERDOWN and attempts no change', async () => {
     node.error = new RaftError('RAFT_TIMEOUT', 'late')
@@ -88,7 +91,7 @@ describe('RAFT', () => {
     expect(node.adminCalls).toEqual([])
   })
 
-  it('RAFT TRANSFER on a follower that cannot forward it names the leader', async () => {
+  it("when a follower cannot forward the RAFT TRANSFER command to the leader, the error reply gives the leader's id and address", async () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     expect(await runner.ask('RAFT', 'TRANSFER')).toBe(
@@ -109,7 +112,7 @@ describe('RAFT', () => {
     expect(await runner.ask('RAFT', 'HELP')).toContain('+ADD id host:port [LEARNER]\r\n')
   })
 
-  it('during a joint change, RAFT NODES and INFO show a leaving member with its address and replication state', async () => {
+  it('during a joint-consensus membership change, RAFT NODES and INFO show the address and replication state of a member being removed', async () => {
     const members = [{ id: 'node-1', address: 'h:1', suffrage: 'voter' as const }]
     const votersOutgoing = [...members, { id: 'node-2', address: 'h:2', suffrage: 'voter' as const }]
     const peers = [{ ...STATUS.peers[0], state: 'snapshot' as const, matchIndex: 0 }]

@@ -9,7 +9,7 @@ describe('raftErrorLine', () => {
     ['RAFT_NOT_LEADER', 'CLUSTERDOWN the leader changed; not applied, try again'],
     ['RAFT_NOT_MEMBER', 'CLUSTERDOWN this node is not a member of the cluster (any more, or not yet); not applied'],
     ['RAFT_OVERLOADED', 'BUSY proposal queue is full'],
-  ] as const)("raftErrorLine maps %s to '%s'", (code, line) => {
+  ] as const)("the Raft error %s is sent to Redis clients as '%s'", (code, line) => {
     expect(raftErrorLine(new RaftError(code, 'why'))).toBe(line)
   })
 })

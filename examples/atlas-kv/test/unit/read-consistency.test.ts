@@ -79,7 +79,7 @@ describe('the read consistency of a connection', () => {
     expect(node.readOptions).toEqual([{ consistency: 'linearizable' }])
   })
 
-  it("RAFT CONSISTENCY reports the connection's level, INFO the server's, and CLIENT INFO flags local reads", async () => {
+  it("RAFT CONSISTENCY returns the connection's read consistency level, while INFO shows the server's default level", async () => {
     await listen('lease')
     const asked = await exchange(
       'RAFT CONSISTENCY',

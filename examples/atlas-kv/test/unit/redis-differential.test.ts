@@ -18,7 +18,7 @@ describe.skipIf(!hasRedis)('comparison with redis-server', () => {
   })
   afterAll(() => server.stop())
 
-  it('every command that Redis also has is either tested against Redis or listed as excluded with a reason', async () => {
+  it('every command shared with Redis is either compared against a real redis-server in tests, or listed as excluded with a reason', async () => {
     const names = (reply: string): string[] => reply.split('\r\n').filter((line) => /^[a-z_]+$/.test(line))
     const command = ['COMMAND', 'LIST'].map((word) => Buffer.from(word))
     const theirs = new Set(names(await redis.send(command)))
@@ -29,26 +29,29 @@ describe.skipIf(!hasRedis)('comparison with redis-server', () => {
   it.each([
     ['sequence of commands', arbCommand],
     ['transaction', arbInTransactions],
-  ])('every random %s gets byte-identical replies from Atlas KV and Redis', async (_what, arbitrary) => {
-    let count = 0
-    await fc.assert(
-      fc.asyncProperty(fc.array(arbitrary, { minLength: 1, maxLength: 40 }), async (commands) => {
-        const runner = new CommandRunner()
-        runner.timestamp = Date.now()
-        const ask = (args: readonly Buffer[]): string | Promise<string> =>
-          args[0]?.toString() === 'RESET' ? '' : runner.run(args)
-        const comparison = new Comparison(ask, (args) => redis.send(args))
-        await comparison.begin()
-        for (const command of commands) {
-          const { replies, reason } = await comparison.send(command)
-          if (reason === null) expect(replies?.atlas, JSON.stringify(command)).toBe(replies?.redis)
-          count += 1
-        }
-      }),
-      { numRuns: 300 },
-    )
-    expect(count).toBeGreaterThan(1_000)
-  })
+  ])(
+    'Atlas KV and a real redis-server give byte-identical replies to each randomly generated %s',
+    async (_what, arbitrary) => {
+      let count = 0
+      await fc.assert(
+        fc.asyncProperty(fc.array(arbitrary, { minLength: 1, maxLength: 40 }), async (commands) => {
+          const runner = new CommandRunner()
+          runner.timestamp = Date.now()
+          const ask = (args: readonly Buffer[]): string | Promise<string> =>
+            args[0]?.toString() === 'RESET' ? '' : runner.run(args)
+          const comparison = new Comparison(ask, (args) => redis.send(args))
+          await comparison.begin()
+          for (const command of commands) {
+            const { replies, reason } = await comparison.send(command)
+            if (reason === null) expect(replies?.atlas, JSON.stringify(command)).toBe(replies?.redis)
+            count += 1
+          }
+        }),
+        { numRuns: 300 },
+      )
+      expect(count).toBeGreaterThan(1_000)
+    },
+  )
 
   it('KEYS and SCAN match the same keys as Redis for random patterns', async () => {
     const letters = fc.string({

@@ -36,7 +36,7 @@ describe('ReplyParser', () => {
     expect(() => new ReplyParser().push(Buffer.from(text))).toThrow(message)
   })
 
-  it('ReplyParser rejects excessive nesting, too many elements and an endless line', () => {
+  it('the Redis reply parser rejects a reply that is nested too deeply, has too many elements or contains an overlong line', () => {
     const push = (text: string) => () => new ReplyParser().push(Buffer.from(text))
     expect(push('*1\r\n'.repeat(100_000))).toThrow(/beyond/)
     expect(push(`${'*60000\r\n'.repeat(2)}${'+\r\n'.repeat(65_537)}`)).toThrow(/beyond/)

@@ -54,7 +54,7 @@ function send(
 describe('HTTP request bodies', () => {
   const chunked = { 'Transfer-Encoding': 'chunked' }
 
-  it('a POST without a body or Content-Length is accepted', async () => {
+  it('an HTTP POST to an admin route is accepted without a body or a Content-Length header', async () => {
     expect(await send('POST', '/admin/snapshot', {}, [])).toEqual([200, '{"index":7,"term":2}'])
     expect(await send('POST', '/admin/transfer', {}, [])).toEqual([200, '{"leader":"best"}'])
     expect(await send('POST', '/admin/transfer', { 'Content-Length': '0' }, [])).toEqual([200, '{"leader":"best"}'])

@@ -42,7 +42,7 @@ describe('connection commands', () => {
     expect(runner.send('GET', 'nothing')).toBe('$-1\r\n')
   })
 
-  it('without passwords, AUTH accepts any password for the default user and rejects one without a user name', () => {
+  it("with no password configured, 'AUTH default <password>' accepts any password, but AUTH without a user name returns an error", () => {
     const runner = new CommandRunner()
     expect(runner.send('AUTH', 'x')).toMatch(/^-ERR AUTH <password> called without any password configured/)
     expect(runner.send('AUTH', 'default', 'x')).toBe('+OK\r\n')
@@ -149,7 +149,7 @@ describe('INFO', () => {
 })
 
 describe('hashSlot', () => {
-  it("hashSlot matches Redis Cluster's slots, including hash tags", () => {
+  it('hashSlot maps keys to the same hash slots as Redis Cluster, including keys with {hash tags}', () => {
     expect(hashSlot('123456789')).toBe(12_739)
     expect(hashSlot('foo')).toBe(12_182)
     expect(hashSlot('{foo}bar')).toBe(12_182)

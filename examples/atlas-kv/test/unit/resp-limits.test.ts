@@ -37,7 +37,7 @@ describe('the RESP server', () => {
     await server.close()
   })
 
-  it('a long pipeline yields to the event loop between batches', async () => {
+  it('the server processes a long pipeline of Redis commands in batches, and yields to the event loop between batches', async () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const client = await connect()
@@ -88,7 +88,7 @@ describe('the RESP server', () => {
     expect(await client.exchange('CONFIG GET proto-max-bulk-len\n', `${commandBytes}\r\n`)).toContain('$7')
   })
 
-  it('a client that does not read its replies is disconnected after exactly STALLED_MS', async () => {
+  it('a client that stops reading its replies is disconnected exactly when the timeout for stalled clients expires', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     try {
       await listen()
@@ -113,14 +113,17 @@ describe('the RESP server', () => {
     [100, 23],
     [65_536, 10_000],
     [Number.POSITIVE_INFINITY, 10_000],
-  ])('maxclients is derived from an open file limit of %d', async (limit, most) => {
-    await listen({ descriptors: new ClientDescriptors({ logger: { warn: () => {} }, now: () => 0, limit }) })
-    const [one, other] = [await connect(), await connect()]
-    expect(await one.exchange('INFO clients\n', '\r\n')).toContain(`maxclients:${most}\r\n`)
-    expect(await other.exchange('CONFIG GET maxclients\n', '\r\n')).toContain(`\r\n${most}\r\n`)
-  })
+  ])(
+    'with a limit of %d open file descriptors, INFO and CONFIG GET report the maxclients value derived from that limit',
+    async (limit, most) => {
+      await listen({ descriptors: new ClientDescriptors({ logger: { warn: () => {} }, now: () => 0, limit }) })
+      const [one, other] = [await connect(), await connect()]
+      expect(await one.exchange('INFO clients\n', '\r\n')).toContain(`maxclients:${most}\r\n`)
+      expect(await other.exchange('CONFIG GET maxclients\n', '\r\n')).toContain(`\r\n${most}\r\n`)
+    },
+  )
 
-  it('every refused client is counted, even if there is no descriptor to send it the error', async () => {
+  it('every client refused at the connection limit is counted as rejected, even if no file descriptor is free for sending the error reply', async () => {
     let clock = 0
     const descriptors = new ClientDescriptors({ logger: { warn: () => {} }, now: () => clock, limit: 100 })
     await listen({ descriptors, now: () => 0 })
@@ -140,7 +143,7 @@ describe('the RESP server', () => {
     expect(descriptors.refusals).toEqual({ count: 30, sinceLastMs: 500 })
   })
 
-  it('at the connection limit, a new client evicts an idle client that has never sent anything', async () => {
+  it('at the connection limit, the server makes room for a new client by disconnecting an idle client that has never sent a command', async () => {
     let clock = 0
     await listen({ maxConnections: 2, now: () => clock })
     const [busy, silent] = [await connect(), await connect()]

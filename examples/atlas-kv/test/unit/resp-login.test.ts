@@ -164,7 +164,7 @@ it('a connection is closed when the password it authenticated with is revoked', 
   ops?.destroy()
 })
 
-it('at the connection limit, a new client evicts an unauthenticated client but not an authenticated one', async () => {
+it('at the connection limit, the server makes room for a new client by disconnecting an unauthenticated client, never a logged-in client', async () => {
   let clock = 0
   await listen(await accessOf({ password: 'secret' }), { maxConnections: 2, now: () => clock })
   const ask = async (line: string): Promise<string> => {

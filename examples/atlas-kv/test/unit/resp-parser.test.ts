@@ -51,7 +51,7 @@ describe('RespParser', () => {
     }
   })
 
-  it('RespParser.skipSimilar skips only commands that have the same name as the command just rejected', () => {
+  it("after rejecting a command, the Redis protocol parser's fast path skips only the following commands that have the same name", () => {
     const refusalOf = (name: Buffer): string | null => (name.toString('latin1') === 'SET' ? 'BUSY' : null)
     const arbArg = fc.constantFrom('SET', 'SET ', 'GET', '', 'x'.repeat(12), '\r\n', '$1')
     const arbArray = fc
@@ -127,7 +127,7 @@ describe('RespParser', () => {
     expect(() => parse(text)).toThrow(new ProtocolError(message, fault))
   })
 
-  it('RespParser accepts a command at each limit, and discards one over the limit without losing the next', () => {
+  it('the Redis protocol parser accepts a command exactly at each size limit, and discards a larger command without losing the next command', () => {
     const limits = { argumentCount: 3, bulkBytes: 4, argumentBytes: 6 + 3 * ARGUMENT_COST }
     const array = (...args: string[]): string => encode(args.map((arg) => Buffer.from(arg))).toString()
     const next = (...args: string[]): unknown => {
@@ -175,7 +175,7 @@ describe('RespParser', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(64 * 1024)
   })
 
-  it('RespParser copies each byte only a few times, however the input is chunked', () => {
+  it('the Redis protocol parser copies each input byte only a few times, even when the input arrives one byte at a time', () => {
     const value = Buffer.alloc(20_000, 'x')
     const commands = encode([Buffer.from('SET'), Buffer.from('a'), value])
     const copied = countCopies(() => {

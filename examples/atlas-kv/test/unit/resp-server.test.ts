@@ -42,7 +42,7 @@ describe('RespServer', () => {
     expect(reported).toEqual([])
   })
 
-  it('consecutive pipelined writes are batched into one log append and reads into one Raft read, with replies in order', async () => {
+  it('in a Redis pipeline, consecutive writes share one Raft log append, consecutive reads share one Raft read, and replies stay in order', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -70,7 +70,7 @@ describe('RespServer', () => {
     expect(await client.until((text) => text.endsWith('$1\r\n1\r\n'))).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('a pipelined command that needs a newer state machine version waits until that version is active, and keeps its order', async () => {
+  it('a pipelined command that requires a newer state machine version waits for the cluster to upgrade, and later commands wait behind it', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -79,7 +79,7 @@ describe('RespServer', () => {
     expect(await client.until((text) => /x\r\n$|-/.test(text))).toBe('+PONG\r\n:1\r\n$1\r\nx\r\n')
   })
 
-  it('commands that arrive while an earlier one is in flight are processed afterwards', async () => {
+  it('Redis commands that arrive while an earlier command on the same connection is running are processed after that command finishes', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -96,7 +96,7 @@ describe('RespServer', () => {
     expect(await client.exchange(' a\n', '\r\n1\r\n')).toBe('$1\r\n1\r\n')
   })
 
-  it('until the node is serving, data commands return LOADING but connection commands work', async () => {
+  it('while the server is still starting, Redis commands that access data return a LOADING error, but PING and INFO work', async () => {
     await listen()
     const client = await connect()
     expect(await client.exchange('GET a\nPING\n', 'PONG\r\n')).toMatch(/^-LOADING .*\r\n\+PONG\r\n$/)
@@ -116,17 +116,20 @@ describe('RespServer', () => {
     ],
     [new RaftError('RAFT_STOPPED', 'x', { outcome: 'unknown' }), /^-UNKNOWN .*outcome unknown\r\n$/],
     [new RaftError('RAFT_STORAGE', 'x'), /^-CLUSTERDOWN RAFT_STORAGE; not applied/],
-  ])('the reply to a write that fails with %s indicates its outcome (H36)', async (error, line) => {
-    await listen()
-    server.serve()
-    const client = await connect()
-    node.error = error
-    const reply = await client.exchange('SET a 1\n', '\r\n')
-    if (typeof line === 'string') expect(reply).toBe(line)
-    else expect(reply).toMatch(line)
-  })
+  ])(
+    'when a write fails with %s, the Redis error reply shows whether the write may have been applied (H36)',
+    async (error, line) => {
+      await listen()
+      server.serve()
+      const client = await connect()
+      node.error = error
+      const reply = await client.exchange('SET a 1\n', '\r\n')
+      if (typeof line === 'string') expect(reply).toBe(line)
+      else expect(reply).toMatch(line)
+    },
+  )
 
-  it('a follower rejects or redirects writes according to followerWrites, and still serves reads', async () => {
+  it('depending on --follower-writes, a follower rejects writes with READONLY or redirects them with MOVED, and still serves reads', async () => {
     await listen({ followerWrites: 'reject' })
     server.serve()
     node.isLeader = false
@@ -162,7 +165,7 @@ describe('RespServer', () => {
     expect(reply).toMatch(/^\+OK\r\n-ERR command of \d+ bytes is larger than the limit of 1048576\r\n\$1\r\n1\r\n$/)
   })
 
-  it('an oversized value is read and discarded, and the adjacent commands run exactly once', async () => {
+  it('a SET with an oversized value returns an error, and the commands before and after it in the pipeline run exactly once', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -172,7 +175,7 @@ describe('RespServer', () => {
     expect(reply).toMatch(/^:1\r\n-ERR argument of 5242880 bytes is larger than the limit of 1048576; .*\r\n:2\r\n\$-1/)
   })
 
-  it('a command can have as many arguments as fit in the size limit', async () => {
+  it('the server accepts a Redis command with 100,000 arguments as long as the command is within the size limit', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -200,7 +203,7 @@ describe('RespServer', () => {
     expect(node.machine.state.size).toBe(0)
   })
 
-  it('a client that half-closes still gets all its replies', async () => {
+  it('a Redis client that closes only the sending side of its connection still receives all its replies', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -208,7 +211,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('when a client closes its sending side, a WAIT without a timeout is aborted, but a WAIT with one still gets its reply', async () => {
+  it('when a client half-closes its connection, a pending WAIT with no timeout is aborted, but a WAIT with a timeout still gets its reply', async () => {
     await listen()
     server.serve()
     let open = (): void => {}
@@ -230,7 +233,7 @@ describe('RespServer', () => {
     expect(await clients[1]?.client.until(() => false)).toBe(':1\r\n')
   })
 
-  it('close() waits for an in-flight command and sends its reply', async () => {
+  it("shutting down the Redis protocol server waits for an in-flight command and sends that command's reply", async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -246,7 +249,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n')
   })
 
-  it('close() finishes a whole pipeline, however many batches it takes', async () => {
+  it('shutting down the Redis protocol server first answers every command of a received pipeline, even a pipeline that takes several batches', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -263,7 +266,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe(Array.from({ length: count }, (_, at) => `:${at + 1}\r\n`).join(''))
   })
 
-  it('the server pauses a client that does not read its replies, and resumes when it does (H93)', async () => {
+  it('the server stops processing commands from a client that is not reading its replies, and resumes once the client reads again (H93)', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -294,7 +297,7 @@ describe('RespServer', () => {
     expect(await other.exchange('GET n\n', '200\r\n')).toContain('200')
   })
 
-  it('a reply over the size limit is replaced by an error, and the connection continues', async () => {
+  it('a Redis reply larger than the size limit is replaced by an error, and the connection remains usable', async () => {
     await listen()
     server.serve()
     const size = 1024 * 1024 - 100
@@ -307,7 +310,7 @@ describe('RespServer', () => {
 })
 
 describe('Reader', () => {
-  it('Reader batches concurrent reads, and splits slow batches over several event loop turns', async () => {
+  it('concurrent client reads are batched into one Raft read, and a slow batch is split over several event loop turns', async () => {
     const node = new SingleNode()
     let time = 0
     const now = (): number => time

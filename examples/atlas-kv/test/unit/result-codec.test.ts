@@ -26,7 +26,7 @@ const single = fc.oneof(
 const result = fc.oneof(single, fc.array(fc.oneof(single, fc.array(fc.uint8Array()))))
 
 describe('kvResultCodec', () => {
-  it('every result round-trips through kvResultCodec with its type', () => {
+  it('every key-value command result keeps its value and type when encoded and decoded', () => {
     fc.assert(
       fc.property(result, (value) => {
         const decoded = kvResultCodec.decode(kvResultCodec.encode(value))

@@ -95,7 +95,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  "the image's default command runs a standalone server",
+  "the Docker image's default command runs a standalone server",
   async () => {
     const machine = new Machine({
       network,

@@ -181,7 +181,7 @@ it.runIf(hasMachines)(
 )
 
 it.runIf(hasMachines)(
-  "with the guide's TLS and password patch, pods become ready and refuse unauthenticated clients",
+  "with the security guide's Kubernetes patch for TLS and passwords applied, pods become ready and refuse unauthenticated clients",
   async () => {
     const guide = readFileSync(join(root, 'docs/how-to/secure-a-cluster.md'), 'utf8').split('**Kubernetes**')[1] ?? ''
     const patch: unknown = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')

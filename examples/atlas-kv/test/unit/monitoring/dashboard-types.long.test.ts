@@ -4,7 +4,7 @@ import ts from 'typescript'
 import { expect, it } from 'vitest'
 import { dashboards } from './files.js'
 
-it("the dashboards type-check against Grafana's types", () => {
+it("the bundled Grafana dashboard files conform to Grafana's TypeScript types", () => {
   const folder = fileURLToPath(new URL('.', import.meta.url))
   const head = "import type { DashboardFile } from './grafana-dashboard.js'\nexport const dashboard: DashboardFile = "
   const texts = new Map(

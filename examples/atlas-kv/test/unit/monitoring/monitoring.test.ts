@@ -43,7 +43,7 @@ describe('dashboards and alerts', () => {
     expect(asked).not.toEqual([])
   })
 
-  it('metricsIn extracts every metric name from a PromQL expression, including metrics that do not exist', () => {
+  it('the dashboard check extracts every metric name from a PromQL expression, including names of metrics that the server does not export', () => {
     const expression = 'sum by (job) (rate(raft_gone_total{node="n"}[5m])) / on(job) raft_state and up == bool 1'
     expect(metricsIn(expression)).toEqual(['raft_gone_total', 'raft_state', 'up'])
     expect(names.has('raft_gone_total')).toBe(false)
@@ -64,7 +64,7 @@ describe('docker-compose', () => {
   }
   const nodes = Object.keys(services).filter((name) => name.startsWith('helios-'))
 
-  it("Prometheus scrapes every compose node, and Grafana's data sources point to compose services", () => {
+  it("in the Docker Compose setup, Prometheus scrapes every node and Grafana's data sources point to services that exist", () => {
     const { scrape_configs: jobs } = parse(read('prometheus.yml')) as {
       scrape_configs: { job_name: string; static_configs: { targets: string[] }[] }[]
     }
@@ -79,7 +79,7 @@ describe('docker-compose', () => {
     for (const { url } of datasources) expect(services[new URL(url).hostname]?.profiles).toEqual(['monitoring'])
   })
 
-  it('the compose nodes send traces only with the monitoring profile', () => {
+  it("the Docker Compose nodes export OpenTelemetry traces only when the 'monitoring' profile is enabled", () => {
     for (const node of nodes) {
       const file = services[node]?.env_file ?? ''
       const given = (profile: string) => parseEnv(read(`../${file.replace('${COMPOSE_PROFILES:-alone}', profile)}`))
