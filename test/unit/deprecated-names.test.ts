@@ -109,7 +109,7 @@ describe('deprecated fields', () => {
     expect(finding).toMatchObject({ fix: expect.stringMatching(/./), mend: finding?.fix })
   })
 
-  it('diagnose recognizes another cluster in the status of an older release, which has only foundingId', () => {
+  it("diagnose() detects a node of another cluster from an older release's status, which has foundingId instead of bootstrapId", () => {
     const status = cluster.node.status()
     const { bootstrapId: _, ...older } = { ...status, id: 'b', role: 'follower' } satisfies RaftStatus
     const kindsWith = (other: RaftStatus) => diagnose([status, other]).map(({ kind }) => kind)
@@ -132,7 +132,7 @@ describe('deprecated fields', () => {
     ['prefer', 'rather'],
     ['avoid', 'seldom'],
   ] as const)(
-    "leadership '%s' is stored in member metadata as helios.leads = '%s', the form that older releases read",
+    "the leadership preference '%s' is stored in member metadata as helios.leads = '%s', the value that older releases understand",
     (leadership, stored) => {
       const metadata = withTags({ votes: 'may', leadership })
       expect(metadata).toEqual({ 'helios.votes': 'may', 'helios.leads': stored })

@@ -11,7 +11,7 @@ const DUE_AT = Date.parse('2030-01-01T12:00:00.000Z')
 afterEach(() => void vi.useRealTimers())
 
 it.each([0, 1, 999, 1_400, 59_999])(
-  'the croner example keys a run by its due time on a server that is %i ms late',
+  "the cron guide's croner example builds a run's deduplication key from the scheduled time, even if the timer fires %i ms late",
   async (lateMs) => {
     const [, program = ''] = /^(new Cron\(.*?)^```/ms.exec(guide) ?? []
     const keys: string[] = []

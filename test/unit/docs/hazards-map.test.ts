@@ -18,16 +18,16 @@ interface Row {
 describe('hazards map', () => {
   const rows = rowsOf(read(PAGE))
 
-  it('the hazards map has one row per hazard, in order', () => {
+  it("the documentation's table of known Raft hazards has exactly one row per hazard number, in ascending order", () => {
     const numbers = Array.from({ length: LAST_HAZARD }, (_, at) => at + 1)
     expect(rows.map(({ hazard }) => hazard)).toEqual(numbers)
   })
 
-  it('the hazards map names only files, functions and tests that exist', () => {
+  it("the documentation's table of known Raft hazards refers only to files, functions and tests that exist", () => {
     expect(rows.flatMap(problemsOf)).toEqual([])
   })
 
-  it('the hazards map has a row for every hazard that a source or test mentions', () => {
+  it("the documentation's table of known Raft hazards has a row for every hazard number cited in the sources or tests", () => {
     const known = new Set(rows.map(({ hazard }) => `H${hazard}`))
     const files = ['src', 'test'].flatMap((folder) => filesIn(folder, /\.(ts|txt|md)$/))
     const named = files.flatMap((file) => [...read(file).matchAll(/\bH\d+\b/g)].map(([hazard]) => ({ file, hazard })))
@@ -41,7 +41,7 @@ describe('hazards map checker', () => {
     return rowsOf(`| H1 a hazard | ${prevention} | ${proof} |`).flatMap(problemsOf)
   }
 
-  it('the hazards map checker accepts a row whose references exist', () => {
+  it('the docs check for the table of Raft hazards accepts a row whose cited files, functions and tests all exist', () => {
     const proof = '`paper/figure-2.test.ts` "1. replies false if term < currentTerm"; seeded bug `two-votes-a-term`'
     expect(complaints('`core/rules.ts` `RULES`, `isUpToDate`; all of `core/`', proof)).toEqual([])
   })
@@ -54,9 +54,12 @@ describe('hazards map checker', () => {
     ['', '`paper/figure-2.test.ts` "no such title"', 'H1: paper/figure-2.test.ts has no test "no such title"'],
     ['', '"a title"', 'H1: no file stands before "a title"'],
     ['', 'seeded bug `no-such-bug`', 'H1: the simulator knows no no-such-bug'],
-  ])('the hazards map checker reports the broken reference %s%s', (prevention, proof, complaint) => {
-    expect(complaints(prevention, proof)).toEqual([complaint])
-  })
+  ])(
+    'the docs check for the table of Raft hazards reports a row that cites code or a test that cannot be found: %s%s',
+    (prevention, proof, complaint) => {
+      expect(complaints(prevention, proof)).toEqual([complaint])
+    },
+  )
 })
 
 function rowsOf(page: string): readonly Row[] {

@@ -44,7 +44,7 @@ it.each([
   ['src/cluster/README.md', 'src/cluster'],
   ['src/testing/README.md', 'src/testing'],
   ['test/tools/README.md', 'test/tools/src'],
-])('%s has a table row for each folder of %s', (page, tree) => {
+])('the overview page %s has a table row for each subfolder of %s', (page, tree) => {
   const folders = readdirSync(join(root, tree), { withFileTypes: true }).filter((each) => each.isDirectory())
   const missing = folders.filter(({ name }) => !read(page).includes(`\n| \`${name}\` |`))
   expect(missing.map(({ name }) => name)).toEqual([])
@@ -72,12 +72,12 @@ describe('reference pages', () => {
     ['options.md', 'src/transports/tcp/security/credential-options.ts', 'TcpTlsOptions'],
     ['options.md', 'src/transports/memory/links.ts', 'MemoryNetworkOptions'],
     ['events-and-status.md', 'src/node/driver/node-events.ts', 'RaftNodeEvents'],
-  ])('%s has a row for each field of %s %s', (page, file, name) => {
+  ])('the reference page %s has a row for each field of the type declared in %s as %s', (page, file, name) => {
     const rows = rowsOf(`docs/reference/${page}`)
     expect(fieldsOf(file, name).filter((field) => !rows.includes(field))).toEqual([])
   })
 
-  it('find-what-is-wrong.md has a row for each kind of finding', () => {
+  it('the guide find-what-is-wrong.md has a row for each kind of problem that diagnose() can report', () => {
     const source = read('src/node/diagnosis/finding.ts')
     const union = source.slice(source.indexOf('readonly kind:'), source.indexOf('readonly severity:'))
     const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')

@@ -6,7 +6,7 @@ import { read } from './references.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../scripts/verify.mjs', import.meta.url))
 
-it('`npm run verify` runs the command of every README guarantee, and each command exists', () => {
+it('`npm run verify` lists exactly the commands that the README cites as proof of its guarantees, and each is a script in package.json', () => {
   const listed = execFileSync(process.execPath, [PROGRAM, '--list'], { encoding: 'utf8' }).trimEnd().split('\n')
   const [, section = ''] = read('README.md').split('## What you can rely on\n')
   const commands = [...(section.split('\n## ')[0] ?? '').matchAll(/\| `(npm run (\S+)[^`]*)` \|$/gm)]

@@ -21,11 +21,11 @@ describe('source quotes in the docs', () => {
     )
   })
 
-  it('the docs contain source quotes to check', () => {
+  it('the docs check for quoted source code finds more than five quotes, so it cannot pass by checking nothing', () => {
     expect(pages.flatMap((page) => quotesOf(read(page))).length).toBeGreaterThan(5)
   })
 
-  it('sourceOf extracts a whole function or object member, and throws for an unknown name', () => {
+  it("the docs check's sourceOf helper extracts a named function or object member from a source file, and throws for an unknown name", () => {
     expect(sourceOf('src/core/rules.ts', 'hasVoteFor')).toBe(
       'hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean {\n  return votedFor === null || votedFor === candidate\n}\n',
     )

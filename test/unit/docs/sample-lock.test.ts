@@ -45,7 +45,7 @@ describe('Locks', () => {
   )
   void testStateMachine(() => new Locks(), { command, numRuns: 50 }, test)
 
-  it('the sample Locks grants a free lock to one owner until it expires, with the entry index as token', () => {
+  it('the lock code sample in the docs grants a free lock to one owner until it expires, and uses the log index as the fencing token', () => {
     const { at } = locks()
     expect(at(START, acquire('ann'))).toEqual({ type: 'held', token: 1, untilMs: START + 100 })
     const taken = { type: 'taken', owner: 'ann', untilMs: START + 100 }
@@ -54,7 +54,7 @@ describe('Locks', () => {
     expect(at(START + 100, acquire('bob'))).toEqual({ type: 'held', token: 4, untilMs: START + 200 })
   })
 
-  it('the sample Locks renews with the same token, and only while the lock is held', () => {
+  it('the lock code sample in the docs keeps the same fencing token when a lock is renewed, and refuses to renew an expired lock', () => {
     const { at } = locks()
     at(START, acquire('ann'))
     expect(at(START + 99, renew(1))).toEqual({ type: 'held', token: 1, untilMs: START + 199 })
@@ -64,7 +64,7 @@ describe('Locks', () => {
     expect(at(START + 199, renew(1))).toEqual({ type: 'lost' })
   })
 
-  it('the sample Locks lets only the current holder release a lock', () => {
+  it('the lock code sample in the docs lets only the current holder release a lock', () => {
     const { at } = locks()
     at(START, acquire('ann'))
     at(START + 100, acquire('bob'))
@@ -74,7 +74,7 @@ describe('Locks', () => {
     expect(at(START + 101, acquire('ann'))).toMatchObject({ type: 'held', token: 6 })
   })
 
-  it('the sample Locks holds at most MAX_LOCKS locks, and evicts expired ones', () => {
+  it('the lock code sample in the docs stores at most MAX_LOCKS locks, and evicts expired locks to free up space', () => {
     const { at, machine } = locks()
     const answers = Array.from({ length: MAX_LOCKS }, (_, n) =>
       at(START + (n === 0 ? 0 : 1), acquire('ann', String(n))),

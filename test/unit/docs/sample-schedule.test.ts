@@ -45,7 +45,7 @@ describe('Schedule', () => {
   )
   void testStateMachine(() => new Schedule(), { command, numRuns: 50 }, test)
 
-  it('the sample Schedule begins each run only once', () => {
+  it('the scheduler code sample in the docs refuses to start the same run of a job twice', () => {
     const schedule = withJob()
     expect(at(schedule, START + 100, begin(1))).toBe('done')
     expect(at(schedule, START + 100, begin(1))).toBe('refused')
@@ -53,7 +53,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ begun: 1 })
   })
 
-  it('the sample Schedule begins only the next run number, and only when it is due by log time', () => {
+  it("the scheduler code sample in the docs starts a job's runs only in sequence, and only once the log entry's timestamp reaches the due time", () => {
     const schedule = withJob()
     expect(at(schedule, START + 99, begin(1))).toBe('refused')
     expect(at(schedule, START + 100, begin(2))).toBe('refused')
@@ -62,7 +62,7 @@ describe('Schedule', () => {
     expect(at(schedule, START + 200, begin(2))).toBe('done')
   })
 
-  it('the sample Schedule skips the runs that were missed while there was no leader', () => {
+  it('the scheduler code sample in the docs skips missed runs when a job starts several periods late', () => {
     const schedule = withJob()
     expect(at(schedule, START + 350, begin(1))).toBe('done')
     expect(schedule.jobs.get('mail')).toMatchObject({ dueAt: START + 400 })
@@ -70,7 +70,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ dueAt: START + 600 })
   })
 
-  it('the sample Schedule starts the next run although the previous one never ended, and rejects a late end of the old run', () => {
+  it("the scheduler code sample in the docs starts a job's next run even if the previous run never finished, and rejects the old run's late completion", () => {
     const schedule = withJob()
     at(schedule, START + 100, begin(1))
     at(schedule, START + 200, begin(2))
@@ -80,7 +80,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ begun: 2, ended: 1, isOpen: false })
   })
 
-  it('the sample Schedule rejects a duplicate job, a zero period, and jobs beyond MAX_JOBS', () => {
+  it('the scheduler code sample in the docs rejects a duplicate job, a job with a zero interval, and jobs beyond MAX_JOBS', () => {
     const schedule = withJob()
     expect(at(schedule, START, { type: 'add', job: 'mail', everyMs: 5 })).toBe('refused')
     expect(at(schedule, START, { type: 'add', job: 'never', everyMs: 0 })).toBe('refused')

@@ -6,7 +6,7 @@ describe('security guarantees', () => {
   const [, promises = ''] = read('docs/reference/security.md').split('\n## Promises')
   const rows = [...promises.matchAll(/^\| (?!-|promise)(.+) \| ([^|]+) \|$/gm)]
 
-  it('the tests named in security.md exist', () => {
+  it('every test that security.md cites as proof of a guarantee exists', () => {
     const checkName = (name: string) => `${name} is no file of tests`
     const complaints = rows.flatMap(([, promise, proof = '']) =>
       brokenReferencesIn(proof, checkName).map((complaint) => `${promise}: ${complaint}`),
@@ -19,7 +19,7 @@ describe('security guarantees', () => {
     expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 
-  it('brokenReferencesIn with isExact rejects a partial test title', () => {
+  it("in exact mode, the docs check for broken references reports a citation that gives only part of a test's title", () => {
     const cell =
       '`unit/docs/troubles.test.ts` "every failure", "every failure in troubles.md names a test or a seeded bug"'
     const complaint = 'unit/docs/troubles.test.ts has no test "every failure"'

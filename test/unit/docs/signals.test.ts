@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { read } from './references.js'
 import { pages, locationOf } from './pages.js'
 
-it('every documented program that opens a networked cluster sets the signals option', () => {
+it('every docs example that opens a cluster over the network passes the `signals` option, so that it closes cleanly on a process signal', () => {
   const calls = pages.flatMap((page) =>
     [...read(page).matchAll(/openCluster\(\{\n[^]*?\n\}\)/g)].map(([call]) => ({ page, call })),
   )

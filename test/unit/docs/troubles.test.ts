@@ -5,7 +5,7 @@ import { brokenReferencesIn, isSimulatorName, read } from './references.js'
 describe('troubles.md', () => {
   const rows = [...read('docs/reference/troubles.md').matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]
 
-  it('the tests named in troubles.md exist', () => {
+  it('every test cited in troubles.md, the page on failure modes, exists', () => {
     const complaints = rows.flatMap(([, trouble, proof = '']) => {
       const checkName = (name: string) => (isSimulatorName(name) ? null : `the simulator knows no ${name}`)
       return brokenReferencesIn(proof, checkName).map((complaint) => `${trouble}: ${complaint}`)
@@ -13,7 +13,7 @@ describe('troubles.md', () => {
     expect(complaints).toEqual([])
   })
 
-  it('every failure in troubles.md names a test or a seeded bug', () => {
+  it('every failure mode listed in troubles.md cites a test, or a bug deliberately injected in the simulator, as evidence', () => {
     expect(rows.length).toBeGreaterThan(25)
     expect(
       rows.filter(([, , proof = '']) => !/\.test\.ts`|seeded bug/.test(proof)).map(([, trouble]) => trouble),

@@ -20,7 +20,7 @@ it('the troubleshooting guide has a section for each common symptom', () => {
   ])
 })
 
-it('the troubleshooting guide lists exactly the known findings, each with its signs and a fix', () => {
+it('the troubleshooting guide lists exactly the kinds of problem that the diagnostic tools report, each with its symptoms and a fix', () => {
   // The last two are reported by atlasctl only.
   const known = [...kinds, 'unanswered', 'crowded'].map((kind) => `\`${kind}\``)
   const rows = rowsOf(byCause)
@@ -28,7 +28,7 @@ it('the troubleshooting guide lists exactly the known findings, each with its si
   expect(rows.filter((row) => row.length !== 3 || row.some((cell) => cell.trim() === ''))).toEqual([])
 })
 
-it('each symptom in the troubleshooting guide refers to findings that exist', () => {
+it('the symptom sections of the troubleshooting guide refer only to kinds of problem that diagnose() can report', () => {
   const sections = bySymptom.split(/^### /m).slice(1)
   const findings = sections.map((section) => /^Findings: (.+)\.$/m.exec(section)?.[1]?.replaceAll('`', '').split(', '))
   expect(findings.flatMap((named) => named ?? []).filter((kind) => !kinds.includes(kind))).toEqual([])

@@ -28,7 +28,7 @@ class Call extends PendingCall<void> {
 }
 
 describe('PendingCalls', () => {
-  test('PendingCalls times out MAX_PENDING_PROPOSALS calls that share one deadline (H108)', async () => {
+  test('the maximum number of pending calls (MAX_PENDING_PROPOSALS) all time out when they share the same deadline (H108)', async () => {
     const clock = new TestClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     let ended = 0
@@ -59,7 +59,7 @@ describe('responses queued behind a stalled disk write', () => {
   }
 
   test.each([-1, 0, 1])(
-    'LogWriter holds at most MAX_WAITING_RESPONSES responses for a write, and drops the rest (that limit plus %d) (H87)',
+    'LogWriter queues at most MAX_WAITING_RESPONSES responses behind a stalled disk write and drops the excess (tested at the limit plus %d) (H87)',
     async (beside) => {
       const count = MAX_WAITING_RESPONSES + beside
       expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_RESPONSES))
@@ -68,7 +68,7 @@ describe('responses queued behind a stalled disk write', () => {
 })
 
 describe('probes to a peer during a stalled log read', () => {
-  test('identical probes to a peer that queue up during a stalled log read are sent as one when the read completes (H87)', async () => {
+  test('identical empty AppendEntries probes that pile up for a peer during a stalled log read are merged into a single message (H87)', async () => {
     const { outbound, store, sent } = await outboundOf20()
     let read: (() => void) | undefined
     store.read = () => new Promise((resolve) => (read = () => resolve([store.entries[0] as LogEntry])))
@@ -87,7 +87,7 @@ describe('unapplied entries on a leader', () => {
       return { index: first + at, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(0) }
     })
 
-  test('LogBudget admits no more proposals at MAX_UNAPPLIED_ENTRIES unapplied entries, even if they are all empty (H33)', () => {
+  test("a leader's backpressure accounting admits no more proposals once MAX_UNAPPLIED_ENTRIES entries await apply, even if all are empty (H33)", () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     const first = 1_000
     budget.append(empty(first, first + MAX_UNAPPLIED_ENTRIES - 2))
@@ -104,7 +104,7 @@ describe('unapplied entries on a leader', () => {
     expect(budget.isHalfFree(true)).toBe(true)
   })
 
-  test('AppendedCalls releases every call whose entries are applied, even across leadership changes', async () => {
+  test('a node stops tracking an appended proposal once its log entries are applied, even if leadership changed in between', async () => {
     const calls = new PendingCalls(new TestClock(), NODE_RULES)
     const owner: ProposalOwner = {
       runtime: new FakeRuntime(),
@@ -152,7 +152,7 @@ describe('origins of forwarded proposals', () => {
     expect(leader.take('proposeResponse')).toHaveLength(1)
   })
 
-  test('H115: to admit a member to its full table of forwarding nodes, a leader evicts the node that left the cluster first', () => {
+  test("H115: when the leader's deduplication table for forwarded proposals is full, a new member evicts the node that left the cluster earliest", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     const isAnswered = (from: string): boolean => {

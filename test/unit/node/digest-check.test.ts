@@ -35,7 +35,7 @@ async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {})
 }
 
 describe('state divergence', () => {
-  it('a diverged node that restarts with a correct state keeps running, and no divergence is reported after it is removed', async () => {
+  it('a node whose state had diverged stays up after restarting with a correct state machine, and its later removal triggers no new divergence report', async () => {
     const { machines, diverged, wrong } = await start({ onDivergence: 'stop', logger: consoleLogger('silent') })
     ;(machines.get(wrong) as DigestAdder).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))

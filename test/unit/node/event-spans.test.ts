@@ -81,7 +81,7 @@ describe('a traced node', () => {
     await cluster.stop()
   })
 
-  test('with perMessage, tracing records a span from each request to its response', async () => {
+  test('with the perMessage tracing option, a span is recorded from each Raft request message to its response', async () => {
     const { cluster, tree } = traced({}, true)
     await cluster.start()
     const written = cluster.followers[0]?.propose(bytes(1))

@@ -108,7 +108,7 @@ describe.each(Object.keys(KINDS))('stopping %s', (kind) => {
     expect(errors.every(({ code, outcome }) => code === 'RAFT_STOPPED' && outcome === 'rejected')).toBe(true)
   })
 
-  test('a second stop() joins the first and does not cut it short', async () => {
+  test('calling stop() again with a zero timeout does not abort the proposal that the first, graceful stop() is waiting for', async () => {
     const node = await KINDS[kind]!()
     const call = node.propose(bytes(1))
     const stops = [node.stop(), node.stop({ transferMs: 0 })]
@@ -144,7 +144,7 @@ describe('stop()', () => {
     expect(anyNode().isLeader).toBe(true)
   })
 
-  test("calls still waiting for a leader when stop() reaches transferMs fail as 'rejected', with the cause in the message", async () => {
+  test("a proposal still waiting for a leader when stop()'s grace period (transferMs) ends fails as 'rejected', and the error says that no leader is known", async () => {
     const { leader, followers } = await begin()
     const [node, other] = followers
     await Promise.all([leader, other!].map((each) => each.stop({ transferMs: 0 })))

@@ -68,7 +68,7 @@ describe('instrumentation', () => {
 })
 
 describe('a flight recorder in a node', () => {
-  test("flight recordings of three nodes that lose their leader replay to each node's final status", async () => {
+  test("replaying each node's recorded inputs (its flight recording) after a leader failure reproduces that node's final status", async () => {
     const recorders = new Map(['a', 'b', 'c'].map((id) => [id, flightRecorder()]))
     const perNode = Object.fromEntries([...recorders].map(([id, recorder]) => [id, { instrumentation: [recorder] }]))
     const cluster = await new TestCluster({ perNode }).start()

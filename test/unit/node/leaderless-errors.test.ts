@@ -27,7 +27,7 @@ it('RAFT_NO_LEADER from a proposal, read, session or backup includes the explana
   expect(said).toMatch(/^No leader is known: this node asks whether it could win/)
 })
 
-it('errors on an isolated learner name the unreachable voters, even for a queued session call', async () => {
+it('when calls time out on an isolated learner, each error names the unreachable voters, even for a session command that was still queued', async () => {
   cluster = await new TestCluster().start()
   const node = cluster.node('c')
   await cluster.settled(cluster.leader.demote('c'))

@@ -25,7 +25,7 @@ function watch(): string[] {
 }
 
 describe('onLeadership', () => {
-  it('a leadership task starts once all earlier commits are applied, and ends when leadership is lost', async () => {
+  it('an onLeadership task starts once the new leader has applied all previously committed entries, and ends when leadership is lost', async () => {
     cluster = new TestCluster()
     const seen = watch()
     await cluster.start()
@@ -39,7 +39,7 @@ describe('onLeadership', () => {
     expect(seen.slice(1).sort()).toEqual([`${heir!.id} begins ${term + 1} at 7`, `${leader.id} ends ${term}`].sort())
   })
 
-  it('onLeadership on the current leader starts the task once, and unregistering does not abort a finished task', async () => {
+  it('a task registered with onLeadership on the current leader runs once, and unregistering the finished task does not abort its signal', async () => {
     cluster = await new TestCluster().start()
     const seen: Leadership[] = []
     const end = cluster.leader.onLeadership((leadership) => void seen.push(leadership))

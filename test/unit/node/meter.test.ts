@@ -36,7 +36,7 @@ describe('node metrics', () => {
     await cluster.stop()
   })
 
-  test('a node times each log write, and samples one of several concurrent proposals', async () => {
+  test("a node's metrics record the duration of each log write, but the latency of only one of several concurrent proposals", async () => {
     const { told, instrumentation } = listener()
     const { node, clock, logStore } = createSingleVoter({ instrumentation })
     await node.start()
@@ -98,7 +98,7 @@ describe('node metrics', () => {
     await node.stop()
   })
 
-  test('a node reports the reads of one turn as one count per consistency level', async () => {
+  test('reads made in the same event loop turn are added to the raft_reads_total metric in one increment per consistency level', async () => {
     const { told, instrumentation } = listener()
     const { node, clock } = createSingleVoter({ instrumentation })
     await node.start()

@@ -92,7 +92,7 @@ describe('a member whose address has changed', () => {
 })
 
 describe('all members change their addresses', () => {
-  it('members that have all moved reconnect even if the transport tries one address and never replies on an inbound connection', async () => {
+  it('a cluster recovers after all members change address, even if the transport dials only one address per peer and never replies over inbound connections', async () => {
     const ids = ['a', 'b', 'c']
     const addresses = Object.fromEntries(ids.map((id) => [id, `${id}:2`]))
     const connected = new Set<string>()

@@ -78,7 +78,7 @@ describe('elections', () => {
 })
 
 describe('the leader event', () => {
-  test('the leader event reports a leader even if the next message in the same turn deposes it', async () => {
+  test("a node emits the 'leader' event for a new leader even if a higher term arrives in the same event loop turn and deposes that leader", async () => {
     cluster = new TestCluster()
     cluster.store('a').hardState = { currentTerm: 1, votedFor: 'c' }
     const node = cluster.node('a')

@@ -90,7 +90,7 @@ describe('lease reads', () => {
     expect(stored(cluster.leader.id)).toEqual([])
   })
 
-  test('a restarted node does not vote for the duration of its longest lease promise (H69)', async () => {
+  test('restarted followers elect no new leader until the longest leader lease that they had agreed to honor has run out (H69)', async () => {
     await begin({ options: { electionTimeoutMs: 600, heartbeatIntervalMs: 150 } })
     const { leader } = cluster
     const [one, other] = cluster.followers.map(({ id }) => id)

@@ -265,7 +265,7 @@ describe('ready', () => {
 })
 
 describe('waitFor', () => {
-  test('waitFor checks its predicate after each change and resolves with the first matching status', async () => {
+  test("node.waitFor() re-evaluates its predicate as the node's status changes, and resolves with the first status that matches", async () => {
     await begin()
     const [follower] = cluster.followers
     const target = cluster.leader.status().lastApplied + 3

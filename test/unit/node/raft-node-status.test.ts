@@ -79,7 +79,7 @@ describe('status', () => {
     ['b', 'old'],
     ['e', 'new'],
   ])(
-    "in a joint configuration, faultTolerance is the lower of the old and new voters' values ('%s' of the %s voters is down)",
+    "during joint consensus, status().faultTolerance is the minimum over the old and new voter sets (node '%s', one of the %s voters, is down)",
     async (away) => {
       const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
       const withVotes = (voters: string): readonly MemberSpec[] =>
@@ -168,7 +168,7 @@ describe('late timers', () => {
 })
 
 describe('a follower at limits.uncommittedBytes', () => {
-  test('a follower at limits.uncommittedBytes still accepts the entries that a new leader needs to commit the earlier ones', async () => {
+  test('a follower that has reached limits.uncommittedBytes still accepts the entries that a new leader needs in order to commit earlier entries', async () => {
     const limits = { limits: { uncommittedBytes: 20, commandBytes: 10 }, electionTimeoutMs: 600 }
     const { leader, network, clock } = await begin({ perNode: { a: limits, b: limits } })
     expect(leader.id).toBe('c')

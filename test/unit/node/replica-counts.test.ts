@@ -6,7 +6,7 @@ let cluster: TestCluster
 afterEach(async () => cluster?.stop())
 
 describe('replicas', () => {
-  it('replicas resolves once the requested number of voters have the entry durably, on leader and follower', async () => {
+  it('node.replicas() resolves once the requested number of voters have persisted the given entry, whether called on the leader or a follower', async () => {
     cluster = await new TestCluster().start()
     for (const node of [cluster.leader, cluster.followers[0]!]) {
       const { index } = await cluster.settled(node.propose(bytes(1)))
@@ -27,7 +27,7 @@ describe('replicas', () => {
     }
   })
 
-  it('replicas waits for a slow voter and does not count entries that are only in memory', async () => {
+  it('node.replicas(), which counts the voters that have an entry, waits for a voter with a slow disk instead of counting its unpersisted copy', async () => {
     cluster = await new TestCluster().start()
     const [slow] = cluster.followers
     const store = cluster.store(slow!.id)
@@ -42,7 +42,7 @@ describe('replicas', () => {
     expect(await cluster.settled(counted)).toBe(3)
   })
 
-  it('replicas retries when its request or the response is lost', async () => {
+  it('node.replicas(), which counts the voters that have an entry, retries when its request to the leader or the response is lost', async () => {
     cluster = await new TestCluster().start()
     const [follower] = cluster.followers
     const { index } = await cluster.settled(follower!.propose(bytes(1)))
@@ -54,7 +54,7 @@ describe('replicas', () => {
     expect(lost.replicasResponse).toBeGreaterThan(1)
   })
 
-  it('replicas resolves to 0 without a leader, and rejects on abort, stop or invalid arguments', async () => {
+  it('node.replicas(), which counts the voters that have an entry, returns 0 without a leader, and rejects on abort, stop or invalid arguments', async () => {
     cluster = await new TestCluster().start()
     const [follower] = cluster.followers
     cluster.network.isolate(follower!.id)

@@ -103,18 +103,21 @@ describe('PendingCall', () => {
     [[2, 1], '03'],
     [[0, 3, 1], '2'],
     [[3, 2, 1, 0], ''],
-  ])('after calls %j have settled, the remaining calls time out in creation order', async (settled, left) => {
-    const clock = new TestClock(0)
-    const calls = new PendingCalls(clock, NODE_RULES)
-    const made = Array.from({ length: 4 }, () => new Call(calls, { signal: undefined, timeoutMs: 100 }))
-    let ended = ''
-    for (const [number, { promise }] of made.entries()) promise.catch(() => (ended += number))
-    for (const number of settled) made[number]?.resolve('done')
-    expect(calls.hasAwaited).toBe(left !== '')
-    await clock.run(110)
-    expect(ended).toBe(left)
-    expect(calls.hasAwaited).toBe(false)
-  })
+  ])(
+    'after the pending calls numbered %j have resolved, the remaining calls time out in the order in which they were created',
+    async (settled, left) => {
+      const clock = new TestClock(0)
+      const calls = new PendingCalls(clock, NODE_RULES)
+      const made = Array.from({ length: 4 }, () => new Call(calls, { signal: undefined, timeoutMs: 100 }))
+      let ended = ''
+      for (const [number, { promise }] of made.entries()) promise.catch(() => (ended += number))
+      for (const number of settled) made[number]?.resolve('done')
+      expect(calls.hasAwaited).toBe(left !== '')
+      await clock.run(110)
+      expect(ended).toBe(left)
+      expect(calls.hasAwaited).toBe(false)
+    },
+  )
 
   test('PendingCalls uses a single timer for all deadlines', () => {
     const clock = new TestClock()
@@ -129,7 +132,7 @@ describe('PendingCall', () => {
 })
 
 test.each(['no leader was known', 'no leader was known.'])(
-  'endText appends the stop reason to %j with exactly one full stop between them',
+  "when a node stops, the reason is appended to a pending call's error message %j with exactly one period in between",
   (text) => {
     const told = endText(text, 'stopped', new Error('the disk is gone'))
     expect(told).toBe('no leader was known. Why the node stopped: the disk is gone')

@@ -122,7 +122,7 @@ const BROKEN: readonly Broken[] = [
 ]
 
 test.each(BROKEN)(
-  'diagnose identifies the fault "%s" and reports the cause: %s',
+  'diagnose() on a cluster with the fault "%s" reports the cause: %s',
   async (_trouble, cause, kind, findings) => {
     const [finding, ...rest] = await findings()
     expect(finding).toMatchObject({ kind, cause })

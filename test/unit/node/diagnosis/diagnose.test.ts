@@ -6,7 +6,7 @@ import { startCluster, stopAllClusters, findingsOf, nodesOf } from './clusters.j
 
 afterEach(stopAllClusters)
 
-test('diagnose finds nothing in a healthy cluster, given any subset of its statuses or none', async () => {
+test('diagnose() reports no problems for a healthy cluster, whether it is given the statuses of all nodes, some nodes or no node', async () => {
   const cluster = await startCluster()
   await cluster.clock.run(1_000)
   const [a, b, c] = nodesOf(cluster) as [TestNode, TestNode, TestNode]
@@ -46,7 +46,7 @@ test('diagnose also reports unreachable outgoing voters in a joint configuration
   ])
 })
 
-test('given only two statuses, diagnose reports clock skew without blaming either node', async () => {
+test('given the statuses of only two nodes, diagnose() reports their clock skew without saying which clock is wrong', async () => {
   const cluster = await startCluster()
   const one = cluster.node('a').status()
   cluster.clock.wallOffset -= 90_000
@@ -94,7 +94,7 @@ test('diagnose names the isolated node in a symmetric partition, even if it was 
   expect(finding!.cause).toContain(`'${alone.id}' runs and is cut off`)
 })
 
-test('diagnose reports a voter as distant while its round-trip time is 10 ms or more', async () => {
+test("diagnose() gives 'distant' advice for a voter whose round-trip time from the leader is 10 ms or more, until the latency drops", async () => {
   const cluster = await startCluster()
   const { leader, network, clock } = cluster
   await clock.run(100)

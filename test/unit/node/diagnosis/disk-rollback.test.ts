@@ -90,7 +90,7 @@ describe('a member with a rolled-back disk', () => {
     expect((await renderPage(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
   })
 
-  test("after a member's rolled-back disk is repaired, diagnose still mentions it as advice, and the cluster counts as healthy", async () => {
+  test('after the leader has restored the entries that a member lost in a disk rollback, diagnose() reports the incident only as advice', async () => {
     const { cluster, said, metric } = await underRepair()
     cluster.network.heal()
     await cluster.clock.run(500)
@@ -132,7 +132,7 @@ describe('a voter that lacks committed entries', () => {
     return setup
   }
 
-  test('a voter that lacks committed entries says so in a warning, its status and its errors until a node that has them returns', async () => {
+  test('a voter that is missing committed entries reports this in its log, status and error messages until a node with those entries restarts', async () => {
     const { cluster, said, standstillAt } = await standingStill()
     const c = cluster.node('c')
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
@@ -149,7 +149,7 @@ describe('a voter that lacks committed entries', () => {
     expect(c.status()).toMatchObject({ standstill: null, explanation: null })
   })
 
-  test("diagnose reports only 'standstill' when no running voter has all committed entries, whether or not they are connected", async () => {
+  test("diagnose() reports a single 'standstill' error when no leader can be elected because every running voter is missing committed entries", async () => {
     const { cluster } = await standingStill()
     const [b, c] = [cluster.node('b').status(), cluster.node('c').status()]
     const connected = [
@@ -180,7 +180,7 @@ describe('a voter that lacks committed entries', () => {
     expect(said('c', WAITS)).toEqual([])
   })
 
-  test('diagnose reports a partition, not lost entries, for an isolated voter that lacks entries which another running node has', async () => {
+  test('diagnose() reports a network partition rather than data loss when an isolated voter is missing entries that another running node has', async () => {
     const { cluster, said } = await lagging()
     cluster.network.isolate('c')
     await cluster.clock.run(2_000)

@@ -26,7 +26,7 @@ const lostBetween = (names: string): string =>
   `Large messages get lost between ${names}: heartbeats are answered, but entries don't arrive.`
 
 describe('loss of large messages', () => {
-  it('the leader reports a follower that loses large messages until they arrive again', async () => {
+  it('the leader reports that large messages to a follower are being dropped, and the report clears when the network recovers', async () => {
     const { cluster, warnings } = await startWithLargeMessageLoss('c')
     expect(cluster.node('a').status()).toMatchObject({ largeMessagesLostTo: ['c'], explanation: null })
     expect(warnings).toEqual([expect.stringContaining(`${lostBetween("'a' and 'c'")} Most often an MTU is wrong`)])
@@ -38,7 +38,7 @@ describe('loss of large messages', () => {
     expect(findingsOf(...nodesOf(cluster))).toEqual([])
   })
 
-  it('a leader whose large messages are lost transfers leadership and reports the loss for a minute', async () => {
+  it('a leader whose large messages are dropped by the network gives up leadership, and diagnose() reports the cause for one minute', async () => {
     const { cluster, warnings } = await startWithLargeMessageLoss('a')
     expect(cluster.node('a').isLeader).toBe(false)
     expect(warnings).toContainEqual(expect.stringContaining(lostBetween("'a' and 'b', 'c'")))

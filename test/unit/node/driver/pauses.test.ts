@@ -14,7 +14,7 @@ async function started(ids = ['a', 'b', 'c']) {
 }
 
 describe('a node after a process pause', () => {
-  it('a paused node logs the pause once and blames neither its disk nor its peers', async () => {
+  it('after its process was paused, a node logs one warning about the pause, and none about a slow disk or unreachable peers', async () => {
     const { cluster, warnings } = await started()
     const { leader, clock, network } = cluster
     const [store, peer] = [cluster.store(leader.id), cluster.followers[0]!.id]
@@ -37,7 +37,7 @@ describe('a node after a process pause', () => {
     await cluster.stop()
   })
 
-  it('a node still warns of a slow fsync if the disk remains stalled after a pause', async () => {
+  it('a node still warns of a slow fsync if its disk remains stalled after the process resumes from a pause', async () => {
     const { cluster, warnings } = await started(['a'])
     cluster.store('a').isHeld = true
     cluster.leader.propose(bytes(1)).catch(() => {})

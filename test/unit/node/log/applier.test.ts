@@ -57,7 +57,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
 }
 
 describe('Applier', () => {
-  test('Applier applies entries in order up to its target, skips apply for no-ops, and reports once per batch', async () => {
+  test('Applier passes entries to the state machine in order up to the requested index, skips no-op entries, and reports progress once per batch', async () => {
     const { applier, log } = await makeApplier((value) => value * 2)
     applier.pump()
     applier.advanceTo(3)
@@ -65,7 +65,7 @@ describe('Applier', () => {
     expect(log).toEqual(['entry 1/1 undefined', 'apply 2@20', 'entry 2/1 4', 'apply 3@30', 'entry 3/1 6', 'batch 3'])
   })
 
-  test('Applier awaits an async apply before starting the next entry (H76)', async () => {
+  test("when the state machine's apply() is async, Applier awaits the result before applying the next entry (H76)", async () => {
     const finish: (() => void)[] = []
     const { applier, log } = await makeApplier(() => new Promise<void>((resolve) => finish.push(resolve)))
     applier.advanceTo(3)
@@ -81,7 +81,7 @@ describe('Applier', () => {
     expect(log.slice(4)).toEqual(['entry 3/1 undefined', 'batch 3'])
   })
 
-  test('Applier yields when its time slice is used up, for both sync and async apply (H16)', async () => {
+  test("Applier yields to the event loop when its time slice is used up, whether the state machine's apply() is sync or async (H16)", async () => {
     for (const isAsync of [false, true]) {
       const { applier, clock, log } = await makeApplier(() => {
         clock.jump(SLICE_MS / 2)
@@ -98,7 +98,7 @@ describe('Applier', () => {
     }
   })
 
-  test('Applier ends its time slice at the first slow entry, even after many fast ones (H16)', async () => {
+  test('Applier yields to the event loop right after the first entry that is slow to apply, even if many fast entries came before (H16)', async () => {
     let slowMs = 0
     const { applier, clock } = await makeApplier(() => clock.jump(slowMs), 1, 0, 1_000)
     const applied = (upTo: number): number => {
@@ -111,7 +111,7 @@ describe('Applier', () => {
     expect([applied(908), applied(908), applied(908)]).toEqual([901, 902, 903])
   })
 
-  test('Applier reads uncached entries from the store in pages, then continues from the cache', async () => {
+  test('Applier reads committed entries that are not in the in-memory cache from the log store in pages, and the remaining entries from the cache', async () => {
     const { applier, store, log } = await makeApplier(() => undefined, 31)
     store.read = async (first, last) => store.entries.slice(first - 1, Math.min(last, first + 9))
     applier.advanceTo(40)
@@ -121,7 +121,7 @@ describe('Applier', () => {
     expect(log.at(-1)).toBe('batch 40')
   })
 
-  test('Applier fails at an entry that it cannot apply or find, and applies nothing after it (H75)', async () => {
+  test('Applier reports a fatal error and applies no further entries when the state machine throws or an entry is missing from the log (H75)', async () => {
     const throwing = await makeApplier((value) => {
       if (value === 3) throw new Error('mine')
     })
@@ -143,7 +143,7 @@ describe('Applier', () => {
     expect(missing.failures).toMatchObject([{ code: 'RAFT_CORRUPTION' }])
   })
 
-  test('Applier runs a read between two entries, as soon as its minIndex is applied (H67)', async () => {
+  test("Applier runs a read query between two log entries, as soon as the entry at the read's minIndex has been applied (H67)", async () => {
     const { applier, log, read } = await makeApplier(() => undefined)
     read('read at 3', undefined, 3)
     read('read now')
@@ -159,7 +159,7 @@ describe('Applier', () => {
     ])
   })
 
-  test('Applier pauses during an async query, and applies one entry before running later queries (H130)', async () => {
+  test('Applier applies no entries while an async read query runs, and resumes applying afterwards even if more queries are waiting (H130)', async () => {
     const finish: (() => void)[] = []
     const { applier, log, read } = await makeApplier(() => undefined)
     const slow = () => new Promise<void>((resolve) => finish.push(resolve))
@@ -180,7 +180,7 @@ describe('Applier', () => {
     expect(applier.appliedIndex).toBe(3)
   })
 
-  test('Applier applies and reports nothing after close()', async () => {
+  test('after close(), Applier applies no further log entries and reports neither results nor failures', async () => {
     let finish = (): void => undefined
     const { applier, log, failures } = await makeApplier(() => new Promise<void>((resolve) => (finish = resolve)))
     applier.advanceTo(3)

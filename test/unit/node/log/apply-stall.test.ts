@@ -78,7 +78,7 @@ describe('a leader whose apply hangs', () => {
     expect(await cluster.settled(next)).toBeNull()
   })
 
-  test('a leader is not replaced when every apply is slow but finishes before it would count as stalled', async () => {
+  test('a leader with a slow state machine keeps its leadership as long as each apply() finishes within the stall timeout', async () => {
     const { leader } = await begin()
     cluster.machine(leader.id).onApply = () =>
       new Promise((resolve) => void cluster.clock.schedule(cluster.clock.now() + LIMIT_MS - 20, resolve))

@@ -60,7 +60,7 @@ describe('a node that restarts without its peers', () => {
     ['of another term', { index: 4, term: 2 }, []],
     ['not an integer', { index: 2.5, term: 1 }, []],
   ])(
-    'a node restarted without peers, whose stored commit position is %s (%o), applies the commands %o',
+    'a node restarted without its peers, whose stored commit index is %s (%o), replays the commands %o',
     async (_, claims, values) => {
       const { server, logStore } = await written()
       await server.node.stop()
@@ -71,7 +71,7 @@ describe('a node that restarts without its peers', () => {
     },
   )
 
-  test('a restarted node applies nothing until it has a leader if its store lacks the optional noteCommitted method', async () => {
+  test('if the log store cannot persist the commit index (no noteCommitted method), a node restarted without its peers applies no entries', async () => {
     const { server, logStore } = await written()
     await server.node.stop()
     const next = await restartWithoutPeers(Object.assign(logStore, { noteCommitted: undefined }))
@@ -79,7 +79,7 @@ describe('a node that restarts without its peers', () => {
     expect(next.machine.values).toEqual([])
   })
 
-  test('a node clears its stored commit position before it emits RAFT_INVARIANT, so the next start trusts the leader', async () => {
+  test('a node resets its persisted commit index before it fails with RAFT_INVARIANT, so that the next start takes the commit index from the leader', async () => {
     const { server, logStore } = await written()
     await server.node.stop()
     const observe = (_: unknown, event: unknown): void => {
@@ -119,7 +119,7 @@ describe('a node that rejoins a cluster that has lost committed entries', () => 
 })
 
 describe('the stored commit position', () => {
-  test('the commit position is stored at most once a second, including after the last write, and only if it changed', async () => {
+  test('a node persists its commit index at most once a second and only when the index has changed, and eventually persists the latest value', async () => {
     const { server, logStore } = await written()
     await server.clock.run(COMMIT_INDEX_INTERVAL_MS / 2)
     expect(logStore.notes).toEqual([{ index: 1, term: 1 }])

@@ -27,7 +27,7 @@ describe('EntryCache', () => {
     expect(cache.get(10)?.term).toBe(2)
   })
 
-  test('EntryCache.trim keeps unpersisted entries regardless of the limit, and evicts the oldest durable ones', () => {
+  test('trimming the log entry cache evicts the oldest persisted entries, and keeps unpersisted entries even above the size limit', () => {
     const cache = new EntryCache(138 * 3)
     cache.append(run(1, 10))
     cache.trim(5, 0)
@@ -36,7 +36,7 @@ describe('EntryCache', () => {
     expect([cache.firstIndex, cache.lastIndex, cache.sizeBytes]).toEqual([8, 10, 138 * 3])
   })
 
-  test('EntryCache.trim uses a smaller size limit for durable entries that are already applied and replicated', () => {
+  test('trimming the log entry cache uses a smaller size limit for entries that are already persisted, applied and replicated', () => {
     const cache = new EntryCache(138 * 8, 138 * 2)
     cache.append(run(1, 8))
     cache.trim(8, 3)

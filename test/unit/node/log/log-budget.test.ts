@@ -8,7 +8,7 @@ const run = (first: number, last: number, sizeBytes: number) =>
   })
 
 describe('LogBudget', () => {
-  test('LogBudget counts queued proposals, plus unapplied entries on a leader, and admits any size when nothing is counted (H34)', () => {
+  test("the byte limit on proposals covers queued proposals and a leader's unapplied entries, but any size is admitted when nothing is pending (H34)", () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     expect(budget.proposableBytes(true)).toBe(Number.POSITIVE_INFINITY)
     budget.addWaiting(30)
@@ -24,7 +24,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('LogBudget releases the bytes of a partly applied batch of entries when the rest of that batch is truncated', () => {
+  test('the bytes of a partly applied batch of entries stop counting toward limits.uncommittedBytes when the rest of the batch is truncated', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 256 } })
     budget.append(run(23, 31, 26))
     budget.persisted(31)
@@ -38,7 +38,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('LogBudget.reset clears all counts when a snapshot replaces the log', () => {
+  test('when a snapshot replaces the log, the old entries stop counting toward the backpressure limits on bytes and unapplied entries', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 9, 10))
     budget.persisted(4)
@@ -51,7 +51,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test("LogBudget excludes a follower's durable but uncommitted entries, since committing them may need more entries", () => {
+  test("a follower's persisted but uncommitted entries do not count toward limits.uncommittedBytes, since committing them may require more entries", () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 9, 10))
     expect(budget.receivableBytes()).toBe(10)
@@ -67,7 +67,7 @@ describe('LogBudget', () => {
     expect(budget.receivableBytes()).toBe(Number.POSITIVE_INFINITY)
   })
 
-  test('LogBudget stops counting truncated entries', () => {
+  test('entries truncated from the log stop counting toward limits.uncommittedBytes', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 2, 10))
     budget.append(run(3, 4, 10))

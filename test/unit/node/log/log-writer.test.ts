@@ -92,7 +92,7 @@ describe('LogWriter', () => {
     ])
   })
 
-  test('LogWriter also splits batches of tiny entries, because each entry has a fixed cost in the store', async () => {
+  test('LogWriter splits thousands of tiny entries across several disk writes, because each entry has a fixed overhead in the log store', async () => {
     const { store, writer } = await makeWriter()
     writer.write(output({ vote: 'b' }))
     for (let first = 1; first < 10_000; first += 100) {
@@ -119,7 +119,7 @@ describe('LogWriter', () => {
     expect(durable.at(-1)).toMatchObject({ index: 0, hardState: { votedFor: 'b' } })
   })
 
-  test('LogWriter.reset resolves when its write fails, and later resets write nothing', async () => {
+  test("when the disk write for a log reset fails, LogWriter reports the failure without rejecting the reset's promise, and skips later resets", async () => {
     const { store, writer, failures } = await makeWriter()
     store.failure = new Error('no disk')
     const reset = writer.reset({ index: 9, term: 1 })
@@ -140,7 +140,7 @@ describe('LogWriter', () => {
     expect(released).toEqual(['b'])
   })
 
-  test('LogWriter holds the responses of an Output that writes nothing until all earlier writes are durable (H111)', async () => {
+  test('LogWriter delays a response that needs no disk write of its own until all earlier writes are durable (H111)', async () => {
     const { store, writer, released } = await makeWriter()
     writer.write(output({ vote: 'b' }))
     writer.write(output({ answers: ['repeated grant'] }))
@@ -158,7 +158,7 @@ describe('LogWriter', () => {
     expect(released.at(-1)).toBe('nothing under way')
   })
 
-  test('a test can override the rule by which LogWriter delays responses until earlier writes are durable', async () => {
+  test('LogWriter sends a response before earlier writes are durable when a test replaces the safety rule that normally delays the response', async () => {
     const { writer, released } = await makeWriter(({ writes }) => writes)
     writer.write(output({ vote: 'b' }))
     writer.write(output({ answers: ['too early'] }))
@@ -190,7 +190,7 @@ describe('LogWriter', () => {
     expect([store.writes.length, failures.length]).toEqual([1, 1])
   })
 
-  test('LogWriter reports a completed write before starting the next, so appends triggered by the report share one write', async () => {
+  test('LogWriter announces a completed disk write before starting the next, so entries appended in reaction are batched into a single write', async () => {
     const { store, runtime, writer } = await makeWriter()
     runtime.push = (item) => {
       if (item.type !== 'persisted' || item.index !== 1) return
@@ -206,7 +206,7 @@ describe('LogWriter', () => {
     expect(store.entries.map(({ index }) => index)).toEqual([1, 2, 3])
   })
 
-  test('LogWriter releases no responses after close(), although the write in flight completes', async () => {
+  test('after close(), LogWriter finishes the disk write in progress but does not send the responses that were waiting for that write', async () => {
     const { store, writer, released, durable } = await makeWriter()
     writer.write(output({ vote: 'b', answers: ['b'] }))
     writer.close()

@@ -17,19 +17,19 @@ function cacheOf(first: number, last: number): EntryCache {
 describe('payloadFrom', () => {
   const log = { firstIndex: 1, lastIndex: 10, sizeBytes: null }
 
-  test('payloadFrom returns the exact payload size from an index onward when that range is a few cached entries', () => {
+  test("the log's payload size from a given index onward (payloadFrom) is exact when the range consists of a few cached entries", () => {
     const cache = cacheOf(1, 10)
     expect([8, 10, 11].map((first) => payloadFrom(first, cache, log))).toEqual([27, 10, 0])
   })
 
-  test('payloadFrom estimates within 2% for many cached entries', () => {
+  test("the log's payload size from a given index onward (payloadFrom) is estimated to within 2% when the range has 10,000 cached entries", () => {
     const last = 10_000
     const bytes = payloadFrom(1, cacheOf(1, last), { ...log, lastIndex: last })
     const exact = (last * (last + 1)) / 2
     expect(Math.abs(bytes - exact)).toBeLessThan(exact / 50)
   })
 
-  test('payloadFrom estimates the payload size of uncached entries from the average entry size on disk', () => {
+  test("the log's payload size from a given index onward (payloadFrom) is estimated from the average entry size on disk for uncached entries", () => {
     const cache = cacheOf(10, 10)
     expect(payloadFrom(8, cache, { ...log, sizeBytes: 1_000 })).toBe(210)
     expect(payloadFrom(8, cache, log)).toBe(30)

@@ -10,22 +10,22 @@ function withPeers(role: string, mode: string, matches: readonly number[]): Core
 }
 
 describe('settledIndex', () => {
-  test('settledIndex (the last entry that the cache no longer needs) is the applied index on a node that is not replicating', () => {
+  test('on a follower, the log entry cache treats all entries up to the applied index as no longer needed', () => {
     expect(settledIndex(state('follower', 3), 9, 1)).toBe(9)
   })
 
-  test('settledIndex on a leader is capped by the matchIndex of the slowest peer', () => {
+  test("on a leader, the log entry cache treats entries as no longer needed only up to the slowest follower's matchIndex", () => {
     expect(settledIndex(state('leader', 8, 5, 20), 9, 3)).toBe(5)
     expect(settledIndex(state('leader', 8, 12), 7, 3)).toBe(7)
   })
 
-  test('settledIndex is 0 while a peer catches up from disk, so that the cache keeps its entries until the peer reaches them', () => {
+  test("while a follower is catching up from the leader's disk, the leader's log entry cache treats all cached entries as still needed", () => {
     expect(settledIndex(state('leader', 8, 5), 9, 6)).toBe(5)
     expect(settledIndex(state('leader', 8, 5), 9, 7)).toBe(0)
   })
 
   test.each(['probe', 'snapshot'])(
-    'settledIndex (the last entry that the cache no longer needs) ignores a peer in state %s that is behind the cache',
+    "the leader's log entry cache does not retain entries for a follower in the %s state whose next entry has already been evicted",
     (mode) => {
       expect(settledIndex(withPeers('leader', mode, [8, 5]), 9, 7)).toBe(8)
     },

@@ -125,7 +125,7 @@ describe('storageStallMs', () => {
     expect(await warnsAfter(leader, () => leader.reconfigure({ electionTimeoutMs: 200 }))).toBe(400)
   })
 
-  test('an explicit storageStallMs is independent of electionTimeoutMs and can be changed during a write', async () => {
+  test('an explicitly set disk stall timeout (storageStallMs) does not follow electionTimeoutMs, and can be reconfigured during a disk write', async () => {
     const { leader } = await begin({ ids: ['a'], options: { storageStallMs: 1_000 } })
     leader.reconfigure({ electionTimeoutMs: 200 })
     expect(await warnsAfter(leader, () => leader.reconfigure({ storageStallMs: 70 }))).toBe(70)

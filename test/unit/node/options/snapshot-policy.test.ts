@@ -56,9 +56,12 @@ describe('isDueBySize', () => {
       since: { entries: 1, bytes: 64 * MIB, snapshotBytes: 0, ms: 1_000 },
       due: true,
     },
-  ])('with the default policy, isDueBySize is $due for $what', ({ since, due }) => {
-    expect(isDueBySize(resolveSnapshotPolicy({}), { ms: Number.POSITIVE_INFINITY, ...since })).toBe(due)
-  })
+  ])(
+    'under the default snapshot policy, the check whether the log has grown enough for a snapshot returns $due for $what',
+    ({ since, due }) => {
+      expect(isDueBySize(resolveSnapshotPolicy({}), { ms: Number.POSITIVE_INFINITY, ...since })).toBe(due)
+    },
+  )
 
   it.each([
     { policy: { everyEntries: 10 }, since: { entries: 10, bytes: 0 }, due: true },
@@ -66,7 +69,7 @@ describe('isDueBySize', () => {
     { policy: { everyBytes: 100 }, since: { entries: 1, bytes: 100 }, due: true },
     { policy: { everyBytes: 100 }, since: { entries: 10_000, bytes: 99 }, due: false },
   ])(
-    'with the snapshot policy $policy and log growth of $since, isDueBySize returns $due, regardless of state size',
+    'under the snapshot policy $policy, the check whether a snapshot is due after log growth of $since returns $due, however large the state is',
     ({ policy, since, due }) => {
       expect(isDueBySize(resolveSnapshotPolicy(policy), { ...since, snapshotBytes: 1024 * MIB, ms: 0 })).toBe(due)
     },
@@ -92,7 +95,7 @@ describe('a node with a large state', () => {
     return server.propose(...Array.from({ length: count }, () => 1))
   }
 
-  it('a node takes no second snapshot until its log is as large as the first, even across a restart', async () => {
+  it('by default, a node takes its next snapshot only when the log has grown as large as the previous snapshot, even across a restart', async () => {
     const server = await large()
     await propose(server, 9_999)
     expect(server.node.status().snapshotIndex).toBe(10_000)

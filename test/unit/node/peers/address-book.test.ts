@@ -39,13 +39,13 @@ function open(
 }
 
 describe('AddressBook', () => {
-  test('AddressBook lists candidate addresses from the configuration, the addresses option and the bootstrap list', () => {
+  test("AddressBook collects a peer's possible addresses from the cluster configuration, the `addresses` option and the initial member list", () => {
     const { book } = open({ b: 'old:1', c: 'c:1' }, { told: { b: 'new:1' }, listed: { b: 'first:1', c: 'c:1' } })
     expect(book.destination('b')).toEqual({ id: 'b', address: 'old:1', otherAddresses: ['new:1', 'first:1'] })
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
-  test('AddressBook gives no address for a non-member, so replies use its inbound connection', () => {
+  test('AddressBook returns no address for a node outside the cluster, so replies go over the connection that the node opened', () => {
     const { book, runtime } = open({ b: 'b:1' }, { told: { z: 'z:1' }, listed: { z: 'z:1' } })
     expect(book.destination('z')).toEqual({ id: 'z' })
     runtime.configuration = null
@@ -60,7 +60,7 @@ describe('AddressBook', () => {
     expect(book.destination('c')).toEqual({ id: 'c', address: 'c:1' })
   })
 
-  test('AddressBook rotates to another address when a peer does not respond, for transports that try only one', () => {
+  test("AddressBook switches to a peer's next known address when the peer does not respond, for transports that dial only one address", () => {
     const { book, clock, runtime } = open({ b: 'old:1' }, { told: { b: 'new:1' } })
     const addressAt = (ms: number) => {
       clock.now = ms
@@ -84,7 +84,7 @@ describe('AddressBook', () => {
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
   })
 
-  test("a node keeps using a peer's address once a heartbeat from that peer shows that the node's messages arrive there", () => {
+  test("a node keeps using a peer's current address after the peer's heartbeat confirms that messages sent to that address arrive", () => {
     const clock = new TestClock()
     const dialled: (string | undefined)[] = []
     const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }

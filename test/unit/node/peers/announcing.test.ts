@@ -28,7 +28,7 @@ async function restart(methods: Partial<Transport>, change?: (cluster: TestClust
 
 const VOTERS = ['a at a:1', 'c at c:1']
 
-test('a restarted member announces itself to the other voters, but not to learners', async () => {
+test('a restarted member notifies the other voters that it is back, but does not notify learners', async () => {
   expect(await restart({})).toEqual(VOTERS)
 })
 
@@ -39,11 +39,11 @@ test("a node still starts when the transport's announceTo throws", async () => {
   expect(await restart({ announceTo })).toEqual(VOTERS)
 })
 
-test('a node that knows it was removed does not announce itself', async () => {
+test('a restarted node that knows it was removed from the cluster does not notify the voters that it is back', async () => {
   expect(await restart({}, (cluster) => cluster.leader.removeMember('b'))).toEqual([])
 })
 
-test('a restarted node does not announce itself while a clone may be running at its old address, but does if none is (H19)', async () => {
+test('a restarted node notifies the voters that it is back only after ruling out a duplicate of itself running at its old address (H19)', async () => {
   const answersAt = async () => false
   expect(await restart({ answersAt, whoIsAt: () => new Promise(() => {}) })).toEqual([])
   expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('nobody')) })).toEqual(VOTERS)

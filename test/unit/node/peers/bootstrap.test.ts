@@ -69,7 +69,7 @@ describe('Bootstrap.explanation', () => {
     )
   })
 
-  test('a node waiting for bootstrap does not suggest that its disk was lost merely because another node joined first', () => {
+  test('a node waiting for the cluster to be created does not report a possible disk loss just because another initial member joined first', () => {
     const { founding, up } = createBootstrap('b')
     founding.begin()
     up('a')
@@ -91,7 +91,7 @@ describe('Bootstrap.explanation', () => {
     )
   })
 
-  test('a node that missed the bootstrap reports that it waits to be added, unless it has joined or has no bootstrap list', () => {
+  test('an initial member that finds the cluster already created without it explains in its status that it is waiting to be added', () => {
     const late = createBootstrap('a')
     late.founding.begin()
     late.up('b', 'first')
@@ -123,7 +123,7 @@ describe('the bootstrapping node', () => {
     ])
   })
 
-  test('only the voter with the smallest id creates the cluster, and only between Bootstrap.begin() and Bootstrap.close()', () => {
+  test('only the initial voter with the smallest id creates the cluster, and never before its bootstrap procedure starts or after that procedure is closed', () => {
     for (const id of ['b', 'c']) {
       const { founding, founded, up } = createBootstrap(id)
       founding.begin()
@@ -160,7 +160,7 @@ describe('contacting the initial members', () => {
     expect(clock.timerCount).toBe(0)
   })
 
-  test('Bootstrap.close() stops contacting the initial members', async () => {
+  test('a node stops contacting the other initial members once its bootstrap procedure is closed', async () => {
     const { clock, founding, sent } = createBootstrap('b')
     founding.begin()
     founding.close()
@@ -183,7 +183,7 @@ describe('Bootstrap.visibleEvents', () => {
     return output
   }
 
-  test("the bootstrapping node's status suggests a lost disk only after it has refused a member whose store was empty", () => {
+  test('the status of the node creating the cluster suggests that a member lost its disk only after that member was refused for having an empty store', () => {
     const { founding, state, runtime } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
@@ -191,7 +191,7 @@ describe('Bootstrap.visibleEvents', () => {
     expect(founding.explanation).toMatch(/if 'c' lost its disk meanwhile, wipe them all/)
   })
 
-  test('isFirstStart stays true until an entry after the initial configuration is committed', () => {
+  test('a node regards the cluster as starting for the first time (isFirstStart) until an entry after the initial membership is committed', () => {
     const { founding, state } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone }, { index: 3, configuration: LIST })
     const isFirstAt = (commitIndex: number): boolean => {
@@ -219,7 +219,7 @@ describe('Bootstrap.visibleEvents', () => {
     expect(founding.visibleEvents(new Output())).toEqual({ roles: [], leader: undefined })
   })
 
-  test('leader events are not withheld with a single initial voter or without a bootstrap list', () => {
+  test("the 'leader' event is emitted without waiting for other members if the cluster starts with a single voter or the node has no initial member list", () => {
     const single = bootstrapConfiguration([{ id: 'a', address: 'a:1' }])
     for (const bootstrap of [single, null]) {
       const { founding, state } = createBootstrap('a', bootstrap)

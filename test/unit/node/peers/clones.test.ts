@@ -41,13 +41,13 @@ function createNodeWithPeer(transport: object = {}) {
 const REFUSED = /'b' at b:1 is still connected/
 
 describe('a second process of a peer', () => {
-  test("a peer's new process is accepted immediately once the old process has disconnected", () => {
+  test("a node immediately accepts a handshake from a restarted peer if the peer's previous process has disconnected", () => {
     const { local, b } = createNodeWithPeer()
     local.peerStatus('b', 'reset')
     expect(b(8)).toBe('b')
   })
 
-  test("a second process with a peer's identity is accepted once the first has not answered for half an election timeout", async () => {
+  test("a node accepts a second process with a peer's identity once the original process has been unresponsive for half an election timeout", async () => {
     const { clock, b, asked } = createNodeWithPeer()
     expect(() => b(8)).toThrow(REFUSED)
     await clock.run(TIMEOUT_MS / 2 - 1)
@@ -58,7 +58,7 @@ describe('a second process of a peer', () => {
   })
 
   test.each(['message', 'hello'])(
-    "if a peer's first process still sends a %s, a second process with its identity is refused until the first disconnects",
+    "while a peer's original process is still active (it sends a %s), a node refuses a second process with the same identity until the original disconnects",
     async (sign) => {
       const { clock, local, b } = createNodeWithPeer()
       expect(() => b(8)).toThrow(REFUSED)
@@ -72,7 +72,7 @@ describe('a second process of a peer', () => {
     },
   )
 
-  test('a restarted peer is not mistaken for a clone that was refused earlier', async () => {
+  test('after refusing a duplicate process of a peer, a node still accepts that peer when it really restarts', async () => {
     const { clock, local, b } = createNodeWithPeer()
     expect(() => b(8)).toThrow(REFUSED)
     local.receive('b', heartbeat)
@@ -90,7 +90,7 @@ describe('a second process of a peer', () => {
     expect(b(7, 2)).toBe('b')
   })
 
-  test("a peer's new process is accepted immediately if the transport cannot probe the old one", () => {
+  test("a node immediately accepts a handshake from a restarted peer if the transport cannot check whether the peer's previous process is alive", () => {
     expect(createNodeWithPeer({ answersAt: undefined }).b(8)).toBe('b')
   })
 })
@@ -98,14 +98,14 @@ describe('a second process of a peer', () => {
 describe("a hello with this node's own store id", () => {
   const auth = Uint8Array.of(1)
 
-  test("a node's hello differs on every start, even with the same boot count", async () => {
+  test("a node's handshake message is different on every start, even if its persisted restart counter is the same", async () => {
     const { runtime, clock } = createNodeWithPeer()
     const first = new Identity(runtime, memberIdentity).hello
     await clock.run(1)
     expect(new Identity(runtime, memberIdentity).hello).not.toEqual(first)
   })
 
-  test("a hello from a clone of this node is accepted, but none of the clone's messages reach the node", () => {
+  test("a node completes the handshake with a duplicate process running on a copy of its own store, but ignores that process's messages", () => {
     const { runtime, local, greet } = createNodeWithPeer()
     runtime.pushed.length = 0
     const name = greet({ auth })
@@ -114,14 +114,14 @@ describe("a hello with this node's own store id", () => {
     expect([name, runtime.pushed]).toEqual(['a (another process)', []])
   })
 
-  test('a hello claiming to be this node is refused if its nonce, store id or node id differs', () => {
+  test('a node refuses a handshake that claims to come from the node itself but carries a bootstrap id, store id or node id other than its own', () => {
     const { greet } = createNodeWithPeer()
     expect(() => greet({ auth, nonce: 'recovered' })).toThrow(/bootstrap id 'recovered'/)
     expect(() => greet({ auth, storeId: 'other' })).toThrow(/store 'other'|calls itself/)
     expect(() => greet({ auth, nodeId: 'c' })).toThrow(/has the store of 'a'/)
   })
 
-  test('a node accepts a handshake from itself only at startup, while it checks whether a clone of it is running', () => {
+  test('a node accepts a connection from itself only during the startup check for a duplicate process with its identity', () => {
     const { runtime, check, greet } = createNodeWithPeer()
     expect(() => greet({})).toThrow(/calls itself/)
     void check.ask(runtime.configuration)
@@ -130,7 +130,7 @@ describe("a hello with this node's own store id", () => {
     expect(() => greet({})).toThrow(expect.objectContaining({ code: 'RAFT_TIMEOUT' }))
   })
 
-  test('a starting node does not check for a clone of itself if it listens at its configured address or is not a member', () => {
+  test('a starting node skips the check for a duplicate process with its identity if it listens at its configured address or is not a member', () => {
     expect(createNodeWithPeer({ address: 'a:1' }).check.ask(voters('a', 'b'))).toBeNull()
     expect(createNodeWithPeer().check.ask(voters('b'))).toBeNull()
   })

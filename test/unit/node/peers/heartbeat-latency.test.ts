@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { HeartbeatLatency } from '../../../../src/node/peers/round-trip.js'
 
-test('HeartbeatLatency reports the shortest recent response time and expires old samples', () => {
+test("HeartbeatLatency reports a peer's shortest recent heartbeat response time, and discards old samples", () => {
   const times = new HeartbeatLatency()
   const after = (sentAt: number, now: number): number | null => {
     times.answered('b', sentAt, now)

@@ -53,7 +53,7 @@ const refusal = (own: Identity, said: Hello) => {
 describe('Identity.accept (H47, H49)', () => {
   const own = identityOf(waitingIdentity)
 
-  test('Identity.accept returns the id of any peer of the same cluster, member or not', () => {
+  test("the handshake check accepts any node of the same cluster, whether or not it is a member, and returns that node's id", () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')
     expect(hears(own, { ...hello, clusterId: '', bootstrapDigest: '' })).toBe('b')
@@ -73,13 +73,13 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
     ['only newer protocol versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
-  ] as const)('Identity.accept refuses a peer with %s', (_what, changes, code, message) => {
+  ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)
     expect(refused?.message).toMatch(message)
   })
 
-  test('Identity.accept throws RAFT_CORRUPTION for bytes that are not a hello', () => {
+  test('the handshake check throws RAFT_CORRUPTION for bytes that are not a valid handshake message', () => {
     expect(() => own.accept(new Uint8Array(20))).toThrow(expect.objectContaining({ code: 'RAFT_CORRUPTION' }))
   })
 
@@ -93,20 +93,20 @@ describe('Identity.accept (H47, H49)', () => {
     expect(refusal(joiner, { ...member, clusterId: 'red' })?.message).toMatch(/'red' and 'a' to 'blue'/)
   })
 
-  test('Identity.hello encodes the stored identity in a fresh buffer that a transport may modify', () => {
+  test("a node's handshake message is encoded into a fresh buffer each time, so a transport that modifies the buffer cannot corrupt later handshakes", () => {
     own.hello.fill(0)
     expect(decodeHello(own.hello)).toMatchObject({ ...hello, nodeId: 'a', storeId: 'store-a', bootCount: 4 })
   })
 })
 
 describe('Identity.accept: bootstrap nonces and store ids', () => {
-  test('a peer from a separate bootstrap with the same cluster id is refused, with both bootstrap ids in the error (H120)', () => {
+  test("the handshake refuses a peer from a separately created cluster with the same cluster id, and the error gives both clusters' bootstrap ids (H120)", () => {
     const refused = refusal(identityOf(memberIdentity), { ...member, nonce: 'second' })
     expect(refused?.code).toBe('RAFT_IDENTITY')
     expect(refused?.message).toMatch(/bootstrap id 'second' of cluster 'blue' and 'a' has 'first'.*must be wiped/)
   })
 
-  test('differing bootstrap ids do not fail the handshake while one node has only proposed its id and has no cluster yet', () => {
+  test('two nodes with different bootstrap ids (random ids chosen at cluster creation) can still connect while one of them has no cluster yet', () => {
     const own = identityOf(memberIdentity)
     expect(hears(own, { ...hello, nonce: 'its own' })).toBe('b')
     expect(hears(identityOf(bootstrappingIdentity), member)).toBe('b')
@@ -126,7 +126,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(hears(unbound, { ...hello, storeId: 'any' })).toBe('b')
   })
 
-  test('a member with the right bootstrap id but another store id is accepted, since it may have been re-added (H122)', () => {
+  test('the handshake accepts a member of this cluster whose store id differs from the recorded id, since the member may have been re-added (H122)', () => {
     const own = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     expect(hears(own, { ...member, storeId: 'new' })).toBe('b')
     expect(own.hasOtherStore('b')).toBe(true)
@@ -137,7 +137,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(own.hasOtherStore('c')).toBe(false)
   })
 
-  test('a member that connects with its old store is refused once it has connected with the store that replaced it', () => {
+  test("after a member's data store has been replaced, a handshake from that member using the old store is refused", () => {
     const [older, newer] = ['00000000000aold', '00000000000bnew']
     const inForce = {
       ...voters('a', 'b'),
@@ -159,7 +159,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(refusal(alone, { ...member, nonce: 'another' })?.code).toBe('RAFT_IDENTITY')
   })
 
-  test('a peer whose boot count went backwards is refused, unless it has a new store (H19)', () => {
+  test('the handshake refuses a peer whose persisted restart counter went backwards, unless the peer has a new data store (H19)', () => {
     const own = identityOf(memberIdentity)
     hears(own, { ...member, bootCount: 7 })
     expect(hears(own, { ...member, bootCount: 7 })).toBe('b')
@@ -179,7 +179,7 @@ describe('adoptFrom', () => {
     identityOf({ ...waitingIdentity, bootstrapDigest: digest }, { bootstrap: [...bootstrap, ...list('a')] })
   const said = (changes: Partial<Hello>): Hello => ({ ...hello, bootstrapDigest: digest, ...changes })
 
-  test("adoptFrom adopts the leader's cluster id and nonce, and includes them in later hellos", () => {
+  test("a joining node adopts the leader's cluster id and bootstrap id, and sends both in its later handshakes", () => {
     const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, member)
     expect(own.isFounded).toBe(false)
@@ -189,21 +189,21 @@ describe('adoptFrom', () => {
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
   })
 
-  test('a joining node adopts the bootstrap id that the bootstrapping node proposed before it created the cluster', () => {
+  test("a joining node adopts the bootstrap id from its handshake with the cluster's creator, even if that handshake took place before the cluster existed", () => {
     const own = listed()
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
     expect(own.isFounded).toBe(false)
     expect(own.adoptFrom('0')?.nonce).toBe('offered')
   })
 
-  test("a joining node adopts the bootstrapping node's proposed bootstrap id if its handshake with the leader carried none", () => {
+  test("if the leader's handshake carried no bootstrap id, a joining node adopts the id from its handshake with the node that created the cluster", () => {
     const own = listed()
     hears(own, said({}))
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
     expect(own.adoptFrom('b')?.nonce).toBe('offered')
   })
 
-  test('adoptFrom returns null for a leader that has not announced its cluster', () => {
+  test("a joining node adopts no cluster identity from a leader until a handshake has identified the leader's cluster", () => {
     const own = listed()
     expect(own.adoptFrom('b')).toBeNull()
     hears(own, said({}))
@@ -214,7 +214,7 @@ describe('adoptFrom', () => {
 })
 
 describe('isFromOtherCluster', () => {
-  test('isFromOtherCluster is true for peers of another cluster that connected before this node joined its own', () => {
+  test('once a node joins a cluster, it recognizes which of the peers that connected earlier belong to a different cluster', () => {
     const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, { ...member, nodeId: 'red', storeId: 'store-red', clusterId: 'red' })
     hears(own, { ...member, nodeId: 'late', storeId: 'store-late', nonce: 'second' })
@@ -231,13 +231,13 @@ describe('isFromOtherCluster', () => {
 describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49)', () => {
   const offers = { ...hello, nonce: 'its own', storeId: 'store-b' }
 
-  test('a non-member that proposed its own bootstrap id counts as part of another cluster, since it may have created one since', () => {
+  test('a non-member whose handshake showed it was about to create its own cluster is treated as belonging to another cluster', () => {
     const own = identityOf(memberIdentity, { inForce: voters('a') })
     hears(own, offers)
     expect(own.isFromOtherCluster('b', false)).toBe(true)
   })
 
-  test('a peer proposing a bootstrap id is not from another cluster if it is a member, or this node has no cluster or took that id', () => {
+  test("a peer that was about to create a cluster is not treated as foreign if it is a member, or if the local node has no cluster or joined the peer's", () => {
     const member = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     hears(member, offers)
     expect(member.isFromOtherCluster('b', false)).toBe(false)
@@ -261,12 +261,12 @@ describe('isSeenAsForeign', () => {
     return [before, own.isSeenAsForeign]
   }
 
-  test('a wiped bootstrapping node that rejoins knows that peers see it as another cluster until its new store is recorded', () => {
+  test("when the cluster's creator is wiped and rejoins, it knows that peers treat it as foreign until the membership records its new store id", () => {
     expect(joins(bootstrappingIdentity, 'b')).toEqual([false, true])
     expect(joins(bootstrappingIdentity, 'a', 'b')).toEqual([false, false])
   })
 
-  test('isSeenAsForeign is false for a node that never proposed a bootstrap id, or that created the cluster itself', () => {
+  test('a node does not expect peers to treat it as foreign if it never tried to create a cluster, or if it created the current cluster', () => {
     expect(joins(waitingIdentity, 'b')).toEqual([false, false])
     const own = identityOf(bootstrappingIdentity, { inForce: voters('b') })
     own.founded()
@@ -275,7 +275,7 @@ describe('isSeenAsForeign', () => {
 })
 
 describe('Identity.founded', () => {
-  test('Identity.founded() makes the proposed bootstrap id final, after which peers with another bootstrap id are refused', () => {
+  test('once a node has created the cluster, its bootstrap id is final and handshakes with a different bootstrap id are refused', () => {
     const own = identityOf(bootstrappingIdentity)
     expect(own.isFounded).toBe(false)
     expect(own.founded()).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '' })
@@ -285,7 +285,7 @@ describe('Identity.founded', () => {
 })
 
 describe('Identity.heardOf', () => {
-  test('Identity.heardOf remembers the handshakes of 1024 peers, and evicts the peer heard from least recently', () => {
+  test('a node remembers the handshakes of up to 1024 peers, and evicts the least recent handshake to stay within that limit', () => {
     const own = identityOf(memberIdentity)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
     for (let number = 1; number <= 1_023; number++) hear(number)

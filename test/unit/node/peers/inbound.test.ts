@@ -23,7 +23,7 @@ function createInbound(identity: Partial<Identity>) {
 }
 
 describe('Inbound.receive', () => {
-  test('Inbound drops votes and acknowledgements from a peer with the wrong store, but delivers its requests', () => {
+  test("a node drops votes and acknowledgements from a peer whose store id differs from the one in the membership, but still handles the peer's requests", () => {
     const { local, pushed } = createInbound({ hasOtherStore: (peer) => peer === 'b' })
     const answers = [
       'preVoteResponse',
@@ -53,7 +53,7 @@ describe('Inbound.receive', () => {
     expect(pushed).toEqual([])
   })
 
-  test("a joining node adopts the leader's cluster id before handling its messages, and drops them if that id is unknown", () => {
+  test("a joining node adopts the leader's cluster id before handling the leader's messages, and drops those messages while the id is unknown", () => {
     const mute = createInbound({ isFounded: false })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])

@@ -3,7 +3,7 @@ import { settle } from '../../../support/test-cluster.js'
 import { leader, range } from './outbound-leader.js'
 
 describe('Outbound with a lagging peer', () => {
-  test('Outbound merges queued ranges into one read, up to the entry limit of a message', async () => {
+  test('the leader merges consecutive entries queued for a lagging follower into one disk read, up to the maximum number of entries per message', async () => {
     const { outbound, state, spans, acknowledge } = await leader({ appendEntries: 6 }, 20)
     state.progress.get('b')!.state = 'replicate'
     // A busy leader adds one range per turn while the peer is lagging. Only the last entry is cached.
@@ -21,7 +21,7 @@ describe('Outbound with a lagging peer', () => {
     ])
   })
 
-  test('Outbound reads past the start of the cache when a range straddles it, so that the peer catches up', async () => {
+  test("when entries for a lagging follower are partly on disk and partly cached, the leader's disk read extends into the cached part so the follower catches up", async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 11)
     state.progress.get('b')!.state = 'replicate'
     for (const first of [1, 5, 9, 13]) outbound.send([{ to: 'b', message: range(first, first + 3) }])
@@ -35,7 +35,7 @@ describe('Outbound with a lagging peer', () => {
     ])
   })
 
-  test('Outbound discards entries queued for a peer when the core restarts replication from an index among them', async () => {
+  test('the leader discards the entries queued for a lagging follower when replication to that follower restarts from an index within the queue', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 20)
     state.progress.get('b')!.state = 'replicate'
     for (let index = 1; index <= 6; index++) outbound.send([{ to: 'b', message: range(index, index) }])
@@ -49,7 +49,7 @@ describe('Outbound with a lagging peer', () => {
     ])
   })
 
-  test('Outbound does not merge ranges across an empty probe', async () => {
+  test('the leader does not merge two batches of entries for a follower if an empty AppendEntries probe is queued between the batches', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 20)
     state.progress.get('b')!.state = 'replicate'
     for (const [first, last] of [

@@ -25,14 +25,14 @@ describe('Outbound', () => {
     [CHEAP_BYTES, [20, 21, 21]],
     [CHEAP_BYTES + 1, QUESTION],
   ])(
-    'a probe to a follower carries an entry only if its size is at most CHEAP_BYTES (entry of %d bytes)',
+    "the leader's AppendEntries probe to a follower includes an entry only if the entry is small, at most CHEAP_BYTES (entry of %d bytes)",
     async (sizeBytes, sent) => {
       const { send } = await leaderWith(sizeBytes)
       expect(send('probe', 21, 21)).toEqual([sent])
     },
   )
 
-  test('Outbound resends large entries only after the peer has answered a later probe without acknowledging those entries', async () => {
+  test('the leader resends large entries only after the follower has answered a later probe without acknowledging those entries', async () => {
     const { send } = await leaderWith(CHEAP_BYTES)
     send('replicate', 21, 22)
     expect(send('probe', 21, 22)).toEqual([QUESTION])
@@ -43,7 +43,7 @@ describe('Outbound', () => {
   })
 
   test.each([23, 20])(
-    'Outbound does not resend large in-flight entries if the peer acknowledges the first of them after a probe (to index %d)',
+    'the leader does not resend large in-flight entries when the follower acknowledges the first entry after being probed (probe up to index %d)',
     async (last) => {
       const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
       send('replicate', 21, 22)

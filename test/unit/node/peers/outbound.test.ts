@@ -5,7 +5,7 @@ import { settle } from '../../../support/test-cluster.js'
 import { entry, leader, range } from './outbound-leader.js'
 
 describe('Outbound', () => {
-  test("Outbound fills a range from the cache and sends it to the peer's address", async () => {
+  test("the leader builds an AppendEntries message from cached log entries and sends the message to the follower's address", async () => {
     const { outbound, sent } = await leader()
     outbound.send([{ to: 'b', message: range(3, 4) }])
     expect(sent).toMatchObject([
@@ -18,7 +18,7 @@ describe('Outbound', () => {
     expect(sent.at(-1)?.to).toEqual({ id: 'stranger' })
   })
 
-  test('Outbound does no more work for a removed peer', async () => {
+  test("the leader's send loop stops checking a follower's replication progress once that follower is removed", async () => {
     const { outbound, state } = await leader()
     outbound.send([{ to: 'b', message: range(3, 4) }])
     state.progress.delete('b')
@@ -28,7 +28,7 @@ describe('Outbound', () => {
     expect(looks).not.toHaveBeenCalled()
   })
 
-  test('Outbound splits a range by bytes and by entry count into self-contained messages', async () => {
+  test('the leader splits a run of entries into AppendEntries messages by size and entry count, each with its own prevLogIndex and prevLogTerm', async () => {
     const byBytes = await leader({ appendBytes: 30 })
     byBytes.outbound.send([{ to: 'b', message: range(1, 8) }])
     expect(byBytes.spans()).toEqual([
@@ -51,7 +51,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('Outbound sends an entry larger than appendBytes in a message of its own', async () => {
+  test('the leader sends an entry larger than the per-message limit (appendBytes) in a message of its own', async () => {
     const { outbound, spans } = await leader({ appendBytes: 5 })
     outbound.send([{ to: 'b', message: range(1, 2) }])
     expect(spans()).toEqual([
@@ -60,7 +60,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('Outbound holds entries beyond inflightBytes until an acknowledgement arrives, and drops none', async () => {
+  test("the leader holds back entries that exceed a follower's in-flight limit (inflightBytes), and sends them all as acknowledgements arrive", async () => {
     const { outbound, spans, acknowledge, dropped } = await leader({ appendBytes: 20, inflightBytes: 40 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     expect(spans()).toEqual([
@@ -81,14 +81,14 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
-  test('when the window is full, Outbound probes at the last entry that it sent (H29)', async () => {
+  test("when a follower's in-flight limit is reached, the leader's empty AppendEntries probe uses the last entry actually sent as prevLogIndex (H29)", async () => {
     const { outbound, appends } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     outbound.send([{ to: 'b', message: range(13, 12) }])
     expect(appends().at(-1)).toMatchObject({ prevLogIndex: 2, prevLogTerm: 5, entries: [] })
   })
 
-  test('Outbound discards held entries when the core restarts replication at a lower index', async () => {
+  test('the leader discards entries held back by flow control when replication to the follower restarts from a lower index', async () => {
     const { outbound, spans } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     outbound.send([{ to: 'b', message: range(1, 12) }])
@@ -98,7 +98,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('Outbound reads uncached entries from the store and sends them in order with cached ones', async () => {
+  test('the leader reads uncached entries from the log store and sends them to a follower in log order, ahead of the later cached entries', async () => {
     const { outbound, spans } = await leader({}, 11)
     outbound.send([
       { to: 'b', message: range(6, 14) },
@@ -113,7 +113,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('when sending entries read from disk, Outbound keeps one message in flight to a nearby peer, and more to a distant one', async () => {
+  test('when sending entries read from disk, the leader keeps one message in flight to a low-latency follower, and several to a high-latency follower', async () => {
     for (const { answerMs, onTheirWay } of [
       { answerMs: 24, onTheirWay: 1 },
       { answerMs: 60, onTheirWay: 3 },
@@ -135,7 +135,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('Outbound sends a probe with entries read from disk even while earlier messages to that peer are unacknowledged', async () => {
+  test('the leader probes a follower with entries read from disk even while earlier messages to that follower are unacknowledged', async () => {
     const { outbound, state, spans } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     progress.state = 'replicate'
@@ -150,7 +150,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('Outbound sends a probe even while earlier messages are unacknowledged, and limits that probe to inflightBytes', async () => {
+  test('the leader probes a follower even when the in-flight limit (inflightBytes) is used up, but sends at most that many bytes per probe', async () => {
     const { outbound, state, spans } = await leader({ inflightBytes: 40, appendBytes: 20 })
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 8) }])
@@ -168,7 +168,7 @@ describe('Outbound', () => {
     expect(spans()).toHaveLength(6)
   })
 
-  test('Outbound takes no round-trip sample from a message that was sent more than once', async () => {
+  test("the leader does not estimate a follower's round-trip time from a message that was sent more than once", async () => {
     const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     for (const nowMs of [0, 100, 200]) {
@@ -187,7 +187,7 @@ describe('Outbound', () => {
     expect(spans().slice(4).length).toBe(3)
   })
 
-  test('Outbound measures the round trip when the response arrives, not at the next send', async () => {
+  test("the leader measures a follower's round-trip time when the response arrives, not when the next message is sent", async () => {
     const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 2) }])
@@ -199,7 +199,7 @@ describe('Outbound', () => {
     expect(spans().length).toBe(2)
   })
 
-  test('a control message never waits for a log read', async () => {
+  test("a message without log entries, such as RequestVote, is sent immediately instead of waiting for an earlier message's disk read", async () => {
     const { outbound, sent } = await leader({}, 11)
     outbound.send([
       { to: 'b', message: range(1, 4) },
@@ -211,7 +211,7 @@ describe('Outbound', () => {
     expect(sent.map(({ message }) => message.type)).toEqual(['requestVote'])
   })
 
-  test("Outbound still sends a slow read's entries when the core requests the same range again meanwhile", async () => {
+  test('the leader still sends the entries from a slow disk read if the same entries are requested for the follower again during the read', async () => {
     const { outbound, state, store, spans, dropped } = await leader({}, 11)
     const read = store.read.bind(store)
     const waiting: (() => void)[] = []
@@ -237,7 +237,7 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
-  test("Outbound drops entries read from disk if the node's role or term changed, or the peer was removed, meanwhile (H98, H128)", async () => {
+  test('the leader does not send entries that it was reading from disk if its role or term changed, or the follower was removed, during the read (H98, H128)', async () => {
     for (const change of [
       (state: CoreState) => void (state.role = 'follower'),
       (state: CoreState) => void (state.currentTerm = 6),
@@ -252,7 +252,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('Outbound notifies the core when the entries are no longer in the store', async () => {
+  test('the message sender notifies the Raft core when entries to be sent to a follower are no longer in the log store', async () => {
     const { outbound, dropped, sent, store } = await leader({}, 11)
     store.read = async () => []
     outbound.send([
@@ -276,7 +276,7 @@ describe('Outbound', () => {
     expect(lying.failures).toMatchObject([{ code: 'RAFT_CORRUPTION' }])
   })
 
-  test('Outbound runs one log read at a time across all peers', async () => {
+  test('the leader runs only one disk read at a time for replication, even when several followers need entries from disk', async () => {
     const { outbound, store, state } = await leader({}, 11)
     state.progress.set('c', newProgress(20, 0))
     let running = 0
@@ -296,7 +296,7 @@ describe('Outbound', () => {
     expect(store.log.filter((line) => line.startsWith('read')).length).toBe(2)
   })
 
-  test('Outbound tolerates a transport whose send throws', async () => {
+  test("an exception thrown by the transport's send() does not propagate to the code that sends Raft messages", async () => {
     const { outbound, sent } = await leader()
     sent.push = () => {
       throw new Error('against the contract')

@@ -19,11 +19,14 @@ describe('RoundTrip', () => {
     { times: [25], window: 2 },
     { times: [110], window: 5 },
     { times: [110, 60, 300], window: 3 },
-  ])('RoundTrip allows $window messages in flight after response times of $times ms', ({ times, window }) => {
-    expect(windowAfter(new RoundTrip(), 0, times)).toBe(window)
-  })
+  ])(
+    'the flow control window for a follower is $window in-flight messages after measured round-trip times of $times ms',
+    ({ times, window }) => {
+      expect(windowAfter(new RoundTrip(), 0, times)).toBe(window)
+    },
+  )
 
-  it('RoundTrip times only the first message in flight, and none that may have been resent', () => {
+  it('the round-trip estimator samples only a message sent while no other was in flight, and never a message that may have been resent', () => {
     const roundTrip = new RoundTrip()
     roundTrip.sent(10, { nowMs: 0, isAlone: true })
     roundTrip.sent(20, { nowMs: 90, isAlone: false })
@@ -37,7 +40,7 @@ describe('RoundTrip', () => {
     expect(roundTrip.window(201)).toBe(5)
   })
 
-  it('RoundTrip adapts to a longer round trip after ten seconds, and to a shorter one immediately', () => {
+  it("a follower's flow control window grows only after ten seconds of longer round trips, but shrinks immediately after a shorter round trip", () => {
     const roundTrip = new RoundTrip()
     expect(windowAfter(roundTrip, 0, [1])).toBe(1)
     expect(windowAfter(roundTrip, 1_000, Array<number>(90).fill(100))).toBe(1)
@@ -46,7 +49,7 @@ describe('RoundTrip', () => {
   })
 
   it.each([1, 20, 30, 50, 110])(
-    'the RoundTrip window does not grow from its own queueing delay, at %i ms per message',
+    "a follower's flow control window is not inflated by queueing delay when the follower takes %i ms to process each message",
     (workMs) => {
       const roundTrip = new RoundTrip()
       const inflight: { readonly end: number; readonly doneMs: number }[] = []

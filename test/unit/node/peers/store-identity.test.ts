@@ -23,7 +23,7 @@ import {
 } from './store-identities.js'
 
 describe('bootstrapNodeOf', () => {
-  test('bootstrapNodeOf returns the voter with the smallest id, regardless of order, and never a learner', () => {
+  test('the node chosen to create the cluster is the voter with the smallest id, regardless of list order, and never a learner', () => {
     expect(bootstrapNodeOf(voters('c', 'b', 'd'))).toBe('b')
     expect(bootstrapNodeOf(initialConfiguration('c', 'a', 'b'))).toBe('c')
   })
@@ -33,7 +33,7 @@ describe('nextBootCount', () => {
   const madeAtMs = Date.UTC(2026, 0, 1)
   const storeId = makeStoreId(madeAtMs, 'f'.repeat(32))
 
-  test('nextBootCount does not repeat a boot count after a disk rollback (H131)', () => {
+  test("a node's restart counter advances with the wall clock, so a value is not reused after the disk is rolled back (H131)", () => {
     const copy = { storeId, bootCount: 1 }
     expect(nextBootCount(copy, madeAtMs + 60_000)).toBe(60)
     expect(nextBootCount(copy, madeAtMs + 61_000)).toBe(61)
@@ -43,7 +43,7 @@ describe('nextBootCount', () => {
     ['on a restart within a second', storeId, madeAtMs + 60_999],
     ['when the clock went back', storeId, madeAtMs - 3_600_000],
     ['when the store id has no creation time', 'of-a-user', madeAtMs],
-  ])('nextBootCount returns the stored boot count plus one %s', (_, id, wallMs) => {
+  ])("a node's restart counter increases by exactly one %s", (_, id, wallMs) => {
     expect(nextBootCount({ storeId: id, bootCount: 60 }, wallMs)).toBe(61)
   })
 })
@@ -58,7 +58,7 @@ describe('identityAtStart with an empty store', () => {
     expect(first.storeId).not.toBe(identityAtStart(options(), empty).storeId)
   })
 
-  test('identityAtStart generates a bootstrap id only on the node that creates the cluster, and stores a hash of the member list', () => {
+  test('on first start, only the node that will create the cluster generates a bootstrap id, while every initial member stores a hash of the member list', () => {
     const asFounder = identityAtStart(options(), empty)
     expect(asFounder).toMatchObject({ bootstrapDigest: digestOf('a', 'b'), clusterId: digestOf('a', 'b') })
     expect(asFounder.nonce).toMatch(/^[0-9a-f]{32}$/)
@@ -71,7 +71,7 @@ describe('identityAtStart with an empty store', () => {
     expect(identityAtStart(options({ clusterId: 'blue' }), empty).clusterId).toBe('blue')
   })
 
-  test('identityAtStart accepts a changed bootstrap list until bootstrap begins, even if another node now creates the cluster', () => {
+  test('a node may restart with a different initial member list as long as the cluster has not been created, even if that changes which node creates it', () => {
     const begun = { identity: { ...bootstrappingIdentity, clusterId: digestOf('a', 'b') }, configuration: null }
     const same = identityAtStart(options(), begun)
     expect(same).toEqual({ ...begun.identity, bootCount: 5 })
@@ -90,7 +90,7 @@ describe('identityAtStart with an empty store', () => {
 })
 
 describe('identityAtStart with a used store', () => {
-  test('identityAtStart ignores the bootstrap list, present or not, once the store belongs to a cluster', () => {
+  test('a starting node ignores its `bootstrap` option (the initial member list) once its store belongs to a cluster', () => {
     const adopted = { identity: memberIdentity, configuration: null }
     const grown = { identity: memberIdentity, configuration: voters('a', 'b') }
     for (const bootstrap of [list('a', 'b'), list('a', 'c'), list('a'), undefined]) {
@@ -100,14 +100,14 @@ describe('identityAtStart with a used store', () => {
     }
   })
 
-  test('identityAtStart clears the bootstrap digest if the initial configuration is already in force', () => {
+  test('a starting node clears its stored hash of the initial member list if the initial membership has already taken effect', () => {
     const stored = { identity: bootstrappingIdentity, configuration: voters('a', 'b') }
     expect(identityAtStart(options(), stored)).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '', bootCount: 5 })
     const joint: Configuration = { ...voters('a', 'b'), votersOutgoing: voters('a').members }
     expect(isStillBootstrapping(bootstrappingIdentity, joint, bootstrapConfiguration(list('a', 'b')))).toBe(false)
   })
 
-  test('identityAtStart resumes an interrupted bootstrap with the same list, and rejects another list or none (H113)', () => {
+  test('a node restarted midway through creating the cluster resumes with the same initial member list, and rejects a different or missing list (H113)', () => {
     const stored = { identity: bootstrappingIdentity, configuration: initialConfiguration('a', 'b') }
     expect(identityAtStart(options(), stored)).toEqual({ ...bootstrappingIdentity, bootCount: 5 })
     const moved = options({ bootstrap: [{ id: 'b', address: 'elsewhere:1' }, ...list('a')] })
@@ -118,7 +118,7 @@ describe('identityAtStart with a used store', () => {
     expect(() => identityAtStart(options({ bootstrap: undefined }), stored)).toThrow(/the options have none/)
   })
 
-  test('identityAtStart treats the bootstrap as complete if the list has no other voter', () => {
+  test('a node restarted while creating the cluster treats the creation as complete if it is the only voter in the initial member list', () => {
     const bootstrap: MemberSpec[] = [...list('a'), { id: 'b', address: 'b:1', suffrage: 'learner' }]
     const digest = bootstrapDigest(bootstrapConfiguration(bootstrap))
     const stored = {
@@ -128,14 +128,14 @@ describe('identityAtStart with a used store', () => {
     expect(identityAtStart(options({ bootstrap }), stored).bootstrapDigest).toBe('')
   })
 
-  test("identityAtStart rejects another node's store, which could lose or repeat votes (H19)", () => {
+  test("a node refuses to start on another node's store, because that could lose or duplicate votes (H19)", () => {
     const stored = { identity: { ...memberIdentity, nodeId: 'b' }, configuration: null }
     expect(() => identityAtStart(options(), stored)).toThrow(/the store belongs to node 'b' and the options say 'a'/)
     const nameless = { identity: { ...memberIdentity, nodeId: undefined }, configuration: null }
     expect(identityAtStart(options(), nameless).nodeId).toBe('a')
   })
 
-  test('identityAtStart rejects a store of another cluster, with both cluster ids in the error', () => {
+  test('a node refuses to start on a store from another cluster, and the error gives both cluster ids', () => {
     const stored = { identity: memberIdentity, configuration: voters('a') }
     expect(() => identityAtStart(options({ clusterId: 'red' }), stored)).toThrow(/'blue'.*'red'/)
     expect(identityAtStart(options({ clusterId: 'blue' }), stored).clusterId).toBe('blue')
@@ -143,7 +143,7 @@ describe('identityAtStart with a used store', () => {
 })
 
 describe('bootstrapDigest', () => {
-  test('bootstrapDigest depends on the ids and suffrages, not on order or addresses', () => {
+  test('the hash of the initial member list depends on member ids and voter or learner status, but not on list order or addresses', () => {
     const digest = digestOf('a', 'b', 'c')
     expect(digest).toBe('bee82c135d990aed')
     expect(digestOf('c', 'a', 'b')).toBe(digest)

@@ -79,7 +79,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([200, 300])
   })
 
-  test('a late TickTimer yields once, so that pending input is processed before the tick (H105)', async () => {
+  test('when the Raft tick timer fires very late, it yields to the event loop once so that pending input is processed before the tick (H105)', async () => {
     const { clock, ticks, timer } = make()
     const order: string[] = []
     timer.arm(100)

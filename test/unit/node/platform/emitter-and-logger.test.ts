@@ -86,7 +86,7 @@ describe('untrusted text', () => {
 })
 
 describe('LogThrottle', () => {
-  test('LogThrottle lets each log message key through once per interval, and tracks a bounded number of keys', () => {
+  test('LogThrottle allows each kind of log message once per interval, and remembers only a bounded number of kinds', () => {
     const clock = new TestClock(0)
     const throttle = new LogThrottle(clock)
     expect([throttle.allows('a'), throttle.allows('a'), throttle.allows('b')]).toEqual([true, false, true])

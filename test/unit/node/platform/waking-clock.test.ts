@@ -31,7 +31,7 @@ class Machine {
 }
 
 describe('wakingClock', () => {
-  test('wakingClock equals the monotonic clock while the machine is awake, without rereading the uptime', () => {
+  test('the suspend-aware clock equals the monotonic clock while the machine is awake, and reads the system uptime only once', () => {
     const machine = new Machine()
     for (let at = 0; at < 1_000; at++) {
       machine.pass(10.25)
@@ -40,7 +40,7 @@ describe('wakingClock', () => {
     expect(machine.uptimesRead).toBe(1)
   })
 
-  test('wakingClock adds each system suspend exactly once', () => {
+  test('the suspend-aware clock adds the duration of each system suspend to the monotonic time exactly once', () => {
     const machine = new Machine()
     machine.sleep(8 * HOUR)
     expect(machine.now() - machine.awakeMs).toBe(8 * HOUR)
@@ -51,14 +51,14 @@ describe('wakingClock', () => {
     expect(machine.now() - machine.awakeMs).toBe(9 * HOUR)
   })
 
-  test('wakingClock rounds a suspend down to whole milliseconds', () => {
+  test('the suspend-aware clock rounds the duration of a system suspend down to whole milliseconds', () => {
     const machine = new Machine()
     machine.pass(0.25)
     machine.sleep(HOUR)
     expect(machine.now() - machine.awakeMs).toBe(HOUR - 1)
   })
 
-  test('wakingClock does not mistake a wall clock adjustment for a suspend', () => {
+  test('the suspend-aware clock does not mistake a wall clock adjustment for a system suspend', () => {
     const machine = new Machine()
     for (const jumpMs of [HOUR, -HOUR, 5_000]) {
       machine.wallMs += jumpMs
@@ -67,7 +67,7 @@ describe('wakingClock', () => {
     }
   })
 
-  test('after a system suspend, wakingClock advances by the suspend time from the uptime or the wall clock, whichever is less', () => {
+  test('when the system uptime and the wall clock disagree on how long the machine was suspended, the suspend-aware clock adds the shorter duration', () => {
     const ahead = new Machine()
     ahead.sleep(HOUR)
     ahead.wallMs += HOUR
@@ -79,7 +79,7 @@ describe('wakingClock', () => {
   })
 
   test.each(['wallTime', 'uptime'] as const)(
-    'wakingClock does not mistake a process pause just before reading %s for a suspend',
+    'the suspend-aware clock does not mistake a process pause just before it reads %s for a system suspend',
     (late) => {
       const machine = new Machine()
       let haltMs = 0
@@ -103,7 +103,7 @@ describe('wakingClock', () => {
     },
   )
 
-  test('wakingClock falls back to the monotonic clock when the uptime is unavailable', () => {
+  test('the suspend-aware clock falls back to the monotonic clock when the system uptime is unavailable', () => {
     const machine = new Machine()
     machine.upMs = null
     machine.sleep(HOUR)

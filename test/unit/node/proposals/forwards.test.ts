@@ -55,7 +55,7 @@ describe('forwarded proposals', () => {
     expect(forwardAll()).toBe(3)
   })
 
-  test('a follower delays forwarding proposals for as long as the leader regards it as a node of another cluster', () => {
+  test('a follower holds back proposals instead of forwarding them while the leader still regards the follower as part of another cluster', () => {
     const { peers, pushed, proposals, propose, forwardAll } = follower()
     peers.isSeenAsForeign = true
     void propose(bytes(1))
@@ -92,7 +92,7 @@ describe('forwarded proposals', () => {
     ])
   })
 
-  test("if the leader's response arrives after the apply, a forwarded proposal resolves, or fails if it was overwritten (H116)", async () => {
+  test("when the leader's reply to a forwarded proposal arrives after its index was applied, the proposal resolves, or fails if its entry was overwritten (H116)", async () => {
     const { proposals, propose, forwardAll, apply } = follower()
     const calls = [propose(bytes(1)), propose(bytes(2))]
     forwardAll()
@@ -103,7 +103,7 @@ describe('forwarded proposals', () => {
     expect(await errorOf(calls[1]!)).toMatchObject({ code: 'RAFT_LEADERSHIP_LOST', outcome: 'rejected' })
   })
 
-  test("a forwarded proposal has outcome 'unknown' if APPLIED_RESULTS later entries are applied before the leader's response", async () => {
+  test("a forwarded proposal fails with outcome 'unknown' if the leader's reply arrives so late that the follower has evicted the entry's apply result", async () => {
     for (const [firstIndex, isKept] of [
       [2, true],
       [1, false],
@@ -143,7 +143,7 @@ describe('forwarded proposals', () => {
 })
 
 describe('a forward from a previous term', () => {
-  test("after a term change, a forwarded proposal waits one heartbeat interval for the old leader's response before it fails", async () => {
+  test('after a term change, a forwarded proposal that the old leader has not answered fails only after one more heartbeat interval', async () => {
     const { proposals, propose, forwardAll, clock, state, apply } = follower()
     const taken = propose(bytes(1))
     forwardAll()
@@ -168,7 +168,7 @@ describe('a forward from a previous term', () => {
 })
 
 describe('a refused forward', () => {
-  test('a proposal refused by the old leader fails instead of being retried if a later proposal already went to the new leader', async () => {
+  test('a forwarded proposal refused by the old leader fails instead of being retried out of order if a later proposal already went to the new leader', async () => {
     const { proposals, propose, forwardAll, state } = follower()
     const first = propose(bytes(1))
     forwardAll()
@@ -182,7 +182,7 @@ describe('a refused forward', () => {
     expect(forwardAll(2)).toBe(1)
   })
 
-  test('a refused forwarded proposal fails if a later one is still unanswered after MAX_WAIT_INTERVALS heartbeat intervals', async () => {
+  test('a forwarded proposal that the leader refused fails instead of being retried if a later proposal stays unanswered for MAX_WAIT_INTERVALS heartbeats', async () => {
     const { proposals, propose, forwardAll, clock } = follower()
     const first = propose(bytes(1))
     forwardAll()
@@ -213,7 +213,7 @@ describe('a refused forward', () => {
 })
 
 describe('AppliedResults', () => {
-  test("AppliedResults keeps the newest results and reports older ones as 'gone'", () => {
+  test("the cache of recent state machine results keeps the newest results, and returns 'gone' for an evicted log index", () => {
     const results = new AppliedResults()
     for (let index = 5; index < 5 + APPLIED_RESULTS + 3; index++) results.add(index, 1, `r${index}`)
     expect(results.at(7)).toEqual({ type: 'gone' })

@@ -72,21 +72,24 @@ describe('sessions in a snapshot', () => {
     ['an empty chunk', [[]]],
     ['several chunks', [[1, 2, 3], [], [4]]],
     ['bytes similar to the magic', [[...MAGIC.slice(0, 7), 0, 1]]],
-  ])("a snapshot without sessions contains exactly the state machine's bytes: %s", async (_, chunks) => {
-    const bytes = await collect(prependSessions([], chunksOf(...chunks)))
-    expect(bytes).toEqual(chunks.flat())
-    expect(await readBack(bytes, 3)).toEqual({ records: [], state: bytes })
-  })
+  ])(
+    "when there are no client sessions, a snapshot contains exactly the state machine's bytes: %s",
+    async (_, chunks) => {
+      const bytes = await collect(prependSessions([], chunksOf(...chunks)))
+      expect(bytes).toEqual(chunks.flat())
+      expect(await readBack(bytes, 3)).toEqual({ records: [], state: bytes })
+    },
+  )
 
   it.each([[[MAGIC]], [[[...MAGIC, 1, 0, 0, 0, 0, 9]]], [[[0x48], MAGIC.slice(1)]], [[[], MAGIC]]])(
-    'state machine bytes that begin with the session magic round-trip unchanged: %j',
+    'state machine data survives a snapshot round trip even if it begins with the magic bytes that mark the client session section: %j',
     async (chunks) => {
       const bytes = await collect(prependSessions([], chunksOf(...chunks)))
       expect(await readBack(bytes, 5)).toEqual({ records: [], state: chunks.flat() })
     },
   )
 
-  it("the session wrapper pulls the state machine's first chunk immediately, and closes its iterator on return (H52)", async () => {
+  it("the snapshot stream that prepends client sessions reads the state machine's first chunk immediately, and closes the source when closed early (H52)", async () => {
     const calls: string[] = []
     const inner: AsyncIterator<Uint8Array> = {
       next: async () => (calls.push('next'), { done: false, value: Uint8Array.of(1) }),
@@ -111,7 +114,7 @@ describe('sessions in a snapshot', () => {
     await expect(readBack(changed(13, 0xff), 64)).rejects.toBeInstanceOf(RaftError)
   })
 
-  it('withoutSessions strips the session section from a snapshot', async () => {
+  it("withoutSessions() strips the client session section from a snapshot, leaving only the state machine's data", async () => {
     const bytes = await collect(prependSessions([record('a')], chunksOf([1], [2])))
     const source = (async function* () {
       yield Uint8Array.from(bytes)

@@ -71,7 +71,7 @@ describe('SessionTable', () => {
     expect(log.ran).toEqual(['s/5', 's/9'])
   })
 
-  it('after a client acknowledges a sequence number, its session rejects lower ones, even those that never ran', () => {
+  it('once a client acknowledges responses up to a sequence number, its session rejects commands with lower numbers, even commands that never ran', () => {
     const log = new Log()
     log.open()
     log.command(1)
@@ -91,7 +91,7 @@ describe('SessionTable', () => {
     expect(log.ran).toEqual(['s/1', 's/2'])
   })
 
-  it('a session reopened after expiry starts empty and rejects commands of its earlier incarnation', () => {
+  it('a client session reopened under the same id after expiry starts empty, and rejects commands sent in the expired session', () => {
     const log = new Log()
     log.open()
     log.command(1)
@@ -102,7 +102,7 @@ describe('SessionTable', () => {
     expect(log.ran).toEqual(['s/1'])
   })
 
-  it('opening a session with openedAt only resumes the session that was opened at that index, and never creates one', () => {
+  it('a request to resume a client session succeeds only if its openedAt log index matches a live session, and never creates a new session', () => {
     const log = new Log()
     log.open()
     expect(log.open('s', 100, 1)).toMatchObject({ type: 'opened', openedAt: 1 })
@@ -114,7 +114,7 @@ describe('SessionTable', () => {
     expect(log.open('s', 100, 1)).toEqual({ type: 'refused', reason: 'expired' })
   })
 
-  it('close ends a session only if openedAt matches its incarnation', () => {
+  it('a request to close a client session is ignored unless its openedAt matches the log index at which the session was opened', () => {
     const log = new Log()
     log.open()
     log.close('s', 7)
@@ -172,7 +172,7 @@ describe('SessionTable limits', () => {
     expect([log.table.size, log.table.bytes]).toEqual([0, 0])
   })
 
-  it('a SessionTable restored from a snapshot makes the same decisions as the original', () => {
+  it('a client session table restored from a snapshot accepts and rejects the same commands as the original table', () => {
     const [whole, restored] = [new Log(), new Log()]
     for (const log of [whole, restored]) {
       for (let at = 0; at < 20; at++) log.open(`${at}`, 10 * at)
