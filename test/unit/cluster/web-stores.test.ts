@@ -64,7 +64,7 @@ describe('rateLimitStore', () => {
     { limit: 1_000, requests: 900, writes: 90 },
     { limit: 1_000_000, requests: 9_000, writes: 40 },
   ])(
-    'a rate limit of $limit needs at most $writes writes for $requests requests',
+    'a rate limiter with a limit of $limit needs at most $writes writes to the Raft log to check $requests requests',
     async ({ limit, requests, writes }) => {
       const stores = await storesOf(all)
       const draws = countDraws()
@@ -81,7 +81,7 @@ describe('rateLimitStore', () => {
     expect(draws()).toBe(2)
   })
 
-  it('a client that switches between processes loses fewer than 12 requests of its rate limit quota per switch', async () => {
+  it('a client whose requests move to another process loses fewer than 12 requests of its cluster-wide rate limit quota per move', async () => {
     const [a, b, c] = await storesOf(all)
     const before = (await passed([a!], 41, 200)) + (await passed([b!], 41, 200))
     expect(before + (await passed([c!], 200, 200))).toBeGreaterThanOrEqual(200 - 2 * 11)
@@ -97,7 +97,7 @@ describe('rateLimitStore', () => {
     expect(await passed(stores, 20, 10, 5_000)).toBe(10)
   })
 
-  it('a partitioned rate limiter does not use quota reserved in an expired window', async () => {
+  it('a rate limiter that is cut off from the cluster stops using the quota that it had reserved once the time window has expired', async () => {
     const [store] = await storesOf([all[0]!], { failOpen: false })
     await passed([store!], 5, 100, 2_000)
     sim.cutOff(all[0]!)
@@ -114,7 +114,7 @@ describe('rateLimitStore', () => {
     expect(warnings).toEqual([])
   })
 
-  it('a partitioned rate limiter delays only its first request, allows its share of the quota, and resyncs after healing', async () => {
+  it('a rate limiter that is cut off from the cluster enforces its share of the quota locally, and counts cluster-wide again after reconnecting', async () => {
     const [a, b] = await storesOf(sim.followers)
     const [lost] = sim.followers
     for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
@@ -131,7 +131,7 @@ describe('rateLimitStore', () => {
     expect((await sim.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
   })
 
-  it('the first rate limiter raises the state version, and counts locally until every member supports it', async () => {
+  it('a rate limiter counts requests per process until every member supports the state machine version that cluster-wide limits require', async () => {
     const versions = (): number[] => all.map(({ state }) => state.versionInForce)
     await sim.run(3_000)
     expect(versions()).toEqual([1, 1, 1])
@@ -154,7 +154,7 @@ describe('rateLimitStore', () => {
     expect(allowed).toEqual([true, true, false])
   })
 
-  it('a rate limiter warns once a minute about too many keys, and throws on too many limiters', async () => {
+  it('a rate limiter logs one warning when the cluster tracks too many client keys, and throws when the cluster has too many named limiters', async () => {
     const [store] = await storesOf([all[0]!])
     const apply = vi.spyOn(all[0]!.state.parts.rates, 'apply')
     apply.mockReturnValue({ type: 'drawn', window: 1, first: 1, leftMs: 1, crowded: 'pages' })
@@ -178,7 +178,7 @@ describe('rateLimitStore', () => {
     ])
   })
 
-  it('creating a rateLimitStore per request still enforces the limit in an outage, and leaks no listeners', async () => {
+  it('a rate limit is still enforced during an outage, and no event listeners leak, if the application creates a new store for every request', async () => {
     const [lost] = sim.followers
     await storesOf([lost!])
     const listeners = lost!.state.events.listenerCount('raised')
@@ -232,25 +232,28 @@ describe('sessionStore', () => {
   }
   const withEnd = (basket: string) => ({ basket, cookie: { expires: new Date(Date.now() + HOUR) } })
 
-  it.each(['Pwqc', "a' failed: \nPwqc"])('the session id %j does not appear in any error', async (id) => {
-    const { set, touch } = storeOf(all[0]!)
-    await sim.settled(set(id, withEnd('bolt')))
-    sim.cutOff(all[0]!)
-    const calls = [
-      set(id, withEnd('nut')),
-      set(id, withEnd('x'.repeat(2_000_000))),
-      touch(id, { basket: 'bolt', cookie: { path: '/other' } }),
-      promisify<string, void>(sessionStore(all[0]!.cluster).destroy)(id),
-    ]
-    const errors = await sim.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
-    for (const error of errors) {
-      expect(error).toMatchObject({ message: expect.stringMatching(/^map 'sessions': (set|delete) failed: /) })
-      expect(inspect(error, { depth: null, showHidden: true })).not.toContain('Pwqc')
-    }
-    expect(errors[1]).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected' })
-  })
+  it.each(['Pwqc', "a' failed: \nPwqc"])(
+    'errors from the HTTP session store never reveal the session id (id: %j)',
+    async (id) => {
+      const { set, touch } = storeOf(all[0]!)
+      await sim.settled(set(id, withEnd('bolt')))
+      sim.cutOff(all[0]!)
+      const calls = [
+        set(id, withEnd('nut')),
+        set(id, withEnd('x'.repeat(2_000_000))),
+        touch(id, { basket: 'bolt', cookie: { path: '/other' } }),
+        promisify<string, void>(sessionStore(all[0]!.cluster).destroy)(id),
+      ]
+      const errors = await sim.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
+      for (const error of errors) {
+        expect(error).toMatchObject({ message: expect.stringMatching(/^map 'sessions': (set|delete) failed: /) })
+        expect(inspect(error, { depth: null, showHidden: true })).not.toContain('Pwqc')
+      }
+      expect(errors[1]).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected' })
+    },
+  )
 
-  it('get returns the last saved session, even on a lagging follower', async () => {
+  it('the HTTP session store returns the most recently saved session, even when it is read on a lagging follower', async () => {
     const [late] = sim.followers
     await sim.settled(storeOf(sim.leader).set('id', { basket: 'old' }))
     await sim.run(100)
@@ -259,7 +262,7 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(late!).get('id'))).toMatchObject({ basket: 'new' })
   })
 
-  it('set saves a session even if it looks unchanged on a lagging follower', async () => {
+  it('the HTTP session store saves a session even if the new value equals the outdated value that a lagging follower still holds', async () => {
     const [late] = sim.followers
     await sim.settled(storeOf(sim.leader).set('id', { basket: 'old' }))
     await sim.run(100)
@@ -269,7 +272,7 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(sim.leader).get('id'))).toMatchObject({ basket: 'old' })
   })
 
-  it('touch on a lagging follower does not resurrect a deleted session', async () => {
+  it("extending an HTTP session's expiry (touch) on a lagging follower does not bring back a deleted session", async () => {
     const [late] = sim.followers
     await sim.settled(storeOf(sim.leader).set('id', withEnd('bolt')))
     await sim.run(100)
@@ -280,7 +283,7 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(sim.leader).get('id'))).toBeNull()
   })
 
-  it('get finds a session even if the leader crashed before announcing its commit', async () => {
+  it('the HTTP session store finds a saved session on a follower even if the leader crashed before telling that follower of the commit', async () => {
     const { leader, followers } = sim
     const [next] = followers
     await sim.settled(storeOf(leader).set('other', {}))
@@ -292,7 +295,7 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
   })
 
-  it('without a quorum, session get and touch succeed after an initial timeout, but changing a session fails', async () => {
+  it('without a quorum, the HTTP session store still serves reads after an initial timeout, but fails to save a modified session', async () => {
     const [a, b, c] = all
     const [store, strict] = [storeOf(a!), storeOf(a!, { failOpen: false })]
     await sim.settled(store.set('id', withEnd('bolt')))
@@ -305,7 +308,7 @@ describe('sessionStore', () => {
     await expect(sim.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
-  it('session reads are up to date again from the first request after an outage', async () => {
+  it('after a network outage ends, the very first read from the HTTP session store returns up-to-date data', async () => {
     const [lost] = sim.followers
     const store = storeOf(lost!)
     sim.cutOff(lost!)
@@ -319,7 +322,7 @@ describe('sessionStore', () => {
   })
 })
 
-it("keyvStore sees another process's latest write with fresh: true, and otherwise reads the local replica", async () => {
+it("the Keyv storage adapter reads from the local replica by default, and sees another process's latest write with the option fresh: true", async () => {
   const [late] = sim.followers
   const map = late!.cluster.map('codes')
   sim.delay(late!, 60)

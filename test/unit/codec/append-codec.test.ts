@@ -60,7 +60,7 @@ const arbAnswer: fc.Arbitrary<AppendEntriesResponse> = fc.record({
 })
 
 describe('append codec', () => {
-  it('encodeAppend produces the same bytes as the layout table, and decodeAppend round-trips them', () => {
+  it('the fast-path AppendEntries encoder produces the same bytes as the generic encoder, and the bytes decode to the original message', () => {
     fc.assert(
       fc.property(arbAppend, (message) => {
         const bytes = encodeAppend(message, 0, zeros)!
@@ -72,7 +72,7 @@ describe('append codec', () => {
     )
   })
 
-  it('encodeAppendResponse produces the same bytes as the layout table, and decodeAnswer round-trips them', () => {
+  it('the fast-path encoder for AppendEntries responses produces the same bytes as the generic encoder, and the bytes decode to the original', () => {
     fc.assert(
       fc.property(arbAnswer, (message) => {
         const bytes = encodeAppendResponse(message, 0, zeros)!
@@ -89,7 +89,7 @@ describe('append codec', () => {
     }
   })
 
-  it('the fast-path encoders return null for configuration entries and for invalid messages', () => {
+  it('the fast-path AppendEntries encoders decline (return null for) invalid messages and messages that contain a configuration entry', () => {
     const [first, second] = commandsOnly.entries as [AppendEntries['entries'][0], AppendEntries['entries'][0]]
     const others: readonly AppendEntries[] = [
       { ...commandsOnly, entries: [first, { ...second, type: 'configuration' }] },
@@ -126,7 +126,7 @@ describe('append codec', () => {
     }
   })
 
-  it('decodeReceived avoids copying, unless that would retain a buffer more than twice the message size', () => {
+  it('decoding a received message leaves entry payloads in the receive buffer, but copies them if that buffer is over twice the message size', () => {
     const encoded = encodeMessage(commandsOnly)
     const isInPlace = (bufferBytes: number): boolean => {
       const chunk = new Uint8Array(bufferBytes)

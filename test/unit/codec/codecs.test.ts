@@ -96,7 +96,7 @@ describe('msgpackCodec', () => {
   })
 
   test.each([msgpackCodec, jsonCodec])(
-    'encode omits undefined fields, giving the same bytes as an object without them',
+    'the MessagePack and JSON codecs encode an object with undefined fields to the same bytes as an object without those fields',
     (codec) => {
       const value = { a: 1, b: undefined, c: [{ d: undefined, e: 'x' }] }
       expect(codec.encode(value)).toEqual(codec.encode({ a: 1, c: [{ e: 'x' }] }))

@@ -33,12 +33,12 @@ const arbHello: fc.Arbitrary<Required<Hello>> = fc
   .map(({ versions, ...rest }) => ({ minVersion: Math.min(...versions), maxVersion: Math.max(...versions), ...rest }))
 
 describe('hello', () => {
-  it('encodeHello produces the golden bytes, with an empty auth field', () => {
+  it('a connection handshake message (hello) without authentication data encodes to the expected golden bytes', () => {
     expect(Buffer.from(encodeHello(sample)).toString('hex')).toBe(GOLDEN)
     expect(decodeHello(Buffer.from(GOLDEN, 'hex'))).toEqual({ ...sample, auth: new Uint8Array(0) })
   })
 
-  it('every hello round-trips through encodeHello and decodeHello', () => {
+  it('every connection handshake message (hello) is unchanged after encoding and decoding', () => {
     fc.assert(
       fc.property(arbHello, (hello) => {
         expect(decodeHello(encodeHello(hello))).toEqual(hello)
@@ -46,7 +46,7 @@ describe('hello', () => {
     )
   })
 
-  it('a hello with every field at its maximum length fits in MAX_HELLO_BYTES', () => {
+  it('a connection handshake message (hello) with every field at its maximum length fits in MAX_HELLO_BYTES', () => {
     const longest: Hello = {
       ...sample,
       clusterId: 'c'.repeat(128),
@@ -78,13 +78,16 @@ describe('hello', () => {
     ['bootCount', 2 ** 53],
     ['maxMessageBytes', 0],
     ['auth', new Uint8Array(97)],
-  ])('encodeHello rejects an invalid %s', (name: string, value: unknown) => {
-    expect(() => encodeHello({ ...sample, [name]: value })).toThrow(
-      expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }),
-    )
-  })
+  ])(
+    'encoding a connection handshake message (hello) throws if its %s field is invalid',
+    (name: string, value: unknown) => {
+      expect(() => encodeHello({ ...sample, [name]: value })).toThrow(
+        expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }),
+      )
+    },
+  )
 
-  it('decodeHello rejects truncated input, trailing bytes, and input over MAX_HELLO_BYTES', () => {
+  it('decoding a connection handshake message (hello) fails if the input is truncated, has trailing bytes, or exceeds MAX_HELLO_BYTES', () => {
     const encoded = encodeHello(sample)
     for (let length = 0; length < encoded.byteLength; length += 1) {
       expect(() => decodeHello(encoded.subarray(0, length))).toThrow(
@@ -98,7 +101,7 @@ describe('hello', () => {
     }
   })
 
-  it('decodeHello rejects an auth field over 96 bytes, even if the hello is within its size limit', () => {
+  it('decoding a connection handshake message (hello) fails if its auth field exceeds 96 bytes, even if the total size is within the limit', () => {
     const longest = encodeHello({ ...sample, auth: new Uint8Array(96) })
     const longer = new Uint8Array(longest.byteLength + 1)
     longer.set(longest)
@@ -106,7 +109,7 @@ describe('hello', () => {
     expect(() => decodeHello(longer)).toThrow(/auth has 97 bytes, more than 96/)
   })
 
-  it('a hello with any bit flipped is rejected as corrupt or as another version, or decodes to another valid hello', () => {
+  it('a connection handshake message with any one bit flipped either decodes to a valid message or fails with a corruption or version error', () => {
     const encoded = encodeHello({ ...sample, auth: Uint8Array.from([1, 2, 3]) })
     for (let bit = 0; bit < encoded.byteLength * 8; bit += 1) {
       const flipped = encoded.slice()

@@ -372,7 +372,7 @@ describe('channelBatch', () => {
   }
 
   it.each([batch.confirmed + 1, Number.MAX_SAFE_INTEGER - 1])(
-    'decodeMessage accepts a channelBatch that starts at %d',
+    'decodeMessage accepts a batch of channel messages whose first sequence number is %d',
     (first) => {
       expect(decodeMessage(withFirst(first))).toEqual({ ...batch, first })
     },
@@ -382,13 +382,16 @@ describe('channelBatch', () => {
     [0, /not after the confirmed one/],
     [batch.confirmed, /not after the confirmed one/],
     [Number.MAX_SAFE_INTEGER, /exceed 2\^53/],
-  ])('decodeMessage rejects a channelBatch that starts at %d (H102)', (first, why) => {
-    expect(() => decodeMessage(withFirst(first))).toThrow(why)
-  })
+  ])(
+    'decodeMessage rejects a batch of channel messages whose first sequence number, %d, is out of range (H102)',
+    (first, why) => {
+      expect(() => decodeMessage(withFirst(first))).toThrow(why)
+    },
+  )
 })
 
 describe('messageLane', () => {
-  it('messageLane puts only messages with payloads on the bulk lane, away from elections and reads (H94)', () => {
+  it('only message types that carry payloads are classified as bulk traffic, which is kept apart from election and read messages (H94)', () => {
     const bulk = all.filter((message) => messageLane(message) === 'bulk').map(({ type }) => type)
     expect(bulk).toEqual(['appendEntries', 'proposeRequest', 'channelBatch', 'installSnapshot'])
   })

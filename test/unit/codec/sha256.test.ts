@@ -27,7 +27,7 @@ describe.each([
     expect(hex(hash.digest())).toBe(digest)
   })
 
-  it('digest() returns a plain Uint8Array with its own 32-byte buffer', () => {
+  it('a SHA-256 digest is returned as a plain Uint8Array that has its own 32-byte buffer', () => {
     const digest = new Hash().digest()
     expect(Object.getPrototypeOf(digest)).toBe(Uint8Array.prototype)
     expect(digest.buffer.byteLength).toBe(32)

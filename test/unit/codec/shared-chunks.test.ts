@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { CHUNK_BYTES, SharedChunks } from '../../../src/codec/shared-chunks.js'
 
 describe('SharedChunks', () => {
-  test("SharedChunks.copy returns bytes that neither other copies nor the caller's buffer can change", () => {
+  test('a copy made by the pooled buffer allocator (SharedChunks) is unaffected by later copies and by changes to the source buffer', () => {
     const chunks = new SharedChunks()
     // Sizes around both limits for sharing a chunk, and more copies than fit in one chunk.
     const sizes = [0, 1, 64, 65, 66, 1_000, CHUNK_BYTES / 16, CHUNK_BYTES / 16 + 1]
@@ -14,7 +14,7 @@ describe('SharedChunks', () => {
     }
   })
 
-  test('SharedChunks.copy packs small commands into one buffer', () => {
+  test('the pooled buffer allocator (SharedChunks) places copies of small byte arrays next to each other in one buffer', () => {
     const chunks = new SharedChunks()
     const [one, other] = [chunks.copy(new Uint8Array(100)), chunks.copy(new Uint8Array(100))]
     expect(other.buffer).toBe(one.buffer)

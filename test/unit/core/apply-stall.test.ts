@@ -71,7 +71,7 @@ describe('a leader with a stalled state machine', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
   })
 
-  it('a stalled leader retries the transfer to all voters with exponential backoff', () => {
+  it('a leader with a stalled state machine keeps retrying to transfer leadership, with exponential backoff between rounds of attempts', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -97,7 +97,7 @@ describe('a leader with a stalled state machine', () => {
     expect(timeoutNowTargets(leader)).toEqual([])
   })
 
-  it('control: with stall detection disabled, a leader whose state machine is stalled sends no TimeoutNow', () => {
+  it('with stall detection disabled as a control experiment, a leader whose state machine is stalled does not try to transfer leadership', () => {
     const leader = stuckLeader({ rules: { ...RULES, isStuck: () => false } })
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -105,7 +105,7 @@ describe('a leader with a stalled state machine', () => {
     expect(timeoutNowTargets(leader)).toEqual([])
   })
 
-  it('the record of a state machine stall is cleared once ten times applyStallMs has passed without another stall', () => {
+  it('a leader forgets that its state machine stalled, and resets its backoff, after ten stall timeouts (applyStallMs) without another stall', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -120,7 +120,7 @@ describe('a leader with a stalled state machine', () => {
 })
 
 describe('applyStall', () => {
-  it('the record of a state machine stall is kept until ten times applyStallMs has passed, in case another stall follows', () => {
+  it('a leader still remembers that its state machine stalled if fewer than ten stall timeouts (applyStallMs) have passed since', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -135,7 +135,7 @@ describe('applyStall', () => {
 })
 
 describe('a leader whose disk is also stalled', () => {
-  it("a leader whose state machine and disk are both stalled keeps leadership if the voters' disks may be just as slow", () => {
+  it("a leader whose state machine and disk are both stalled does not transfer leadership without evidence that another voter's disk is faster", () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     leader.step({ type: 'storageStalled', now: leader.clock, tookMs: LIMIT_MS, limitMs: LIMIT_MS })
@@ -154,7 +154,7 @@ describe('a follower with a stalled state machine', () => {
   }
   const tell = (node: SoloCore): unknown => node.receive('b', { type: 'timeoutNow', term: 1 })
 
-  it('a follower with a stalled state machine declines the first TimeoutNow, but obeys a prompt repeat', () => {
+  it('a follower with a stalled state machine ignores a first TimeoutNow, but starts an election if a second TimeoutNow follows shortly', () => {
     const node = stuckFollower()
     tell(node)
     expect(node.state.role).toBe('follower')
@@ -174,7 +174,7 @@ describe('a follower with a stalled state machine', () => {
     expect(node.transfers).toEqual([])
   })
 
-  it('a follower with a stalled state machine keeps declining TimeoutNow messages that are far apart', () => {
+  it('a follower with a stalled state machine ignores repeated TimeoutNow messages if long intervals separate them', () => {
     const node = stuckFollower()
     for (let round = 0; round < 3; round++) {
       tell(node)
@@ -234,7 +234,7 @@ describe('a cluster', () => {
     expect(cluster.leader?.id).toBe('e')
   })
 
-  it('the cluster keeps its leader if an entry stalls the state machine on every node', () => {
+  it('the leader does not change if applying a log entry stalls the state machine on every node', () => {
     const cluster = new CoreCluster()
     const everybody = ['a', 'b', 'c']
     cluster.elect('a')

@@ -116,7 +116,7 @@ describe('inconsistent stored state', () => {
     expect(start(wrong)).toThrow(message)
   })
 
-  it('the core starts from a store whose snapshot covers the whole log, or whose log is empty', () => {
+  it('the Raft core starts without error if the stored snapshot covers the whole log, or if the stored log is empty', () => {
     expect(start({ lastIncludedIndex: 6 })).not.toThrow()
     expect(start({ lastIndex: 3, termRuns: [] })).not.toThrow()
   })
@@ -159,12 +159,15 @@ describe('internal preconditions', () => {
     ],
     ['commitIndex rises within the log: 1', follower, (core) => setCommitIndex(core, 1)],
     ['commitIndex rises within the log: 3', follower, (core) => setCommitIndex(core, 3)],
-  ])('an invalid internal call fails the assertion "%s"', (message, nodeOf, act) => {
-    const core = coreOf(nodeOf())
-    expect(() => act(core)).toThrow(message)
-  })
+  ])(
+    'calling an internal function of the Raft core with a violated precondition fails the assertion "%s"',
+    (message, nodeOf, act) => {
+      const core = coreOf(nodeOf())
+      expect(() => act(core)).toThrow(message)
+    },
+  )
 
-  it('becomeLeader fails an assertion for a term that the node has already led, or that began before this boot', () => {
+  it('a node fails an assertion if it becomes leader of a term that it has already led, or that began before its last restart', () => {
     for (const led of [{ ledTerm: 1 }, { forgottenTerm: 1 }]) {
       const node = candidate()
       for (const id of ['a', 'b']) node.state.grants.add(id)

@@ -60,7 +60,7 @@ describe('the bootstrap node', () => {
     expect(storesOf(founder)).toBe('a:store-a b:store-b c:store-c')
   })
 
-  it('the bootstrapping node makes all other members voters in one membership change, and then reports the cluster as created', () => {
+  it('the node that bootstraps a cluster promotes the other initial members to voters in one membership change, and reports completion once', () => {
     const cluster = empty()
     let foundedBy = ''
     cluster.onOutput = (node, output) => {
@@ -79,7 +79,7 @@ describe('the bootstrap node', () => {
     expect(cluster.leader).not.toBeNull()
   })
 
-  it('bootstrap completes with the first entry if the list has no other voters', () => {
+  it('cluster bootstrap needs only one log entry if the bootstrapping node is the only voter among the initial members', () => {
     for (const [list, expected] of [
       [listed('a'), '1 a+/'],
       [listed('a', 'b?'), '1 a+b/'],
@@ -94,7 +94,7 @@ describe('the bootstrap node', () => {
     }
   })
 
-  it('bootstrap keeps listed learners as learners, and promotes a single voter without joint consensus', () => {
+  it('cluster bootstrap promotes a single additional voter without joint consensus, and does not promote members that are listed as learners', () => {
     const cluster = empty()
     cluster.node('a').found(listed('a', 'b', 'c?'))
     cluster.run(500)
@@ -140,7 +140,7 @@ describe('during bootstrap', () => {
     expect(founder.results.at(-1)?.type).toBe('appended')
   })
 
-  it('a membership change requested during bootstrap is told to retry, and succeeds once bootstrap is complete', () => {
+  it('a membership change requested during cluster bootstrap fails as retryable, and succeeds when retried after bootstrap', () => {
     const cluster = begun()
     const founder = cluster.node('a')
     const first = founder.change('remove', ['c'])
@@ -196,7 +196,7 @@ describe("a member's store id", () => {
     return cluster
   }
 
-  it("the leader records a new member's store id when it connects, and ignores a different one later", () => {
+  it("the leader records the id of a new member's data store when the member connects, and ignores a different id that is reported later", () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -211,7 +211,7 @@ describe("a member's store id", () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex)
   })
 
-  it('the leader records the store id of a member that became a voter before its id was known', () => {
+  it("the leader adds the id of a member's data store to the configuration even if the id becomes known only after the member became a voter", () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -224,7 +224,7 @@ describe("a member's store id", () => {
     expect(storesOf(cluster.node('d'))).toBe('a:store-a d:store-d')
   })
 
-  it('a new leader records a store id that it learned while it was a follower', () => {
+  it("a new leader writes to the configuration the id of a member's data store that it learned while it was still a follower", () => {
     const cluster = empty('a', 'b', 'd')
     cluster.node('a').found(listed('a', 'b'))
     cluster.run(300)
@@ -241,7 +241,7 @@ describe("a member's store id", () => {
     expect(storesOf(cluster.node('b'))).toBe('a:store-a b:store-b d:store-d')
   })
 
-  it('adding a member records the store id that the leader learned beforehand (H19)', () => {
+  it("when a node that is already connected is added as a member, the leader records the id of that node's data store (H19)", () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.peerStatus('d', 'up', 'store-d')
@@ -250,7 +250,7 @@ describe("a member's store id", () => {
     expect(storesOf(leader)).toBe('a:store-a d:store-d')
   })
 
-  it('a re-added member is not bound to the store id from its closed connection, because it may return with a new store', () => {
+  it('when a removed, disconnected member is added again, the leader records the id of its new data store instead of reusing the old id', () => {
     for (const status of ['closed', 'reset'] as const) {
       const cluster = grown()
       const leader = cluster.node('a')
@@ -268,7 +268,7 @@ describe("a member's store id", () => {
     }
   })
 
-  it('H19: the core remembers the store ids of all members and of the last 1024 peers', () => {
+  it('H19: a node remembers the data store ids of all cluster members and of the 1024 most recently connected peers', () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.change('add', ['d'])
@@ -286,7 +286,7 @@ describe("a member's store id", () => {
     expect(storesOf(leader)).toBe('a:store-a d:store-d')
   })
 
-  it('adding a member records the store id from its latest connection', () => {
+  it("when a node that reconnected with a different data store is added as a member, the leader records the newer store's id", () => {
     const cluster = grown()
     const leader = cluster.node('a')
     leader.peerStatus('d', 'up', 'old')

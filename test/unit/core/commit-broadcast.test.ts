@@ -55,7 +55,7 @@ describe('the commit broadcast', () => {
     [4, 5],
     [5, 1],
   ])(
-    'after a batch of %i entries, followers have commitIndex %i at first, and commit the whole batch 1 ms later',
+    'right after a batch of %i entries is replicated, followers have commitIndex %i, and 1 ms later they know the whole batch is committed',
     (count, at) => {
       const { cluster, commits } = idleCluster()
       write(cluster, count)
@@ -69,7 +69,7 @@ describe('the commit broadcast', () => {
     ['a caller that writes in a loop', 1, 4 * 3],
     ['64 callers', 64, 0],
   ])(
-    'with %s, the leader sends no extra heartbeats to announce commits after the first few writes',
+    'under continuous writes from %s, the leader soon stops sending extra heartbeats just to announce commits',
     (_, count, expected) => {
       const { cluster, heartbeats, commits } = idleCluster()
       for (let round = 0; round < 50; round++) {
@@ -90,7 +90,7 @@ describe('the commit broadcast', () => {
     expect(commits()).toEqual([66, 66, 66])
   })
 
-  it('the commit broadcast is never delayed for a follower whose forwarded proposal has committed', () => {
+  it('the leader immediately notifies a follower when a proposal that the follower forwarded commits, even if other followers are notified later', () => {
     const { cluster, commits } = idleCluster()
     write(cluster, 64)
     cluster.node('b').propose('x')

@@ -17,7 +17,7 @@ function compactedLeader(): SoloCore {
 }
 
 describe('compaction', () => {
-  it('the log is compacted up to compactableIndex, keeping the trailing entries', () => {
+  it('after a snapshot, the log is compacted only up to the requested index, so the later entries that the snapshot covers are kept', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
     node.propose('x', 'y', 'z')
@@ -26,7 +26,7 @@ describe('compaction', () => {
     expect(node.state.log.baseIndex).toBe(2)
   })
 
-  it('Output.compactTo is set only once for each compaction', () => {
+  it('the Raft core requests each log compaction only once, even if the same snapshot is reported to it again', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
     node.propose('x')
@@ -107,7 +107,7 @@ function leaderOfMany(lastIndex: number): RaftCore {
 
 describe('entries retained for lagging peers', () => {
   it.each([-1, 0, 1])(
-    'the leader keeps at most MAX_ENTRIES_KEPT_FOR_PEERS entries for a lagging peer (lag: that limit plus %i)',
+    'log compaction keeps at most MAX_ENTRIES_KEPT_FOR_PEERS extra entries for a lagging follower (tested at an offset of %i from that limit)',
     (beyond) => {
       const lastIndex = MAX_ENTRIES_KEPT_FOR_PEERS + 10
       const core = leaderOfMany(lastIndex)
@@ -119,7 +119,7 @@ describe('entries retained for lagging peers', () => {
     },
   )
 
-  it('the leader compacts even entries that a lagging peer needs, up to the lower of expendableIndex and compactableIndex', () => {
+  it('the leader compacts entries that a lagging follower still needs if they are marked as expendable, but never past the compaction limit', () => {
     const core = leaderOfMany(20)
     const taken = { type: 'snapshotTaken', now: core.state.now, lastIncludedIndex: 20, compactableIndex: 8 } as const
     expect(core.step(taken).compactTo).toBe(undefined)
@@ -139,7 +139,7 @@ describe('a peer that needs compacted entries', () => {
     expect(entries).toEqual([])
   })
 
-  it('a peer in the snapshot state is probed at baseIndex after a heartbeat response, not after every rejection', () => {
+  it('the leader re-checks the log of a follower that needs a snapshot after a heartbeat response, not after every rejected AppendEntries', () => {
     const leader = compactedLeader()
     const mismatch = appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 })
     leader.receive('b', mismatch)
@@ -181,7 +181,7 @@ describe('a peer that needs compacted entries', () => {
     expect(leader.last('appendEntries')).toMatchObject({ prevLogIndex: 5, entries: [{ index: 6 }] })
   })
 
-  it('heartbeats to a peer that needs compacted entries use prevLogIndex 0, and so commit nothing', () => {
+  it('heartbeats to a follower that needs already compacted entries carry prevLogIndex 0, so they cannot advance its commit index', () => {
     const leader = compactedLeader()
     leader.acknowledge('b', 3)
     leader.tick(30)
@@ -203,7 +203,7 @@ describe('a peer that needs compacted entries', () => {
     expect(cluster.node('c').state.log.lastIndex).toBe(1)
   })
 
-  it('a peer that needs a snapshot does not block further compaction while no snapshot is being sent', () => {
+  it('the leader does not hold back log compaction for a follower that needs a snapshot, as long as no snapshot is being sent to that follower', () => {
     const leader = compactedLeader()
     leader.receive('b', appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 }))
     leader.step({ type: 'snapshotUnsent', now: leader.clock, peer: 'b', transfer: 1 })
@@ -212,7 +212,7 @@ describe('a peer that needs compacted entries', () => {
     expect(leader.state.log.baseIndex).toBe(6)
   })
 
-  it('a reconnecting peer is reset to its matchIndex, and gets a snapshot if the next entry is compacted', () => {
+  it('when a follower reconnects, the leader resumes after its matchIndex, and sends a snapshot if the next entry has been compacted', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'c')

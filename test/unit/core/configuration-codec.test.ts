@@ -19,7 +19,7 @@ const member = (id: string, more: Partial<Member> = {}): Member => ({
 })
 
 describe('the configuration codec', () => {
-  it('every configuration round-trips, and truncated or padded encodings decode to null', () => {
+  it('every cluster configuration survives encoding and decoding, and decoding returns null if bytes are missing or added at the end', () => {
     fc.assert(
       fc.property(arbConfiguration, (configuration) => {
         const bytes = encodeConfiguration(configuration)
@@ -76,7 +76,7 @@ describe('the configuration codec', () => {
     expect(readConfiguration(encodeConfiguration(nobody))).toEqual({ problem: 'there is no voter' })
   })
 
-  it('stateVersion 1 is encoded in the original format, and the versioned format rejects versions below 2', () => {
+  it('a configuration with state machine version 1 is encoded in the original format, and the newer format rejects versions below 2', () => {
     const configuration = { members: [member('a')], votersOutgoing: [] }
     const [plain, versioned] = [1, 2].map((stateVersion) => encodeConfiguration({ ...configuration, stateVersion }))
     expect(plain?.[0]).toBe(1)

@@ -28,7 +28,7 @@ describe('configurationProblem', () => {
       "the metadata of 'a' has 1025 characters: at most 1024 are allowed",
       of([member('a', { metadata: { zone: 'x'.repeat(1_000), rack: 'y'.repeat(17) } })]),
     ],
-  ])('configurationProblem reports "%s"', (problem, configuration) => {
+  ])('validating an invalid cluster configuration reports the problem "%s"', (problem, configuration) => {
     expect(configurationProblem(configuration)).toBe(problem)
   })
 
@@ -48,7 +48,7 @@ describe('isNodeId', () => {
 })
 
 describe('bootstrapConfiguration', () => {
-  it('bootstrapConfiguration sorts members by id, and makes them voters by default', () => {
+  it('the initial configuration of a new cluster lists its members sorted by id, and makes them voters by default', () => {
     const list = ['c', 'a', 'b'].map((id) => ({ id, address: id, ...(id === 'b' && { suffrage: 'learner' as const }) }))
     const { members, votersOutgoing } = bootstrapConfiguration(list)
     expect(members.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual(['a voter', 'b learner', 'c voter'])

@@ -59,7 +59,7 @@ describe('one rolled-back disk', () => {
     expect(problemsOf(RUNS)).toEqual([])
   })
 
-  it('control: if elections ignore commits that a voter has heard of but lacks, a disk rollback loses writes in most runs', () => {
+  it('with the election safeguard against disk rollbacks disabled as a control, most random rollback runs violate leader completeness', () => {
     const problems = problemsOf(CONTROLS, { ...RULES, holdsKnownCommit: () => true })
     expect(problems.filter((text) => text.includes('leader completeness')).length).toBeGreaterThan(CONTROLS / 2)
   })

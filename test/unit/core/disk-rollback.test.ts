@@ -51,12 +51,12 @@ describe('a cluster with one rolled-back disk', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('control: if elections ignore commits that a voter has heard of but lacks, a disk rollback violates leader completeness', () => {
+  it("with the election safeguard against disk rollbacks disabled as a control, rolling back one node's disk violates leader completeness", () => {
     const { cluster } = afterRollback({ ...RULES, holdsKnownCommit: () => true })
     expect(() => cutOffLeader(cluster)).toThrow('leader completeness')
   })
 
-  it('the leader repairs a rolled-back follower in place, and commits with it while the third node is down', () => {
+  it('the leader resends the entries that a follower lost in a disk rollback, and the two commit new entries while the third node is down', () => {
     const { cluster, repairs } = afterRollback()
     cluster.crash('c')
     cluster.restart('b')
@@ -88,7 +88,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     { lastLogIndex: 5, lastLogTerm: 2, voteGranted: true },
     { lastLogIndex: 6, lastLogTerm: 3, voteGranted: true },
   ])(
-    'a voter that heard index 5 committed in term 2 responds $voteGranted to a candidate at $lastLogIndex, term $lastLogTerm',
+    'a voter that knows index 5 of term 2 is committed replies voteGranted=$voteGranted to a candidate whose log ends at index $lastLogIndex, term $lastLogTerm',
     ({ voteGranted, ...log }) => {
       const node = told()
       node.timeOut()
@@ -99,7 +99,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     },
   )
 
-  it("a voter does not assume that leaderCommit refers to an entry of the leader's term before that leader has committed one", () => {
+  it('a voter grants its vote to a candidate whose log reaches the known commit index in an older term, if the last leader committed nothing in its own term', () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 2, echoMs: -1 }))
     node.timeOut()
@@ -107,7 +107,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('the highest leaderCommit that a node has seen counts rejected AppendEntries, never decreases, and ignores stale leaders', () => {
+  it('a follower remembers the highest commit index announced to it, even in an AppendEntries that it rejects, but not from a stale leader', () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', append({ term: 2, prevLogIndex: 7, prevLogTerm: 2, leaderCommit: 6 }))
     node.receive('b', heartbeat({ term: 2, leaderCommit: 4 }))
@@ -180,7 +180,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.commitIndex).toBe(4)
   })
 
-  it('the leader immediately probes a peer that reports a missing acknowledged entry, and records which entries the peer lost', () => {
+  it('when a follower reports that an entry it had acknowledged is missing, the leader immediately probes its log and records the lost range', () => {
     const leader = leaderOfFive()
     deny(leader)
     expect(leader.last('appendEntries')).toMatchObject({ addedAt: 2 ** 52 + 1, prevLogIndex: 4, entries: [] })
@@ -193,7 +193,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: true })
   })
 
-  it('the leader reports no lost entries if a peer on an older release reported one missing only while installing a snapshot', () => {
+  it('the leader records no data loss when a follower on an older release wrongly reports a missing entry while it installs a snapshot', () => {
     const leader = leaderOfFive()
     deny(leader)
     refuse(leader, 0, 0)
@@ -201,7 +201,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ matchIndex: 4, deniedIndex: 0, lostEntries: null })
   })
 
-  it('the leader reports no lost entries if a peer that reported acknowledged entries as missing turns out to have them all', () => {
+  it('the leader records no data loss if a follower reports acknowledged entries as missing but turns out to have all of them', () => {
     const leader = leaderOfFive()
     leader.propose('5')
     deny(leader)
@@ -209,7 +209,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toBeNull()
   })
 
-  it('the leader still reports lost entries if a peer acknowledges again only some of the entries that it reported missing', () => {
+  it('the leader records a data loss if a follower that reported acknowledged entries as missing turns out to have only some of them', () => {
     const leader = leaderOfFive()
     deny(leader)
     leader.acknowledge('b', 2, { addedAt: sessionOf(leader) })
@@ -217,7 +217,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 3, lastIndex: 4, isRepaired: false })
   })
 
-  it('the leader restarts replication once each time a peer loses acknowledged entries, always with a new session number', () => {
+  it('the leader restarts replication to a follower once per loss of acknowledged entries, ignoring duplicate reports of the same loss', () => {
     const leader = leaderOfFive()
     deny(leader)
     deny(leader)
@@ -248,7 +248,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
       expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
     })
 
-    it("the leader ignores a peer's report of missing entries during a snapshot transfer, as older releases send false ones then", () => {
+    it("while sending a snapshot to a follower, the leader ignores that follower's reports of missing entries, which older releases send in error", () => {
       const leader = compacted()
       deny(leader)
       expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
@@ -274,7 +274,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
   })
 
-  it("after a peer's disk and memory are rolled back, the leader does not answer its new proposal with an old cached response", () => {
+  it('when a follower that was rolled back reuses a proposal number, the leader does not reply with the cached response to the earlier proposal', () => {
     const leader = leaderOfFive()
     const forward = (command: string): void => {
       const request = { type: 'proposeRequest', term: 2, boot: 1, number: 1, entryType: 'command' } as const
@@ -305,7 +305,7 @@ describe('a node that has heard from the leader of a term', () => {
     expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'c' })
   })
 
-  it('a node that records its leader as votedFor answers heartbeats without waiting for that write', () => {
+  it('a follower that persists its current leader as votedFor responds to heartbeats without waiting for that disk write', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.persistence = 'later'
     node.receive('b', heartbeat({ term: 2 }))

@@ -58,7 +58,7 @@ describe('votes', () => {
     expect(node.state).toMatchObject({ role: 'candidate', votes: new Set(['a', 'd']) })
   })
 
-  it('late votes still elect a candidate that has returned to pre-vote, and do not count as pre-votes', () => {
+  it('a candidate that timed out and began a new pre-vote round still wins its election when late votes arrive, and does not count them as pre-votes', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     node.timeOut()
@@ -96,7 +96,7 @@ describe('followers after the leader resets the connection', () => {
 })
 
 describe('a learner whose leader is silent', () => {
-  it('a learner clears a silent leader at the election timeout, and does not campaign', () => {
+  it('a learner that hears nothing from its leader for an election timeout considers the leader unknown, but does not start an election', () => {
     const node = new SoloCore({ voters: ['b', 'c'], learners: ['a'] })
     node.receive('b', heartbeat({ term: 1 }))
     node.tick(node.state.electionDeadline - 1)

@@ -22,19 +22,19 @@ function leaderWithFullTable(): SoloCore {
   return leader
 }
 
-it('a leader whose table of forwarding nodes is full ignores a new node if none can be evicted, but accepts a restarted one', () => {
+it('a leader that already tracks the maximum number of proposal-forwarding nodes ignores a new node, but still answers a known node that restarted', () => {
   const leader = leaderWithFullTable()
   expect([isAnswered(leader, 'c'), isAnswered(leader, 'b', 2)]).toEqual([false, true])
 })
 
-it('a leader whose table of forwarding nodes is full evicts the node that left the cluster first, and only to admit a member', () => {
+it('a leader that tracks the maximum number of proposal-forwarding nodes makes room for a member by evicting the node that left the cluster first', () => {
   const leader = leaderWithFullTable()
   for (const id of ['b', 'x9', 'x5']) dropCachedResponses(leader, id)
   expect([isAnswered(leader, 'stranger'), isAnswered(leader, 'c')]).toEqual([false, true])
   expect(['b', 'x1', 'x5', 'x9'].filter((id) => !leader.state.forwardOrigins.has(id))).toEqual(['x9'])
 })
 
-it('a re-elected leader starts with an empty table of the nodes that have forwarded proposals to it', () => {
+it('a re-elected leader accepts forwarded proposals from a new node, even if it had reached its limit of forwarding nodes in its earlier term', () => {
   const leader = leaderWithFullTable()
   leader.receive('b', heartbeat({ term: 2 }))
   leader.becomeLeader()

@@ -29,7 +29,7 @@ describe('a forwarded proposal', () => {
     ])
   })
 
-  it('H115: a duplicate forwarded proposal is appended once and gets the same response, even after the leader steps down', () => {
+  it('H115: a proposal that a follower forwards twice is appended once, and both copies get the same response, even after the leader steps down', () => {
     const leader = leaderOf()
     const first = ask(leader, { number: 1 })
     ask(leader, { number: 2 })
@@ -40,7 +40,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 1', 'forward 2'])
   })
 
-  it("a forwarded proposal with a lower number than an accepted one is permanently rejected as 'reordered'", () => {
+  it("the leader permanently rejects a forwarded proposal as 'reordered' if it has already accepted a higher sequence number from the same follower", () => {
     const leader = leaderOf()
     ask(leader, { number: 2 })
     expect(ask(leader, { number: 1 })).toMatchObject([{ number: 1, refusal: 'reordered' }])
@@ -79,7 +79,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 1', 'forward 2'])
   })
 
-  it('H131: after a disk rollback, a node ignores a forwarded proposal for a term that it may have led', () => {
+  it('H131: a former leader whose disk was rolled back ignores a forwarded proposal addressed to a term that it may have led before the rollback', () => {
     const leader = new SoloCore()
     const older = structuredClone(leader.durable)
     leader.becomeLeader()
@@ -90,7 +90,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: 1 })).toEqual([])
   })
 
-  it('H115: a node ignores a forwarded proposal that it may have appended before a restart or in an earlier term', () => {
+  it('H115: a former or re-elected leader ignores a resent forwarded proposal that it may have appended before a restart or in an earlier term', () => {
     const leader = leaderOf()
     ask(leader, { number: 1 })
     leader.crash()
@@ -106,7 +106,7 @@ describe('a forwarded proposal', () => {
     expect(ask(again, { number: 1 })).toEqual([])
   })
 
-  it('once a node has restarted, the leader ignores proposals that it forwarded earlier, and accepts its numbers from 1 again', () => {
+  it('after a follower restarts, the leader ignores proposals forwarded before the restart, and accepts sequence numbers that start at 1 again', () => {
     const leader = leaderOf()
     ask(leader, { number: 7, boot: 2 })
     expect(ask(leader, { number: 8, boot: 1 })).toEqual([])
@@ -120,7 +120,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: 1 }, 'c')).toMatchObject([{ refusal: null }])
   })
 
-  it('the leader repeats its response to a duplicate within FORWARD_WINDOW, and ignores older duplicates', () => {
+  it('the leader resends its cached response to a duplicate of a recent forwarded proposal, and ignores duplicates older than the cache window', () => {
     for (const [back, answers] of [
       [FORWARD_WINDOW - 1, 1],
       [FORWARD_WINDOW, 0],
@@ -135,7 +135,7 @@ describe('a forwarded proposal', () => {
     }
   })
 
-  it('the leader caches at most FORWARD_WINDOW responses per forwarding node, even if its proposal numbers skip ahead', () => {
+  it("the leader caches at most FORWARD_WINDOW responses to each follower's forwarded proposals, even if the sequence numbers skip ahead", () => {
     const leader = leaderOf()
     for (let number = 1; number <= FORWARD_WINDOW + 50; number++) ask(leader, { number, commands: [new Uint8Array(1)] })
     const answers = () => leader.state.forwardOrigins.get('b')?.answers.size
@@ -182,7 +182,7 @@ describe('a follower that forwards proposals', () => {
     expect(sent[0]?.message.commands.map(text)).toEqual(['x', 'y'])
   })
 
-  it("a follower reports the leader's response to a forwarded proposal, but ignores responses for an earlier boot", () => {
+  it("a follower reports the leader's response to a forwarded proposal, but ignores responses to proposals sent before the follower restarted", () => {
     const node = follower()
     const response = {
       type: 'proposeResponse',

@@ -19,7 +19,7 @@ describe('freshness', () => {
     expect(freshness(node.state, 60)).toBe(20)
   })
 
-  it("H117: a follower's staleness is unknown if the leader echoes a timestamp from before the follower's machine was suspended", () => {
+  it('H117: after its machine was suspended, a follower does not use a heartbeat exchange begun before the suspend to estimate how stale its data is', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.clock = 60
     node.receive('b', heartbeat({ term: 1 }))
@@ -28,7 +28,7 @@ describe('freshness', () => {
     expect(freshness(node.state, 60)).toBe(UNKNOWN)
   })
 
-  it("H117: when measuring its state's staleness, a leader ignores responses to heartbeats sent before its machine was suspended", () => {
+  it('H117: when estimating how stale its data may be, a leader ignores responses to heartbeats that it sent before its machine was suspended', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)

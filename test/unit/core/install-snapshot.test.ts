@@ -101,7 +101,7 @@ describe('receiving a snapshot', () => {
     expect(node.state).toMatchObject({ commitIndex: 5, installing: null })
   })
 
-  it('a campaigning node keeps a fully received snapshot without installing it', () => {
+  it('a node that has started an election does not install a snapshot that it has just finished receiving', () => {
     const node = follower()
     node.timeOut()
     const source = { from: 'b', term: 3, addedAt: 0, transfer: 1 }
@@ -123,7 +123,7 @@ describe('receiving a snapshot', () => {
 })
 
 describe('during a snapshot install', () => {
-  it("during a snapshot install, AppendEntries gets a 'busy' response, counts as leader contact, and changes no index", () => {
+  it("a follower that is installing a snapshot answers AppendEntries with 'busy' and leaves its log unchanged, but notes that the leader is alive", () => {
     const node = installing()
     node.tick(50)
     const before = structuredClone(node.state.log)
@@ -147,7 +147,7 @@ describe('during a snapshot install', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 3, preVoteRound: 0 })
   })
 
-  it("during a snapshot install, another snapshot gets 'busy', unless the log already covers it", () => {
+  it("a follower that is installing a snapshot answers a second snapshot with 'busy', or with 'installed' if its log already has those entries", () => {
     const node = installing()
     node.sent = []
     node.receive('b', chunk({ transfer: 2, meta: { ...META, lastIncludedIndex: 9 } }))
@@ -179,7 +179,7 @@ describe('during a snapshot install', () => {
     expect(node.state).toMatchObject({ snapshotIndex: 5, compactableIndex: 5 })
   })
 
-  it('a log write that completes after a snapshot install does not advance persistedIndex', () => {
+  it("a log write that started before a snapshot install and completes after it does not advance the follower's last durable index", () => {
     const node = follower([])
     node.persistence = 'later'
     node.receive('b', append({ term: 3, prevLogIndex: 0, prevLogTerm: 0, entries: entriesOf(1, 1, 1) }))
@@ -227,7 +227,7 @@ describe('after a snapshot install', () => {
     expect(node.state.log.configurations.at(-1)?.configuration).toEqual(joint)
   })
 
-  it("an installed snapshot's configuration can demote a voter or promote a learner, which decides whether it campaigns", () => {
+  it('a voter that an installed snapshot demotes to learner stops starting elections, and a learner that a snapshot promotes can start them', () => {
     const voter = follower()
     voter.receive('b', chunk({ meta: { ...META, configuration: configurationOf(['b', 'c'], ['a']) } }))
     voter.completeInstall()
@@ -264,7 +264,7 @@ describe('after a snapshot install', () => {
     expect(node.state.log.configurations).toEqual([{ index: 4, configuration: META.configuration }])
   })
 
-  it("a failed snapshot install leaves the log intact, and the follower responds 'refused'", () => {
+  it("a follower that fails to install a snapshot keeps its log intact, and responds 'refused' to the leader", () => {
     const node = installing()
     node.sent = []
     node.failInstall()
@@ -303,7 +303,7 @@ describe('completing a snapshot transfer', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject({ outcome: 'installed', index: 5, transfer: 1 })
   })
 
-  it("a follower's staleness becomes known when it installs a snapshot that covers the last leaderCommit it received", () => {
+  it("a follower can estimate how stale its data is as soon as it installs a snapshot that covers the leader's last announced commit index", () => {
     const node = installing()
     node.clock = 60
     node.receive('b', heartbeat({ term: 3, leaderCommit: 5, echoBoot: 1, echoMs: 40 }))
@@ -324,7 +324,7 @@ describe("the leader's handling of InstallSnapshot responses", () => {
   }
   const answer = { type: 'installSnapshotResponse', term: 4, addedAt: 0, transfer: 1, offset: 0, index: 0 } as const
 
-  it("the leader aborts a snapshot transfer on 'refused', but not on 'continue' or 'busy'", () => {
+  it("the leader aborts a snapshot transfer when the follower responds 'refused', but not when it responds 'continue' or 'busy'", () => {
     const leader = leading()
     for (const outcome of ['continue', 'busy'] as const) {
       leader.receive('b', { ...answer, outcome })
@@ -334,7 +334,7 @@ describe("the leader's handling of InstallSnapshot responses", () => {
     expect(leader.state.progress.get('b')).toMatchObject({ transfer: 0, transferPauseMs: 100 })
   })
 
-  it("the leader ignores an 'installed' response beyond its log, and accepts one at its last index", () => {
+  it("the leader ignores a follower's claim to have installed a snapshot past the end of the leader's log, but accepts a claim at the last index", () => {
     const leader = leading()
     leader.receive('b', { ...answer, outcome: 'installed', index: 7 })
     expect(leader.state.progress.get('b')?.matchIndex).toBe(0)

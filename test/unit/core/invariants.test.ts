@@ -53,13 +53,13 @@ describe('checkState', () => {
         transfer: { id: 1, to: 'b', kind: 'order', startedAt: 0, toldAt: null },
       }),
     ],
-  ])('checkState detects a violation of "%s"', (message, broken) => {
+  ])('the invariant checker for Raft state detects a violation of "%s"', (message, broken) => {
     const state = leaderState()
     expect(() => checkState(state)).not.toThrow()
     expect(() => checkState({ ...state, ...broken(state) })).toThrow(message)
   })
 
-  it('checkState accepts a follower that is installing a snapshot', () => {
+  it('the invariant checker for Raft state accepts the state of a follower that is installing a snapshot', () => {
     expect(() => checkState({ ...followerState(), installing: { source: noTransfer, meta } })).not.toThrow()
   })
 })
@@ -75,20 +75,20 @@ describe('checkStep', () => {
     ['matchIndex of b never falls', ({ progress }) => ({ progress: lowered(progress) })],
     ['a leader steps down to follower', () => ({ role: 'candidate' })],
     ['a leader steps down to follower', () => ({ role: 'preCandidate' })],
-  ])('checkStep detects a violation of "%s"', (message, after) => {
+  ])('the invariant checker for Raft state transitions detects a violation of "%s"', (message, after) => {
     const state = leaderState()
     const before = summarize(state)
     expect(() => checkStep(before, state)).not.toThrow()
     expect(() => checkStep(before, { ...state, ...after(state) })).toThrow(message)
   })
 
-  it("checkStep detects a decrease of the log's baseIndex", () => {
+  it("the invariant checker for Raft state transitions throws if the log's compaction point moves backwards", () => {
     const state = leaderState()
     const before = { ...summarize(state), baseIndex: 1 }
     expect(() => checkStep(before, state)).toThrow('the base of the log never falls')
   })
 
-  it('checkStep rejects log truncation on a leader, but allows it on a follower (figure 3)', () => {
+  it('the invariant checker for Raft state transitions throws if a leader truncates its log, but not if a follower does (Raft paper, figure 3)', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.propose('never committed')
@@ -99,14 +99,14 @@ describe('checkStep', () => {
     expect(() => checkStep(before, follower)).not.toThrow()
   })
 
-  it('checkStep detects a follower that becomes leader without campaigning', () => {
+  it('the invariant checker for Raft state transitions throws if a follower becomes leader without an election', () => {
     const state = leaderState()
     const before = { ...summarize(state), role: 'follower' } as const
     expect(() => checkStep(before, state)).toThrow('a follower campaigns before it leads')
     expect(() => checkStep({ ...before, currentTerm: 1 }, state)).not.toThrow()
   })
 
-  it('checkStep allows a new vote in a new term, compaction, and a matchIndex reset in a new replication session', () => {
+  it('the invariant checker for Raft state transitions allows a new vote in a new term, log compaction, and a matchIndex reset when replication restarts', () => {
     const state = leaderState()
     const before = summarize(state)
     expect(() => checkStep({ ...before, currentTerm: 1, votedFor: 'b' }, state)).not.toThrow()

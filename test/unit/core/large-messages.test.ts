@@ -52,7 +52,7 @@ describe('a leader whose large messages are lost', () => {
     },
   )
 
-  it('a leader whose large messages are stuck in its connections transfers leadership only once those connections close', () => {
+  it('a leader whose large messages are delayed on open connections keeps leading, and transfers leadership only after those connections close', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 6_000, { held: BULK })
@@ -72,7 +72,7 @@ describe('a leader whose large messages are lost', () => {
     expect([cluster.leader?.id, termOf(cluster)]).toEqual(['c', 2])
   })
 
-  it('a leader whose large messages are lost keeps leading and reports the affected peer if no quorum exists without the leader', () => {
+  it('a leader whose large messages are dropped reports the affected follower but keeps leading if the other nodes cannot form a quorum', () => {
     const cluster = ledByA()
     cluster.crash('c')
     cluster.node('a').propose(LARGE)
@@ -80,7 +80,7 @@ describe('a leader whose large messages are lost', () => {
     expect([termOf(cluster), cluster.node('a').transfers, cutOff(cluster)]).toEqual([1, [], ['b']])
   })
 
-  it('if large messages to only one follower are lost, the leader keeps leading and reports that follower until entries arrive', () => {
+  it('if the network drops large messages to only one follower, the leader keeps leading and flags that follower until it receives entries again', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 3_000, { lost: largeAt('c') })
@@ -107,7 +107,7 @@ describe('a leader whose large messages are lost', () => {
 })
 
 describe('a leader whose entries are only delayed', () => {
-  it('a leader on a slow link keeps its leadership, even after an early connection close', () => {
+  it('a leader whose entries are only delayed by a slow link keeps leading, even if its connections close once shortly after the delay begins', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 150, { held: BULK })
@@ -131,7 +131,7 @@ describe('a leader whose entries are only delayed', () => {
 })
 
 describe('an unanswered large forwarded proposal', () => {
-  it('when a large forwarded proposal is lost, the leader sends a large no-op as a test, and hands over if that is lost too', () => {
+  it("when a follower's large proposal is lost, the leader tests its links with a large no-op entry, and gives up leadership if that is lost too", () => {
     const cluster = ledByA()
     cluster.node('b').propose(LARGE)
     run(cluster, 150, { lost: largeAt('a') })
@@ -140,7 +140,7 @@ describe('an unanswered large forwarded proposal', () => {
     expect(termOf(cluster)).toBe(2)
   })
 
-  it("if a follower's own link drops its large forwarded proposals, the leader sends one large test entry and keeps leading", () => {
+  it("if only one follower's link drops large messages, its lost proposals make the leader test the links once with a large entry, and keep leading", () => {
     const cluster = ledByA()
     for (let round = 0; round < 20; round++) {
       cluster.node('b').propose(LARGE)
@@ -149,7 +149,7 @@ describe('an unanswered large forwarded proposal', () => {
     expect([termOf(cluster), cluster.checks.committedIndex, cutOff(cluster)]).toEqual([1, 2, ['b']])
   })
 
-  it('large forwarded proposals delayed on a slow link make the leader send at most one 16 KiB test entry every five seconds', () => {
+  it("when a slow link delays a follower's large proposals, the leader tests its links with at most one 16 KiB entry every five seconds", () => {
     const cluster = ledByA()
     for (let round = 0; round < 18; round++) {
       cluster.node('b').propose('x'.repeat(100_000))
@@ -163,12 +163,15 @@ describe('an unanswered large forwarded proposal', () => {
     ['is small', 'x'.repeat(255), ofType('proposeRequest'), undefined],
     ['is answered', LARGE, () => false, undefined],
     ['is lost while no other node could take over', LARGE, isLarge, 'c'],
-  ])('the leader appends no large no-op to test its links if a forwarded proposal %s', (_, command, lost, down) => {
-    const cluster = ledByA()
-    if (down !== undefined) cluster.crash(down)
-    cluster.run(100)
-    cluster.node('b').propose(command)
-    run(cluster, 1_000, { lost })
-    expect(cluster.node('a').log.filter(({ type }) => type === 'noop')).toHaveLength(1)
-  })
+  ])(
+    'the leader does not append a large no-op entry to test its network links if a proposal forwarded by a follower %s',
+    (_, command, lost, down) => {
+      const cluster = ledByA()
+      if (down !== undefined) cluster.crash(down)
+      cluster.run(100)
+      cluster.node('b').propose(command)
+      run(cluster, 1_000, { lost })
+      expect(cluster.node('a').log.filter(({ type }) => type === 'noop')).toHaveLength(1)
+    },
+  )
 })

@@ -214,7 +214,7 @@ describe('log time', () => {
     expect(node.jumps).toEqual([])
   })
 
-  it('after a long downtime, the core reports the gap as a jump in entry timestamps', () => {
+  it('a node that becomes leader after 24 hours of downtime reports that the timestamps of log entries jumped forward by 24 hours', () => {
     const node = followerAt(EPOCH)
     node.crash()
     node.start()

@@ -42,7 +42,7 @@ function termOf({ baseIndex, baseTerm, terms }: Model, index: number): number | 
 }
 
 describe('LogTrail', () => {
-  it('LogTrail agrees with a plain array of terms after any appends, truncations and compactions', () => {
+  it('the in-memory index of log terms (LogTrail) matches a plain array of terms after random appends, truncations and compactions', () => {
     const property = fc.property(bases, steps, ([baseIndex, baseTerm], sequence) => {
       const trail = emptyTrail(baseIndex, baseTerm)
       const model: Model = { baseIndex, baseTerm, terms: [] }
@@ -69,7 +69,7 @@ describe('LogTrail', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  it('LogTrail stores one run per term, not one per entry', () => {
+  it('the in-memory index of log terms (LogTrail) stores one record per term, not one per log entry', () => {
     const trail = emptyTrail(0, 0)
     for (let index = 1; index <= 1_000; index++)
       appendRun(trail, { first: index, last: index, term: Math.ceil(index / 250) })
@@ -95,7 +95,7 @@ describe('LogTrail', () => {
     expect(lastTerm(trail)).toBe(2)
   })
 
-  it('truncateFrom drops the configurations of truncated entries, and keeps the bootstrap configuration', () => {
+  it('truncating the log discards the cluster configurations in the removed entries, but never the initial configuration', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4]) trail.configurations.push({ index, configuration })
@@ -106,7 +106,7 @@ describe('LogTrail', () => {
     expect(trail.configurations.map(({ index }) => index)).toEqual([0])
   })
 
-  it('compactUpTo keeps the configuration in effect at baseIndex and all later ones', () => {
+  it('compacting the log keeps the cluster configuration that is in effect at the compaction point, and all later configurations', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4, 6]) trail.configurations.push({ index, configuration })
@@ -128,7 +128,7 @@ describe('LogTrail', () => {
     expect(() => compactUpTo(trail, 3)).toThrow(/entry 3 is in the log 4\.\.3/)
   })
 
-  it('hasConflict is true only if the log has an entry with the same index and a different term', () => {
+  it('incoming entries conflict with the log only if the log has an entry with the same index and a different term', () => {
     const trail = emptyTrail(0, 0)
     appendRun(trail, { first: 1, last: 2, term: 1 })
     appendRun(trail, { first: 3, last: 4, term: 2 })
@@ -157,7 +157,7 @@ function compare(trail: LogTrail, model: Model): void {
   }
 }
 
-it('termRunsOf returns the first index of each term, for entries that start at any index', () => {
+it('termRunsOf summarizes a list of log entries as the first index of each term, even if the list does not start at index 1', () => {
   const entries = [2, 2, 5, 5, 5, 6].map((term, at) => ({ index: 4 + at, term }))
   const runs = [
     { first: 4, term: 2 },

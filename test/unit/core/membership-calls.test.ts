@@ -33,7 +33,7 @@ function leader(): SoloCore {
 }
 
 describe('a follower that is asked for a membership change', () => {
-  it('a membership change is told to retry if it is requested on a node that knows no leader', () => {
+  it('a membership change fails as retryable if it is requested on a node that knows of no leader', () => {
     const node = new SoloCore()
     const id = node.change('add', ['d'])
     expect(node.changes).toEqual([{ type: 'retry', id }])
@@ -109,7 +109,7 @@ describe('a follower that is asked for a membership change', () => {
     }
   })
 
-  it('a follower ignores a membership response for another request or an earlier boot', () => {
+  it('a follower ignores a response to a membership change if the response is for another request, or for a request sent before a restart', () => {
     const node = follower()
     node.change('add', ['d'])
     node.receive('b', response({ number: 2, outcome: 'notLeader' }))
@@ -131,7 +131,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(lost.last('membershipResponse')).toEqual(response({ outcome: 'notLeader', configuration }))
   })
 
-  it('a leader rejects a membership request that was addressed to an earlier term', () => {
+  it("a leader responds 'notLeader' to a forwarded membership change request that carries an earlier term", () => {
     const node = leader()
     node.receive('c', request({ term: 0 }))
     expect(node.last('membershipResponse').outcome).toBe('notLeader')
@@ -162,7 +162,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(node.state.log.lastIndex).toBe(1)
   })
 
-  it('a leader clears its record of forwarded membership requests when it steps down', () => {
+  it('a leader that steps down forgets which membership change requests other nodes have forwarded to it', () => {
     const node = leader()
     node.receive('c', request({ number: 5 }))
     expect(node.state.changeOrigins.size).toBe(1)
@@ -170,7 +170,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(node.state.changeOrigins.size).toBe(0)
   })
 
-  it('the leader tracks membership requests of at most 256 nodes, and evicts a non-member only after answering its request', () => {
+  it('the leader tracks membership change requests from at most 256 nodes, and makes room only by evicting a non-member whose request was answered', () => {
     const full = (answer: MembershipResponse | null) => {
       const node = leader()
       for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
@@ -185,7 +185,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(changed.size).toBe(256)
   })
 
-  it("the leader's table of membership requests never evicts a current member, even after its request has been answered", () => {
+  it('a leader that tracks membership change requests from the maximum number of nodes never evicts a current member to make room for a new node', () => {
     const node = leader()
     for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
     node.state.changeOrigins.set('b', { boot: 1, number: 1, answer: response({}) })
@@ -193,7 +193,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(node.state.changeOrigins.has('new')).toBe(false)
   })
 
-  it("a leader abandons a forwarded membership change with 'notLeader' when the forwarding node stops resending the request", () => {
+  it("the leader abandons a membership change that a follower forwarded, and responds 'notLeader', if the follower stops resending the request", () => {
     const node = leader()
     node.receive('c', request({ change: { type: 'add', members: [{ ...LEARNER, suffrage: 'voter' }] } }))
     node.sent = []
@@ -234,7 +234,7 @@ describe('a membership change requested on the leader', () => {
     expect(node.changes.at(-1)).toEqual({ type: 'progress', id, member: 'd', matchIndex: 1, lastIndex: 2 })
   })
 
-  it('cancelChange cancels only the local change with the matching id', () => {
+  it('cancelling a membership change on the leader has no effect if the id does not match, or if another node requested the change', () => {
     const node = leader()
     const id = node.change('add', ['d'])
     node.cancelChange(id + 1)

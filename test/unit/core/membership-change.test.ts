@@ -165,15 +165,12 @@ describe('intermediate configurations', () => {
     ['a b c', 'a b c?', 1],
     ['a b c', 'a b d', 2],
     ['a b', 'c d', 4],
-  ])(
-    'votersThatDiffer compares the member lists "%s" and "%s" and counts %d added or removed voters',
-    (from, to, count) => {
-      expect(votersThatDiffer(membersOf(from), membersOf(to))).toBe(count)
-      expect(votersThatDiffer(membersOf(to), membersOf(from))).toBe(count)
-    },
-  )
+  ])('comparing the member lists "%s" and "%s" finds %d added or removed voters', (from, to, count) => {
+    expect(votersThatDiffer(membersOf(from), membersOf(to))).toBe(count)
+    expect(votersThatDiffer(membersOf(to), membersOf(from))).toBe(count)
+  })
 
-  it("withNewLearners sets each new learner's addedAt to the index of the entry that adds it", () => {
+  it('a node that is added as a learner before its promotion records the index of the log entry that added it (addedAt)', () => {
     const learners = withNewLearners(simple('a b c'), membersOf('a d e f?'), 9)
     expect(textOf(learners?.members ?? [])).toBe('a b c d?!9 e?!9')
     expect(withNewLearners(simple('a b c d?'), membersOf('a d'), 9)).toBeNull()
@@ -195,7 +192,7 @@ describe('member metadata', () => {
     [{ rack: '' }, { 'helios.disk': 'yes', rack: '' }],
     [{ 'helios.disk': '', zone: 'west' }, { zone: 'west' }],
   ])(
-    "an update with %j replaces a member's metadata, but keeps helios.* keys unless they are set to ''",
+    "updating a member's metadata to %j replaces its old metadata, but keeps the reserved helios.* keys unless they are set to ''",
     (metadata, expected) => {
       const { members: wanted } = wantedMembers(current, { type: 'update', members: [{ ...member, metadata }] }) as {
         members: Member[]

@@ -22,7 +22,7 @@ describe('validating a membership change', () => {
     }
   })
 
-  it('H124: the leader rejects a change whose configuration could exceed entryBytes, and still accepts later ones', () => {
+  it('H124: the leader rejects a membership change whose configuration entry could exceed the entry size limit, and still accepts later changes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e'], entryBytes: 400 })
     const leader = cluster.elect('a')
     leader.change('add', ['d'])
@@ -102,7 +102,7 @@ describe('a membership change requested on a follower', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
   })
 
-  it('one leader accepts join requests from 300 short-lived nodes, and changeOrigins stays bounded', () => {
+  it('a leader accepts join requests from 300 short-lived nodes in a row, while remembering the requests of at most 256 nodes', () => {
     const cluster = new CoreCluster({ voters: ['a'] })
     const leader = cluster.elect('a')
     const { currentTerm: term } = leader.state
@@ -126,7 +126,7 @@ describe('a membership change requested on a follower', () => {
     expect(asking.changes).toMatchObject([{ type: 'done', id }])
   })
 
-  it('a forwarded membership change gets a retry result when the leader changes', () => {
+  it('a membership change that a follower forwarded fails as retryable when the leader changes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     const asking = cluster.node('b')
@@ -137,7 +137,7 @@ describe('a membership change requested on a follower', () => {
     expect(asking.changes).toEqual([{ type: 'retry', id }])
   })
 
-  it('cancelling a forwarded membership change aborts it on the leader during catch-up', () => {
+  it('when a follower cancels its request to add a voter, the leader aborts the membership change while the new node is still catching up', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     cluster.crash('d')
@@ -205,7 +205,7 @@ describe('H19: a wiped and re-added member', () => {
     ['old', 'candidate'],
     ['new', 'follower'],
   ])(
-    'a sole voter campaigns only if its store id matches the one recorded in the configuration (case: %s store)',
+    "the only voter of a cluster starts an election only if its data store's id matches the id in the configuration (store id: %s)",
     (storeId, role) => {
       const core = start(storeId)
       core.step({ type: 'tick', now: 1_000 })
@@ -278,7 +278,7 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.state.change).toMatchObject({ id })
   })
 
-  it('a partitioned node is told to retry its membership change, which the leader has abandoned in the meantime', () => {
+  it('if a follower is cut off from the leader after requesting a membership change, the leader abandons the change and the request fails as retryable', () => {
     const { cluster, leader, asking, id } = start()
     cluster.cut('b', 'a')
     runWithoutCatchingUp(cluster, (ABANDONED_TIMEOUTS + 1) * TIMEOUT_MS)
@@ -303,7 +303,7 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.state.change).toBeNull()
   })
 
-  it('a membership request from a restarted node immediately replaces the one that it left pending before the restart', () => {
+  it("a restarted follower's new membership change immediately replaces the unfinished change that it requested before the restart", () => {
     const { cluster, leader } = start()
     cluster.crash('b')
     cluster.restart('b')

@@ -101,7 +101,7 @@ function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], s
 }
 
 describe('Output', () => {
-  it('a batch of events merged into one Output has the same effects as the events one by one', () => {
+  it('the Raft core produces the same effects and state whether it processes events in batches or one at a time', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 })
     let merged = 0
     const property = fc.property(arbSchedule(300), sizes, fc.nat(50), (schedule, batches, seed) => {
@@ -121,7 +121,7 @@ describe('Output', () => {
     expect(merged).toBeGreaterThan(1_000)
   })
 
-  it('an event that changes the term or role, or truncates the log, is never merged into a non-empty Output', () => {
+  it('the Raft core starts a new batch of output for any event that changes the term or role, or truncates the log', () => {
     // `step` asserts this too. Here, all events of a random run share one Output until an event ends the batch.
     const property = fc.property(arbSchedule(300), fc.nat(50), (schedule, seed) => {
       const core = newCore(seed)
@@ -142,7 +142,7 @@ describe('Output', () => {
     fc.assert(property, { numRuns: 60 })
   })
 
-  it('the core starts a new Output batch when a persisted vote wins the election, and when an append truncates the log', () => {
+  it('the Raft core starts a new batch of output when a node wins an election by persisting its own vote, and when AppendEntries truncates the log', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
     alone.tick()
@@ -166,7 +166,7 @@ describe('Output', () => {
     expect(answered.append).toBeUndefined()
   })
 
-  it('Output.addEntries merges only contiguous appends of the same epoch', () => {
+  it('a batch of Raft core output merges log appends only if they are contiguous and no truncation happened between them', () => {
     const output = new Output()
     output.addEntries(entriesOf(1, 1, 1), 0)
     output.addEntries(entriesOf(3, 1), 0)
@@ -192,7 +192,7 @@ describe('Output', () => {
     expect(() => output.setHardState({ currentTerm: 2, votedFor: null })).toThrow('currentTerm never falls')
   })
 
-  it('Output.setCommitIndex rejects a lower commit index', () => {
+  it('a batch of Raft core output throws if its commit index is set to a lower value than before', () => {
     const output = new Output()
     output.setCommitIndex(4)
     output.setCommitIndex(6)
@@ -200,7 +200,7 @@ describe('Output', () => {
     expect(() => output.setCommitIndex(5)).toThrow('commitIndex never falls')
   })
 
-  it('Output.pushRange merges adjacent entry ranges up to a size limit, never across peers, sessions, terms or empty ranges', () => {
+  it('a batch of Raft core output merges consecutive AppendEntries to one follower up to a size limit, but never across followers or terms', () => {
     const range = (first: number, last: number, extra = {}) => {
       const place = { prevLogIndex: first - 1, prevLogTerm: 1, first, last, leaderCommit: first }
       return { type: 'appendRange' as const, term: 1, addedAt: 0, ...place, ...extra }
@@ -222,7 +222,7 @@ describe('Output', () => {
     expect(output.pushRange('c', range(5, 5), 4)).toBe(false)
   })
 
-  it('an Output keeps only the last heartbeat to each peer', () => {
+  it('a batch of Raft core output contains only one heartbeat per follower, even if several events triggered heartbeats', () => {
     const cluster = new CoreCluster()
     const { core, clock: now } = cluster.elect('a')
     const output = new Output()
@@ -239,7 +239,7 @@ describe('Output', () => {
     expect(core?.step({ type: 'tick', now: 1 }).isEmpty).toBe(true)
   })
 
-  it('Output.isEmpty is false if any single field is set, because the driver skips empty Outputs', () => {
+  it('a batch of Raft core output does not count as empty, and so is not skipped, if any one of its fields is set', () => {
     const held = { index: 1, configuration: configurationOf(VOTERS) }
     const single: Partial<Output> = {
       append: { entries: entriesOf(1, 1), epoch: 0 },
@@ -268,7 +268,7 @@ describe('Output', () => {
       expect(Object.assign(new Output(), { [name]: value }).isEmpty, name).toBe(false)
   })
 
-  it('a core Output keeps the highest lease duration and compaction index set on it, and rejects a second snapshot decision', () => {
+  it('a batch of Raft core output keeps the highest lease duration and compaction index set on it, and allows only one decision on a received snapshot', () => {
     const output = new Output()
     output.setLeasePromise(50)
     output.setLeasePromise(20)

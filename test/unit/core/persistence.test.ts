@@ -36,7 +36,7 @@ describe('two overlapping appends in flight', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
-  it('H26: persistedIndex counts only the last write when the same indexes are overwritten twice (ABA)', () => {
+  it('H26: when the same log indexes are overwritten twice while writes are pending, only the last write makes them count as durable (ABA problem)', () => {
     const node = overlapping()
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 3, 3) }))
     expect(node.state.epoch).toBe(2)
@@ -68,7 +68,7 @@ describe('messages sent before a write is durable', () => {
     expect(node.sent.map(({ message }) => message.type)).toEqual(['appendEntriesResponse', 'appendEntriesResponse'])
   })
 
-  it('a follower sends rejections and heartbeat responses during a pending write, reporting only its durable index', () => {
+  it('while a log write is pending, a follower still rejects mismatched AppendEntries and answers heartbeats, reporting only its last durable index', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
@@ -117,7 +117,7 @@ describe('messages sent before a write is durable', () => {
     expect(node.state.currentTerm).toBe(1)
   })
 
-  it('H111: a repeated vote grant waits for the pending write of the first one', () => {
+  it('H111: a voter that receives the same RequestVote twice sends neither response until its vote is durable', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', requestVote({ term: 2 }))

@@ -14,13 +14,13 @@ describe('Progress', () => {
     })
   })
 
-  it('acknowledge returns true only if matchIndex increases', () => {
+  it("recording a follower's acknowledgement reports progress only if the follower's matchIndex increases", () => {
     const progress = newProgress(7, 0)
     expect([5, 5, 4, 6].map((index) => acknowledge(progress, index))).toEqual([true, false, false, true])
     expect(progress.matchIndex).toBe(6)
   })
 
-  it('sentRange fails an assertion for a range that ends before nextIndex', () => {
+  it("recording entries as sent to a follower fails an assertion if they end before that follower's nextIndex", () => {
     const progress = newProgress(7, 0)
     acknowledge(progress, 7)
     expect(() => sentRange(progress, 7, false)).toThrow('range up to 7 begins at 8')

@@ -92,7 +92,7 @@ describe('Quorum', () => {
     expect(isVoter(quorum, 'c')).toBe(true)
   })
 
-  it('isSoleVoter is true only if the node is the only voter, counting both the incoming and the outgoing configuration', () => {
+  it('during a joint configuration, a node counts as the sole voter only if neither the old nor the new configuration has another voter', () => {
     expect(isSoleVoter({ incoming: ['a'], outgoing: [] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['a'] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['b'] }, 'a')).toBe(false)

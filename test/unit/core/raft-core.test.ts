@@ -73,7 +73,7 @@ describe('RaftCore.standsAlone', () => {
     ['a vote response', follower, from(vote), true],
     ['a RequestVote in the current term', follower, from(requestVote({ term: 2 })), false],
   ])(
-    'standsAlone correctly decides whether the core must process this event in a batch of its own: %s',
+    'the Raft core correctly decides whether an event must be processed separately instead of batched with other events: %s',
     (_, nodeOf, event, expected) => {
       expect(nodeOf().core?.standsAlone(event)).toBe(expected)
     },

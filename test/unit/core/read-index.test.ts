@@ -27,7 +27,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
-  it("H63: a read waits until an entry of the leader's term commits, and gets a read index that covers it", () => {
+  it('H63: a new leader delays a linearizable read until an entry of its own term commits, and returns a read index that includes that entry', () => {
     const leader = new SoloCore({ terms: [1, 1, 2] })
     leader.becomeLeader()
     const id = leader.read()
@@ -95,7 +95,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(2)
   })
 
-  it('H65: a pending read gets a retry result when the leader steps down, and late confirmations are ignored', () => {
+  it('H65: a pending linearizable read fails as retryable when the leader steps down, and late heartbeat responses do not complete the read', () => {
     const leader = settledLeader()
     const id = leader.read()
     const { round } = leader.last('heartbeat')
@@ -166,7 +166,7 @@ describe('a linearizable read on a follower', () => {
     return node
   }
 
-  it('a follower requests a read index from its leader, tagged with its term and boot', () => {
+  it('a follower serves a linearizable read by requesting a read index from the leader, tagging the request with its term and restart counter', () => {
     const node = follower()
     const id = node.read()
     expect(node.sent).toEqual([
@@ -197,7 +197,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it('a read on a follower is told to retry if the leader does not respond within an election timeout', () => {
+  it('a linearizable read on a follower fails as retryable if the leader does not respond within an election timeout', () => {
     const node = follower()
     const id = node.read()
     node.tick(99)
@@ -206,7 +206,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it('a read on a follower is told to retry if the node that it asked for a read index is not the leader of that term', () => {
+  it('a linearizable read on a follower fails as retryable if the node that was asked for a read index is not the leader', () => {
     const node = follower()
     const id = node.read()
     node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: -1 })
@@ -216,7 +216,7 @@ describe('a linearizable read on a follower', () => {
     expect(notLeading.last('readIndexResponse')).toMatchObject({ boot: 3, number: 9, readIndex: -1 })
   })
 
-  it('a read gets a retry result on a node that knows no leader', () => {
+  it('a linearizable read fails as retryable on a node that knows of no leader', () => {
     const node = new SoloCore()
     const id = node.read()
     expect(node.reads).toEqual([{ type: 'retry', id }])
@@ -266,7 +266,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(13)
   })
 
-  it('H121: an old heartbeat that arrives after a process pause does not make a follower underestimate its staleness', () => {
+  it('H121: an old heartbeat that arrives after a process pause does not make a follower believe that its data is fresher than it is', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.tick(50)
     const old = heartbeat({ term: 2, echoMs: 40, echoBoot: 1, quorumAgeMs: 0 })
@@ -276,7 +276,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(1_010)
   })
 
-  it('when measuring its staleness, a follower ignores an echo of a timestamp that it sent before it restarted', () => {
+  it('a restarted follower does not use a heartbeat exchange begun before the restart to estimate how stale its data is', () => {
     const cluster = new CoreCluster({ clocks: { b: 50_000 } })
     cluster.elect('a')
     cluster.run(60)
@@ -330,7 +330,7 @@ describe('freshness of a local read', () => {
     expect(freshness(state, clock)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  it('H121: a leader with no known quorum contact, as after a machine suspend, stops confirming that its peers are up to date', () => {
+  it('H121: after its machine was suspended, a leader stops telling followers that their data is fresh until it hears from a quorum again', () => {
     const leader = settledLeader({ learners: ['d'] })
     const { currentTerm: term } = leader.state
     const tell = (from: string) => leader.receive(from, heartbeatResponse({ term, sentMs: 500, echoMs: leader.clock }))
@@ -370,7 +370,7 @@ describe('the read index and lastApplied', () => {
 })
 
 describe('a forwarded read', () => {
-  it('a forwarded read whose request was lost gets a retry result, even while heartbeats keep arriving', () => {
+  it('a linearizable read on a follower fails as retryable if its request to the leader is lost, even while heartbeats keep arriving', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const id = cluster.read('b')

@@ -127,7 +127,7 @@ describe('reconfigure', () => {
     expect(node.state).toMatchObject({ log, currentTerm, votedFor, commitIndex })
   })
 
-  it('replaying the same events, including reconfigure, produces the same state', () => {
+  it('the Raft core is deterministic: replaying the same events, including changes to its timeouts, produces the same state', () => {
     const events: CoreEvent[] = [
       { type: 'tick', now: 10 },
       { type: 'reconfigure', now: 20, electionTimeoutMs: 40, heartbeatIntervalMs: 10, ...BOUNDS },
@@ -153,13 +153,13 @@ describe('reconfigure', () => {
     [100, 10, { ...BOUNDS, appendEntries: 0 }, 'at least one entry and one message may be sent'],
     [100, 10, { ...BOUNDS, inflightMessages: 0 }, 'at least one entry and one message may be sent'],
   ])(
-    'reconfigure with timeout %s, heartbeat %s and limits %o fails the assertion "%s"',
+    'reconfiguring a running Raft core with election timeout %s, heartbeat interval %s and limits %o fails the assertion "%s"',
     (electionTimeoutMs, heartbeatIntervalMs, bounds, why) => {
       expect(() => reconfigure(new SoloCore(), electionTimeoutMs, heartbeatIntervalMs, bounds)).toThrow(why)
     },
   )
 
-  it('reconfigure accepts appendEntries and inflightMessages of 1', () => {
+  it('a running Raft core can be reconfigured to the minimum limits of one entry per AppendEntries and one message in flight', () => {
     const node = new SoloCore()
     reconfigure(node, 100, 10, { ...BOUNDS, appendEntries: 1, inflightMessages: 1 })
     expect(node.state.role).toBe('follower')

@@ -5,7 +5,7 @@ import { heartbeat, SoloCore } from '../../support/solo-core.js'
 const ask = (node: SoloCore, index: number) => node.step({ type: 'replicas', now: node.clock, id: 7, index }).replicas
 
 describe('the replica count of an entry', () => {
-  it("the leader's replica count includes only voters, itself among them, that have the entry durably", () => {
+  it('when counting the replicas of a log entry, the leader includes only voters that have persisted the entry, itself included', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'], learners: ['l'] })
     node.becomeLeader()
     node.persistence = 'later'
@@ -34,7 +34,7 @@ describe('the replica count of an entry', () => {
     expect(node.receive('b', { ...answer, boot: 0 }).replicas).toEqual([])
   })
 
-  it("only the leader of the request's term answers a replicasRequest", () => {
+  it('a request for the number of replicas of a log entry is answered only by the leader, and only if the request is from the current term', () => {
     const question = { type: 'replicasRequest', term: 1, boot: 3, number: 7, index: 1 } as const
     const node = new SoloCore()
     node.becomeLeader()

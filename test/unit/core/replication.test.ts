@@ -33,7 +33,7 @@ const appendsTo = (leader: SoloCore, peer: string): AppendEntries[] =>
     .map((sent) => sent.message)
 
 describe('probe', () => {
-  it('the leader sends one probe at a time, and switches to replicate once one is accepted', () => {
+  it('the leader sends a follower one AppendEntries at a time until the follower accepts one, and only afterwards streams further entries', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.propose('x')
     leader.propose('y')
@@ -53,14 +53,14 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 0, entries: [{ index: 1 }] }])
   })
 
-  it('probing resumes at nextIndex, not at the first entry, when the connection flaps', () => {
+  it("when a follower's connection closes and reopens, the leader resumes probing its log at nextIndex, not at the first entry", () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.peerStatus('b', 'closed')
     leader.peerStatus('b', 'up')
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 5, entries: [{ index: 6 }] }])
   })
 
-  it('probing resumes at nextIndex after a busy response', () => {
+  it("after a follower answers AppendEntries with 'busy', the leader retries from the same nextIndex after the next heartbeat response", () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.receive('b', appendResponse({ term: 3, outcome: 'busy', index: 5 }))
     expect(appendsTo(leader, 'b')).toEqual([])
@@ -156,7 +156,7 @@ describe('replicate', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 1, entries: [{ index: 2 }, { index: 3 }] }])
   })
 
-  it('the leader resends entries that the driver dropped, after the next heartbeat response', () => {
+  it("when outgoing entries are dropped before reaching the network, the leader resends them after the follower's next heartbeat response", () => {
     const leader = streaming()
     for (const command of ['x', 'y', 'z']) leader.propose(command)
     leader.sent = []
@@ -191,7 +191,7 @@ describe('heartbeats', () => {
 })
 
 describe('a response to a stale leader', () => {
-  it('rejecting a stale AppendEntries returns the new term, and has no effect if the sender now leads that term (H10)', () => {
+  it('a follower rejects a stale-term AppendEntries with its newer term, and the sender ignores that rejection if it now leads the newer term (H10)', () => {
     const follower = new SoloCore({ terms: [1, 1], currentTerm: 4 })
     follower.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
     const answer = follower.last('appendEntriesResponse')
@@ -212,7 +212,7 @@ describe('backtracking', () => {
     fc.array(fc.nat(5), { maxLength: 16 }).map((terms) => terms.map((term) => low + 2 * term).sort((x, y) => x - y))
   const logs = fc.tuple(fc.array(fc.constant(1), { maxLength: 8 }), rising(2), rising(3))
 
-  it('H28: backtracking takes about one probe per distinct term in the two logs', () => {
+  it("H28: the leader finds where a follower's log diverges from its own with about one AppendEntries per distinct term in the two logs", () => {
     const property = fc.property(logs, ([prefix, left, right]) => {
       const [ours, theirs] = [
         [...prefix, ...left],
@@ -265,7 +265,7 @@ describe("the leader's own log", () => {
     expect(leader.state.lastApplied).toBe(2)
   })
 
-  it("a follower responds 'busy' to entries beyond its byte budget, but entries that it already has cost nothing", () => {
+  it("a follower responds 'busy' to new entries that exceed its memory budget, but does not count entries that it already has against the budget", () => {
     const follower = new SoloCore({ currentTerm: 1 })
     const entries = entriesOf(1, 1, 1)
     const sizeBytes = entries.reduce((sum, entry) => sum + entry.data.length, 0)

@@ -24,7 +24,7 @@ describe('after a restart', () => {
   const start = (more: Partial<RestoredState> = {}) =>
     new RaftCore({ ...new SoloCore().options, boot: 2 }, { ...restored, ...more }, 0).state
 
-  it("a restarted core uses the snapshot's configuration and only the log's configurations after it", () => {
+  it('a restarted node restores the cluster configuration from its snapshot plus later log entries, ignoring older configurations in the log', () => {
     expect(start().log.configurations.map(({ index }) => index)).toEqual([5, 8])
     expect(start().quorum.incoming).toEqual(['a', 'b', 'c', 'd'])
   })

@@ -38,7 +38,7 @@ const grant: CoreEvent = {
 }
 
 describe('RaftCore.resume', () => {
-  it('a resumed core behaves exactly like the core whose state it was given', () => {
+  it("a Raft core created from a copy of another core's state behaves exactly like the original", () => {
     const core = new RaftCore(options, restored, 0)
     core.step({ type: 'tick', now: 60 })
     core.step({ type: 'tick', now: 150 })

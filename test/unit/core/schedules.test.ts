@@ -14,7 +14,7 @@ const shapes = fc.record({
 })
 
 describe('random schedules', () => {
-  it('random schedules violate no safety property of figure 3, and the healed cluster makes progress', () => {
+  it("random event sequences violate none of Raft's safety properties (paper, figure 3), and the cluster commits again once all faults are repaired", () => {
     const property = fc.property(shapes, arbSchedule(400), (shape, schedule) => {
       const cluster = new CoreCluster(shape)
       for (const step of schedule) play(cluster, step)

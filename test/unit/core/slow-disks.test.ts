@@ -33,7 +33,7 @@ describe('a candidate whose election timed out', () => {
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
-  it('a candidate adds up early and late votes of its term, but never counts pre-votes as votes (H4)', () => {
+  it('a candidate wins with votes that arrive before and after its election timeout in the same term, but never counts pre-votes as votes (H4)', () => {
     const core = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     core.tick(200)
     preVotes(core, 'b', 'c')
@@ -57,7 +57,7 @@ describe('a candidate whose election timed out', () => {
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 2 })
   })
 
-  it('a restarted node ignores votes from a candidacy before the restart, because it may have led that term', () => {
+  it('a restarted node ignores votes for an election that it started before the restart, because it may already have been leader in that term', () => {
     const core = new SoloCore({ voters: ['a', 'b', 'c'], currentTerm: 4, votedFor: 'a' })
     core.timeOut()
     expect(core.state).toMatchObject({ role: 'preCandidate', currentTerm: 4, votedFor: 'a' })

@@ -60,7 +60,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.take('appendEntries').filter(({ to }) => to === 'b')).toEqual([])
   })
 
-  it('responses to the current snapshot transfer are passed to the driver and count as contact with the peer', () => {
+  it("the leader passes on a follower's responses to the current snapshot transfer and counts them as contact, but ignores those for other transfers", () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.tick(40)
@@ -90,7 +90,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')).toMatchObject({ state: 'replicate', transfer: 0 })
   })
 
-  it('the leader immediately sends another snapshot if the installed one is older than its baseIndex', () => {
+  it('the leader immediately sends a follower another snapshot if the entries after the snapshot just installed have already been compacted', () => {
     const node = leader()
     node.receive('b', BEHIND)
     const output = node.receive('b', answer({ outcome: 'installed', index: 4 }))

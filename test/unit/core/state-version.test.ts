@@ -45,7 +45,7 @@ describe('activating the next state machine version', () => {
   })
 
   it.each(['a heartbeat', 'a version request'])(
-    'the leader ignores the state machine version that a member reported before restarting, once it has answered %s since',
+    'once a restarted member has answered %s, the leader disregards the state machine version that the member supported before the restart',
     (answered) => {
       const leader = newLeader()
       const reportVersion = (peer: string, boot: number, version: number): void => {
@@ -66,7 +66,7 @@ describe('activating the next state machine version', () => {
     },
   )
 
-  it('the leader activates the next state machine version even under continuous reads', () => {
+  it('a continuous stream of reads does not prevent the leader from upgrading the cluster to the next state machine version', () => {
     const leader = newLeader()
     for (let passed = 0; passed < 3 * HEARTBEAT_MS; passed += 10) {
       leader.read()
@@ -81,7 +81,7 @@ describe('activating the next state machine version', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('H124: largestConfigurationBytes reserves space for the state version', () => {
+  it("H124: the upper bound on a configuration entry's size includes the bytes for the state machine version", () => {
     const member = { id: 'a', address: 'a', suffrage: 'voter', storeId: 's'.repeat(32), addedAt: 1 } as const
     const configuration = { members: [member], votersOutgoing: [] }
     const raised = encodeConfiguration({ ...configuration, stateVersion: 2 })
@@ -100,7 +100,7 @@ describe('activating the next state machine version', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('the active state machine version carries over a membership change', () => {
+  it("a membership change does not alter the cluster's active state machine version", () => {
     const leader = newLeader()
     round(leader, { b: 2, c: 2 })
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
@@ -112,7 +112,7 @@ describe('activating the next state machine version', () => {
 })
 
 describe('a member that receives a stateVersionRequest', () => {
-  it('a member reports its highest supported version, 1 by default, and ignores a request from an earlier term', () => {
+  it('a member tells the leader the highest state machine version that it supports (1 by default), but ignores a query from an earlier term', () => {
     const question = { type: 'stateVersionRequest', term: 1, addedAt: 4 } as const
     for (const [stateVersion, version] of [
       [3, 3],

@@ -40,7 +40,7 @@ describe('a leader with a stalled disk', () => {
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'c' }])
   })
 
-  it('a leader with a stalled disk keeps leading until a voter has more durable entries, then hands over at the next heartbeat', () => {
+  it('a leader with a stalled disk transfers leadership only once another voter has persisted more entries than the leader has', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 1)
     pass(leader, LIMIT_MS)
@@ -77,7 +77,7 @@ describe('a leader with a stalled disk', () => {
     },
   )
 
-  it('a leader keeps leading if its stalled disk recovers in time, and accepts proposals again if its transfer times out', () => {
+  it('a leader keeps leading if its stalled disk recovers in time, and accepts proposals again if a leadership transfer caused by the stall times out', () => {
     const inTime = writingLeader()
     inTime.persist()
     for (const peer of ['b', 'c']) inTime.acknowledge(peer, 2)
@@ -148,13 +148,13 @@ describe('repeated transfers because of a stalled disk', () => {
     [MAX_STALL_PATIENCE_MS / 2 + 1, MAX_STALL_PATIENCE_MS],
     [2 * MAX_STALL_PATIENCE_MS, 2 * MAX_STALL_PATIENCE_MS],
   ])(
-    'the backoff after a disk stall goes from %d ms to %d ms: it doubles up to a minute, and never decreases',
+    'the delay between leadership transfers caused by disk stalls doubles up to a minute and never decreases: %d ms becomes %d ms',
     (patienceMs, next) => {
       expect(RULES.nextStallPatience(patienceMs)).toBe(next)
     },
   )
 
-  it('the backoff after a disk stall resets once ten backoff periods have passed without a slow write, and no earlier', () => {
+  it('the delay between leadership transfers caused by disk stalls resets only after ten times that delay has passed without a slow write', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
     stallStorage(leader, LIMIT_MS)

@@ -56,7 +56,7 @@ describe('peersWithoutEntries', () => {
     [199, [], []],
     [200, ['b', 'c'], ['b']],
   ])(
-    'if connections close after entries went unacknowledged for %i ms, the leader marks the peers %j as not receiving entries',
+    'if connections close after entries have gone unacknowledged for %i ms, the followers that the leader flags as unable to receive entries are %j',
     (ms, cutOff, successors) => {
       const leader = new Leader().getStuck()
       leader.advance(ms)
@@ -66,7 +66,7 @@ describe('peersWithoutEntries', () => {
     },
   )
 
-  it('the leader does not mark a peer as unable to receive entries if the peer has them all, or also misses heartbeats', () => {
+  it('the leader does not suspect a link of dropping large messages if the follower has every entry, or does not answer heartbeats either', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.advance(300, ['b'])
@@ -74,7 +74,7 @@ describe('peersWithoutEntries', () => {
     expect(leader.cutOff).toEqual([])
   })
 
-  it('the leader does not mark a peer as unable to receive entries if the peer needs a snapshot', () => {
+  it('the leader does not suspect a link of dropping large messages if the follower is behind because it needs a snapshot', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.step({
@@ -94,7 +94,7 @@ describe('peersWithoutEntries', () => {
     ['acknowledges an entry', (leader) => leader.acknowledge('c', 2)],
     ['responds that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
     ['restarts', (leader) => leader.answer(['c'], 2)],
-  ])('the leader stops marking a peer as unable to receive entries when the peer %s', (_, happen) => {
+  ])("the leader stops suspecting a follower's link of dropping large messages when the follower %s", (_, happen) => {
     const leader = new Leader().getStuck()
     leader.advance(200)
     leader.dropConnections(['c'])
@@ -107,7 +107,7 @@ describe('peersWithoutEntries', () => {
     [1, ['c']],
     [2, []],
   ])(
-    'a rejection marks a peer as unable to receive entries only if it shows that no new entry arrived (hintIndex %i)',
+    'a rejected AppendEntries makes the leader suspect a link of dropping large messages only if the follower got no new entry (its log ends at %i)',
     (hintIndex, cutOff) => {
       const leader = new Leader()
       leader.propose('2', '3')
@@ -150,7 +150,7 @@ describe('a leader that cannot commit', () => {
     expect(leader.successors).toHaveLength(2)
   })
 
-  it('a leader whose entries do not reach its followers does not interrupt a leadership transfer that a user requested', () => {
+  it('a leader that cannot deliver entries to its followers does not start its own leadership transfer while a user-requested transfer is in progress', () => {
     const leader = new Leader().getStuck()
     leader.advance(200)
     leader.dropConnections()
@@ -174,7 +174,7 @@ describe('a follower with an unanswered forwarded proposal', () => {
     return node.take('unansweredForward').map(({ message }) => message.sizeBytes)
   }
 
-  it('a follower notifies the leader once when a large forwarded proposal has had no response for an election timeout', () => {
+  it('a follower that forwarded a large proposal and got no response within an election timeout reports this to the leader exactly once', () => {
     const node = forwarded()
     node.propose('x'.repeat(999))
     node.receive('b', {
@@ -189,7 +189,7 @@ describe('a follower with an unanswered forwarded proposal', () => {
     expect([99, 1, 50].map((ms) => reportsAfter(node, ms))).toEqual([[], [256], []])
   })
 
-  it('after a leader change, a follower does not notify the new leader that the old one ignored a forwarded proposal', () => {
+  it('a follower whose forwarded proposal went unanswered does not report this to the leader if the term has changed in the meantime', () => {
     const node = forwarded()
     expect([reportsAfter(node, 50), reportsAfter(node, 50, 2)]).toEqual([[], []])
   })
@@ -201,7 +201,7 @@ describe('a leader that receives unansweredForward', () => {
     return leader.state.log.lastIndex - 1
   }
 
-  it("followers' reports of unanswered proposals make the leader append a large test entry at most once every five seconds", () => {
+  it('when followers report that their proposals went unanswered, the leader tests its links with a large entry at most once every five seconds', () => {
     const leader = new Leader()
     const tests = [1, 4_999, 1].map((ms) => {
       leader.advance(ms)
@@ -210,7 +210,7 @@ describe('a leader that receives unansweredForward', () => {
     expect(tests).toEqual([1, 1, 2])
   })
 
-  it('the leader ignores a report of an unanswered proposal from a non-member or an earlier term, or during a transfer', () => {
+  it('the leader ignores a report that a forwarded proposal went unanswered if it is from a non-member or an old term, or during a leadership transfer', () => {
     const leader = new Leader()
     expect([report(leader, 'x'), report(leader, 'b', 0)]).toEqual([0, 0])
     leader.transfer('c')

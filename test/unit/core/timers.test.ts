@@ -58,7 +58,7 @@ describe('election timeouts', () => {
     expect(close).toBeLessThan(25)
   })
 
-  it('the core requests a tick at least twice per election timeout, so that it can tell a stall from idleness', () => {
+  it('the Raft core schedules a timer tick at least twice per election timeout, so that it can distinguish a paused process from an idle one', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     expect(node.deadline).toBe(node.clock + 50)
