@@ -13,7 +13,7 @@ describe('troubles.md', () => {
     expect(complaints).toEqual([])
   })
 
-  it('every failure mode listed in troubles.md cites a test, or a bug deliberately injected in the simulator, as evidence', () => {
+  it('every failure in troubles.md names a test or a seeded bug', () => {
     expect(rows.length).toBeGreaterThan(25)
     expect(
       rows.filter(([, , proof = '']) => !/\.test\.ts`|seeded bug/.test(proof)).map(([, trouble]) => trouble),
