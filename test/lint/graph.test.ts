@@ -52,7 +52,7 @@ describe('findCycle', () => {
 })
 
 describe('the main entry', () => {
-  it('the main entry imports nothing that needs Node, directly or indirectly', () => {
+  it("the package's main entry point imports nothing that requires Node.js, directly or indirectly", () => {
     const reached = reachedFrom('index.ts', library)
     expect(reached.has('core/raft-core.ts')).toBe(true)
     expect([...reached].filter(([target]) => /^(node:|level$|fast-check$)/.test(target))).toEqual([])

@@ -43,7 +43,7 @@ beforeAll(() => {
 })
 
 describe('type-aware lint rules', () => {
-  it('the type-aware lint rules report each deliberate mistake and nothing else', () => {
+  it('the type-aware lint rules report exactly the mistakes planted in a sample project, such as unawaited promises', () => {
     expect(refused.toSorted()).toEqual([
       ['src/callback.ts', 'typescript(no-misused-promises)'],
       ['src/forgetful.ts', 'typescript(switch-exhaustiveness-check)'],

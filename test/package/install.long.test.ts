@@ -112,7 +112,7 @@ afterAll(() => {
 
 describe('installing the package', () => {
   it.each(INSTALL_METHODS.filter(isWanted))(
-    'the package installs with $manager from $from, and runs nodes',
+    'the package can be installed with $manager from $from, and the installed copy runs Raft nodes',
     async ({ manager, commands }) => {
       const project = copyProject()
       const [command = '', ...first] = COMMANDS[manager]

@@ -86,7 +86,7 @@ describe('the packed package', () => {
     expect(readFileSync(String(file), 'utf8').split('\n')[Number(line) - 1]).toContain('throw new RaftError(')
   })
 
-  it('helios-raft/testing needs fast-check only for its arbitraries', async () => {
+  it('helios-raft/testing works without fast-check installed, except for its random input generators, which fail with install advice', async () => {
     expect(await compile(project, 'tsconfig.testing.json')).toBe('')
     const without = await runProgram(project, 'simulated.js')
     const missing = expect.stringMatching(
@@ -104,7 +104,7 @@ describe('the packed package', () => {
   }, 360_000)
 
   it.each(['level', 'wal'] as const)(
-    'a packaged node on %sStorage and TCP keeps its state across a restart and a kill',
+    'a TCP node run from the installed package with %sStorage keeps its state after a clean restart and after being killed',
     async (store) => {
       await expectNodeToKeepItsState(project, store)
     },

@@ -32,7 +32,7 @@ describe('§5.2: leader election', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
-  it('H5: a voter grants a repeated request of the same candidate again', () => {
+  it('H5: a voter grants its vote again when the same candidate repeats its RequestVote in the same term', () => {
     const node = new SoloCore()
     node.receive('b', requestVote({ term: 1 }))
     node.receive('b', requestVote({ term: 1 }))

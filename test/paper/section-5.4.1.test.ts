@@ -59,7 +59,7 @@ describe('§5.4.1: election restriction', () => {
     expect(cluster.node('c').log.map((entry) => entry.term)).toEqual([1, 1, cluster.leader?.state.currentTerm])
   })
 
-  it('with a broken rule that compares only log length, a candidate with an outdated log wins', () => {
+  it('if the up-to-date check is deliberately broken to compare only log length, a candidate with an outdated log wins the election', () => {
     const isUpToDate: typeof RULES.isUpToDate = (candidate, log) => candidate.lastLogIndex >= log.lastIndex
     const disks = { a: diskOf([1, 1, 1, 1], 3), b: diskOf([1, 3], 3), c: diskOf([1, 3], 3) }
     const cluster = new CoreCluster({ disks, rules: { ...RULES, isUpToDate } })

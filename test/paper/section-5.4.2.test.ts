@@ -41,27 +41,27 @@ function overwrite(cluster: CoreCluster): void {
 }
 
 describe('§5.4.2: committing entries from previous terms', () => {
-  it('figure 8 (c): the leader of term 4 does not commit an entry from term 2 that a majority has', () => {
+  it('Raft paper figure 8 (c): the leader of term 4 does not commit an entry from term 2, even though a majority has stored it', () => {
     const cluster = figure8(RULES)
     const holders = cluster.up.filter((node) => node.entry(2)?.term === 2).map((node) => node.id)
     expect(holders).toEqual(['s1', 's2', 's3', 's4'])
     expect(cluster.node('s1').state).toMatchObject({ role: 'leader', currentTerm: 4, commitIndex: 0 })
   })
 
-  it('figure 8 (d): S5 can still overwrite the uncommitted entry from term 2', () => {
+  it('Raft paper figure 8 (d): server S5 can still become leader and overwrite the uncommitted entry from term 2', () => {
     const cluster = figure8(RULES)
     overwrite(cluster)
     expect(cluster.node('s5').state.role).toBe('leader')
     for (const id of ['s2', 's3', 's4']) expect(cluster.node(id).entry(2)?.term).toBe(3)
   })
 
-  it('figure 8 (d): a broken rule that commits earlier-term entries by counting replicas violates safety', () => {
+  it('Raft paper figure 8 (d): safety is violated if the leader is deliberately made to commit earlier-term entries by counting replicas', () => {
     const cluster = figure8({ ...RULES, countsForCommit: () => true })
     expect(cluster.node('s1').state.commitIndex).toBe(2)
     expect(() => overwrite(cluster)).toThrow(SafetyViolation)
   })
 
-  it('figure 8 (e): once a current-term entry reaches a majority, both entries commit and S5 cannot win', () => {
+  it('Raft paper figure 8 (e): once a current-term entry reaches a majority, the earlier entry commits too and server S5 cannot be elected', () => {
     const cluster = figure8(RULES)
     cluster.settle()
     expect(cluster.node('s1').state.commitIndex).toBe(3)

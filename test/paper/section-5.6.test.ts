@@ -33,7 +33,7 @@ const ORDERS = [
 
 describe('§5.6: timing and availability', () => {
   it.each(ORDERS)(
-    'raising election timeouts before heartbeat intervals keeps the leader (node order %s, %s, %s)',
+    'the leader stays in office if all nodes raise their election timeout first and their heartbeat interval second (node order %s, %s, %s)',
     (...order) => {
       const cluster = new CoreCluster()
       cluster.elect('a')
@@ -47,7 +47,7 @@ describe('§5.6: timing and availability', () => {
   )
 
   it.each(ORDERS)(
-    'lowering heartbeat intervals before election timeouts keeps the leader (node order %s, %s, %s)',
+    'the leader stays in office if all nodes lower their heartbeat interval first and their election timeout second (node order %s, %s, %s)',
     (...order) => {
       const cluster = new CoreCluster(LONG)
       cluster.elect('a')

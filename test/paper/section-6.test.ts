@@ -32,7 +32,7 @@ describe('§6: configuration entries', () => {
     expect(cluster.node('b').voters).toBe('ab/')
   })
 
-  it('a configuration is rolled back when its entry is truncated', () => {
+  it('a node reverts to the previous cluster configuration when an uncommitted membership change is truncated from its log', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     cluster.partition(['a'], ['b', 'c'])
@@ -169,7 +169,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id: again })
   })
 
-  it('the leader starts another catch-up round if the previous one took longer than an election timeout', () => {
+  it('before making a new server a voter, the leader runs another round of log catch-up if the last round exceeded an election timeout', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     leader.change('add', ['d'])
@@ -189,7 +189,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     expect(leader.voters).toBe('abcd/')
   })
 
-  it("adding a voter fails with 'tooSlow' if no catch-up round is fast enough", () => {
+  it("adding a voter fails with 'tooSlow' if the new server never catches up with the leader's log quickly enough", () => {
     const rules = { ...RULES, isFastEnough: () => false }
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'], rules })
     const leader = cluster.elect('a')
@@ -257,7 +257,7 @@ describe('§6: a leader outside the new configuration', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm })
   })
 
-  it('a removed leader may campaign while its removal is uncommitted, because only its log may be able to win', () => {
+  it("a two-voter cluster still elects a leader after a restart when only the old leader's log holds its own uncommitted removal", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     cluster.elect('a').change('remove', ['a'])
     cluster.network = []
@@ -313,7 +313,7 @@ describe('§6: a removed server', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
-  it('a server that is removed and re-added in one term gets fresh progress, and its stale responses are ignored', () => {
+  it('when a server is removed and re-added in one term, the leader resets its matchIndex and ignores responses from before the removal', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.propose('one')

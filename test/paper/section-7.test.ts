@@ -27,7 +27,7 @@ describe('§7: log compaction', () => {
     expect(node.state.snapshotIndex).toBe(3)
   })
 
-  it('the last included index and term serve the consistency check for the first entry after the snapshot', () => {
+  it("a follower checks the first AppendEntries after its snapshot against the snapshot's last included index and term", () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 2, entries: entriesOf(4, 2, 3) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 5 })
@@ -35,14 +35,14 @@ describe('§7: log compaction', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'mismatch', hintIndex: 3, hintTerm: 2 })
   })
 
-  it('AppendEntries that starts inside the snapshot is accepted, because the snapshot covers only committed entries', () => {
+  it('a follower accepts an AppendEntries whose first entries are already covered by its snapshot, and appends the rest', () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1, 2, 2, 3, 3) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 6 })
     expect(node.state.log.lastIndex).toBe(6)
   })
 
-  it('AppendEntries that ends inside the snapshot is acknowledged up to its last entry, and truncates nothing', () => {
+  it('a follower acknowledges an AppendEntries whose entries are all covered by its snapshot, and does not truncate its log', () => {
     const node = compactedFollower()
     node.receive(
       'b',
@@ -88,7 +88,7 @@ describe('§7: log compaction', () => {
     expect(node.state.log).toMatchObject({ baseIndex: 3, baseTerm: 2, lastIndex: 5 })
   })
 
-  it('a server keeps trailing entries that its snapshot covers, and restarts from the snapshot index', () => {
+  it('a server configured to retain some log entries covered by its snapshot keeps them across a restart, and resumes from the snapshot index', () => {
     const node = new SoloCore({ terms: [1, 1, 2, 2, 3], currentTerm: 3 })
     node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 3, leaderCommit: 4 }))
     node.takeSnapshot(3)

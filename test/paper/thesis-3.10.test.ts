@@ -61,7 +61,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.take('timeoutNow')).toHaveLength(2)
   })
 
-  it('a leader aborts a transfer after one election timeout, and accepts proposals again in the same term', () => {
+  it('a leader aborts an unfinished leadership transfer after one election timeout, and accepts proposals again in the same term', () => {
     const leader = leaderOf()
     leader.propose('one')
     const id = leader.transfer('b')
@@ -77,7 +77,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.results.at(-1)).toMatchObject({ type: 'appended', firstIndex: 3 })
   })
 
-  it('a leader schedules a tick for the transfer deadline, regardless of when the next heartbeat is due', () => {
+  it('a leadership transfer times out exactly at its deadline, even if the deadline falls between two heartbeats', () => {
     const leader = leaderOf({ heartbeatIntervalMs: 40 })
     leader.propose('one')
     leader.tick(30)
@@ -91,7 +91,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.clock).toBe(endsAt)
   })
 
-  it("a transfer ends with reason 'steppedDown' when the leader steps down", () => {
+  it("a leadership transfer ends with reason 'steppedDown' when the leader steps down", () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
     leader.receive('b', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }))
@@ -99,7 +99,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.transfers.at(-1)).toEqual({ type: 'ended', id, to: 'b', reason: 'steppedDown', wasTold: true })
   })
 
-  it("a transfer ends with reason 'unreachable' when the target resets its connection", () => {
+  it("a leadership transfer ends with reason 'unreachable' when the target node resets its connection to the leader", () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
     leader.peerStatus('c', 'reset')
@@ -110,7 +110,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.role).toBe('leader')
   })
 
-  it('a leader still serves reads through a heartbeat round during a transfer', () => {
+  it('during a leadership transfer, the leader still serves reads after confirming its leadership with a round of heartbeats', () => {
     const leader = leaderOf()
     leader.transfer('b')
     const read = leader.read()
@@ -131,7 +131,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.transfer).toBeNull()
   })
 
-  it('a leader rejects a second transfer while one is in progress, even to the same target', () => {
+  it('a leader rejects a second leadership transfer while the first is in progress, even to the same target', () => {
     const leader = leaderOf()
     leader.transfer('b')
     for (const to of ['b', 'c', null]) {
@@ -141,7 +141,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.transfer).toMatchObject({ to: 'b' })
   })
 
-  it('a transfer is rejected on a sole voter and on a follower', () => {
+  it('a leadership transfer request is rejected by a follower, and by a leader that is the only voter', () => {
     const sole = new SoloCore({ voters: ['a'], learners: ['l'] })
     sole.tick(0)
     expect(sole.state.role).toBe('leader')
@@ -154,7 +154,7 @@ describe('thesis §3.10: the leader', () => {
 })
 
 describe('thesis §3.10: choosing a target', () => {
-  it('a transfer without a target picks the most up-to-date voter, never a learner', () => {
+  it('a leadership transfer with no target specified picks the most up-to-date voter, never a learner', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd'], learners: ['l'] })
     leader.propose('one')
     leader.acknowledge('l', 2)
@@ -163,7 +163,7 @@ describe('thesis §3.10: choosing a target', () => {
     expect(leader.transfers).toMatchObject([{ type: 'begun', to: 'c' }])
   })
 
-  it('a transfer without a target skips voters that have not responded within an election timeout', () => {
+  it('a leadership transfer with no target specified skips voters that have not responded within an election timeout', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd', 'e'] })
     leader.propose('one')
     leader.acknowledge('b', 2)
@@ -175,7 +175,7 @@ describe('thesis §3.10: choosing a target', () => {
     expect(leader.transfers).toMatchObject([{ type: 'begun', to: expect.stringMatching(/[cd]/) as string }])
   })
 
-  it('a transfer without a target picks the most recently heard of equally up-to-date voters', () => {
+  it('if voters are equally up to date, a leadership transfer with no target specified picks the voter that responded most recently', () => {
     const leader = leaderOf()
     leader.tick(20)
     leader.receive('c', heartbeatResponse({ term: 1 }))
@@ -203,7 +203,7 @@ describe('thesis §3.10: the target', () => {
     ])
   })
 
-  it('a transfer target requests votes only after its own vote is durable (H6)', () => {
+  it('the target of a leadership transfer requests votes only after it has persisted its vote for itself (H6)', () => {
     const node = follower()
     node.persistence = 'later'
     node.receive('b', timeoutNow(1))
@@ -212,7 +212,7 @@ describe('thesis §3.10: the target', () => {
     expect(node.take('requestVote')).toHaveLength(2)
   })
 
-  it('a transfer target whose election times out falls back to a normal election with a pre-vote', () => {
+  it('if its first election times out, the target of a leadership transfer falls back to a normal election with a pre-vote', () => {
     const node = follower()
     node.receive('b', timeoutNow(1))
     node.sent = []
@@ -252,7 +252,7 @@ describe('thesis §3.10: the target', () => {
 })
 
 describe('thesis §4.2.3: leadership transfer overrides stickiness', () => {
-  it('a follower with a live leader grants a vote only if the request has leadershipTransfer set', () => {
+  it('a follower that still hears from its leader grants a vote only if the RequestVote is flagged as a leadership transfer', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     node.receive('c', requestVote({ term: 2 }))
@@ -261,7 +261,7 @@ describe('thesis §4.2.3: leadership transfer overrides stickiness', () => {
     expect(node.state).toMatchObject({ currentTerm: 2, votedFor: 'c' })
   })
 
-  it('leadershipTransfer does not bypass the up-to-date log check or the limit of one vote per term', () => {
+  it('a RequestVote flagged as a leadership transfer is still subject to the up-to-date log check and the limit of one vote per term', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.receive('c', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }))
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
@@ -304,7 +304,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.leader?.state).toMatchObject({ leaderId: 'a', currentTerm: 4 })
   })
 
-  it('a transfer first catches up a lagging target, and all earlier entries commit under the new leader', () => {
+  it('a leadership transfer first brings a lagging target up to date, and all earlier entries commit under the new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -330,7 +330,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.checks.committedIndex).toBe(2)
   })
 
-  it('a transfer that loses TimeoutNow or vote messages still ends with a leader and loses no committed entry', () => {
+  it('if TimeoutNow or vote messages are dropped during a leadership transfer, the cluster still gets a leader and keeps all committed entries', () => {
     for (const lost of ['timeoutNow', 'requestVote', 'requestVoteResponse'] as const) {
       const cluster = new CoreCluster()
       cluster.elect('a').propose('one')
@@ -350,7 +350,7 @@ describe('thesis §3.10: the cluster', () => {
     }
   })
 
-  it('a delayed TimeoutNow from an aborted transfer loses no entries and leaves the cluster with a leader', () => {
+  it('when TimeoutNow arrives after its leadership transfer was aborted, the cluster loses no entries and still has a leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('one')
     cluster.settle()
@@ -371,7 +371,7 @@ describe('thesis §3.10: the cluster', () => {
 })
 
 describe('leadership transfer with deliberately broken rules', () => {
-  it('a target that is sent TimeoutNow before it has caught up loses the election', () => {
+  it('a leadership transfer target does not become leader if a deliberately broken leader sends it TimeoutNow before its log has caught up', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isCaughtUp: () => true } })
     cluster.elect('a')
     cluster.cut('a', 'c')
@@ -384,7 +384,7 @@ describe('leadership transfer with deliberately broken rules', () => {
     expect(cluster.leader?.id).not.toBe('c')
   })
 
-  it('a leadership transfer fails if voters reject its vote requests because they still hear from the current leader', () => {
+  it('a leadership transfer fails if voters are deliberately broken to ignore its vote requests while they still hear from the current leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, overrulesStickiness: () => false } })
     cluster.elect('a')
     cluster.node('a').transfer('b')

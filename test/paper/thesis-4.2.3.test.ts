@@ -57,7 +57,7 @@ describe('thesis §4.2.3: stickiness', () => {
 })
 
 describe('thesis §6.2: CheckQuorum', () => {
-  it('a leader stays while a quorum of voters responds, and steps down if only a minority and learners do', () => {
+  it('a leader stays in office while a quorum of voters responds, and steps down when only learners and a minority of voters respond', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], learners: ['l'] })
     node.becomeLeader(['b', 'c', 'd', 'e'])
     const hear = (...ids: string[]) => {
@@ -154,7 +154,7 @@ describe('event loop stalls', () => {
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(node.clock + 100)
   })
 
-  it('a gap between ticks of at most one election timeout does not count as a stall', () => {
+  it('a follower still campaigns on time if its clock ticks are up to one election timeout apart, as such a gap is not treated as a process pause', () => {
     const node = new SoloCore({ currentTerm: 1, seed: 3 })
     node.clock = node.state.electionDeadline
     while (node.clock - node.state.now > 100) node.step({ type: 'tick', now: node.state.now + 100 })
@@ -162,7 +162,7 @@ describe('event loop stalls', () => {
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('after a stall, a leader gets exactly one election timeout to hear from a quorum', () => {
+  it('after its process was paused, a leader waits one more election timeout to hear from a quorum before stepping down', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.clock += 3_000
@@ -207,7 +207,7 @@ describe('connection reset by the leader', () => {
     expect(cluster.leader?.state).toMatchObject({ leaderId: 'a', currentTerm: 1 })
   })
 
-  it('a follower ignores a reset by a non-leader, and a connection to the leader that was closed locally', () => {
+  it("a follower's state is unchanged when a non-leader resets its connection, or when the follower itself closes its connection to the leader", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     const before = structuredClone(node.state)
@@ -217,7 +217,7 @@ describe('connection reset by the leader', () => {
     expect(node.state).toEqual(before)
   })
 
-  it('without leader stickiness, a single connection reset deposes a healthy leader', () => {
+  it('if voters do not reject candidates while they hear from a leader (leader stickiness), one connection reset deposes a healthy leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isSticky: () => false } })
     cluster.elect('a')
     cluster.node('b').peerStatus('a', 'reset')

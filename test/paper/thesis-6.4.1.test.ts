@@ -53,7 +53,7 @@ function reads(leader: SoloCore): boolean {
 }
 
 describe('thesis §6.4.1: the leader', () => {
-  it('a leader requests lease promises only after a lease read, and stops 10 s after the last one', () => {
+  it("a leader's heartbeats ask voters for a lease only once a lease read has been made, and stop asking 10 s after the last such read", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -78,7 +78,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(newest(leader).leaseMs).toBe(60_000)
   })
 
-  it("a leader serves lease reads locally until the heartbeat's send time plus the promised duration, minus drift", () => {
+  it("a leader serves lease reads locally until its lease expires: the heartbeat's send time plus the granted duration, less a clock drift margin", () => {
     const leader = askingLeader()
     const sentMs = newest(leader).sentMs
     leader.clock += 25
@@ -92,7 +92,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('a leader shortens its lease if a voter promises not to vote for less time than requested, and ignores 0 ms', () => {
+  it("a leader's lease lasts only as long as the voter granted, even if the leader asked for longer, and a grant of 0 ms gives no lease", () => {
     const leader = askingLeader()
     promise(leader, 'c', 0)
     expect(reads(leader)).toBe(false)
@@ -102,7 +102,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('H117: a response to a heartbeat sent before the machine was suspended grants no lease', () => {
+  it('H117: a leader gains no read lease from the response to a heartbeat that it sent before its machine was suspended', () => {
     const leader = askingLeader()
     leader.wallTime += 60_000
     promise(leader)
@@ -112,7 +112,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('a lease requires promises from a quorum: one of four followers is not enough', () => {
+  it('a leader holds a read lease only once a quorum has granted it: one of four followers is not enough', () => {
     const leader = askingLeader({ voters: ['a', 'b', 'c', 'd', 'e'] })
     leader.acknowledge('d', 1)
     promise(leader)
@@ -132,7 +132,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H117: after sending TimeoutNow, a leader neither holds nor requests a lease for the rest of its term', () => {
+  it('H117: after sending TimeoutNow to transfer leadership, a leader neither uses nor requests a read lease, even if the transfer times out', () => {
     const leader = askingLeader()
     promise(leader)
     leader.transfer('b')
@@ -147,7 +147,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('H20: a leader keeps its lease while a transfer target catches up, before TimeoutNow is sent', () => {
+  it('H20: during a leadership transfer, the leader keeps its read lease while the target is catching up and TimeoutNow is not yet sent', () => {
     const leader = askingLeader()
     promise(leader)
     leader.propose('one')
@@ -156,7 +156,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
-  it('H117: a lease counts only promises from voters in the latest configuration, even if it is uncommitted', () => {
+  it("H117: only voters in the latest configuration count toward a leader's read lease, even if that configuration is uncommitted", () => {
     const leader = askingLeader()
     promise(leader)
     expect(reads(leader)).toBe(true)
@@ -193,7 +193,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('a sole voter serves lease reads without any promises', () => {
+  it('the leader of a single-voter cluster serves lease reads without needing another node to grant it a lease', () => {
     const leader = new SoloCore({ voters: ['a'] })
     leader.tick()
     expect(leader.state.role).toBe('leader')
@@ -215,7 +215,7 @@ describe('thesis §6.4.1: the leader', () => {
 })
 
 describe('thesis §6.4.1: the voter', () => {
-  it("a voter confirms a leader's lease only once the lease duration is on disk, and responds with leaseMs 0 until then", () => {
+  it('a voter grants the leader a read lease only after persisting the lease duration, and responds with a 0 ms lease while the write is pending', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 1 })
     voter.persistence = 'later'
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
@@ -233,7 +233,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.writes).toEqual([])
   })
 
-  it('a voter refuses a lease request from a stale leader, and one for longer than 60 s', () => {
+  it('a voter refuses to grant a read lease to a leader from an earlier term, or for longer than 60 s', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 2 })
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
     voter.receive('c', heartbeat({ term: 2, leaseMs: 60_001 }))
@@ -244,7 +244,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.leasePromiseMs).toBe(0)
   })
 
-  it('H117: a voter grants no vote or pre-vote until its lease promise expires, regardless of its election timeout', () => {
+  it('H117: a voter grants no vote or pre-vote until the lease it granted the leader expires, even if its election timeout is shorter', () => {
     const voter = boundVoter({ electionTimeoutMs: 30, heartbeatIntervalMs: 10 })
     voter.clock = 119
     voter.receive('c', preVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
@@ -278,7 +278,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.role).toBe('preCandidate')
   })
 
-  it('a voter with an active lease promise rejects votes even after it has moved to a higher term', () => {
+  it('a voter that granted a leader a still-valid lease rejects vote requests, even after moving to a higher term', () => {
     const voter = boundVoter()
     voter.receive('c', heartbeatResponse({ term: 2 }))
     expect(voter.state.currentTerm).toBe(2)
@@ -287,7 +287,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.votedFor).toBeNull()
   })
 
-  it('H20: a voter with an active lease promise still votes in a leadership transfer', () => {
+  it('H20: a voter that granted the leader a still-valid lease nevertheless votes for the target of a leadership transfer', () => {
     const asked = { lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer: true }
     for (const term of [2, 3]) {
       const voter = boundVoter()
@@ -296,7 +296,7 @@ describe('thesis §6.4.1: the voter', () => {
     }
   })
 
-  it('a voter with an active lease promise still campaigns on TimeoutNow from its leader', () => {
+  it('a voter that granted the leader a still-valid lease nevertheless starts an election when the leader sends it TimeoutNow', () => {
     const target = boundVoter()
     target.receive('b', { type: 'timeoutNow', term: 1 })
     expect(target.state.role).toBe('candidate')
@@ -306,7 +306,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(follower.state.role).toBe('candidate')
   })
 
-  it('H69: after a restart, a voter withholds its vote for the longest lease it ever granted, except in a leadership transfer', () => {
+  it('H69: a restarted voter refuses to vote for the duration of the longest leader lease it has granted, except in a leadership transfer', () => {
     const voter = boundVoter()
     voter.crash()
     voter.start(1_000)
@@ -326,7 +326,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(asked.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('a restarted sole voter waits out its lease promise before becoming leader', () => {
+  it('a node that restarts as the only voter does not become leader until the lease it granted an earlier leader has expired', () => {
     const voter = boundVoter()
     voter.crash()
     const alone = new SoloCore({ voters: ['a'], disk: { ...voter.durable } })

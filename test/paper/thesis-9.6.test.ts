@@ -123,7 +123,7 @@ describe('thesis §9.6: PreVote', () => {
     for (const node of cluster.up) expect(node.state.currentTerm).toBe(2)
   })
 
-  it('PreVote without leader stickiness lets a node with one broken link depose the leader', () => {
+  it('PreVote alone lets a node with one broken link depose the leader, unless voters also reject candidates while they hear from a leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, isSticky: () => false } })
     cluster.elect('a')
     cluster.cut('a', 'c')

@@ -20,26 +20,26 @@ const FINISHED: readonly string[] = [
 ]
 
 describe('scenario parity', () => {
-  it('PARITY.md has exactly one row for each listed scenario, in the right group, and no other rows', () => {
+  it("PARITY.md, which maps other Raft libraries' test scenarios to our tests, has exactly one row per listed scenario, in the right group", () => {
     expect(names.length).toBeGreaterThan(500)
     expect(new Set(names).size).toBe(names.length)
     const found = rows.map(({ group, name }) => `${group}: ${name}`)
     expect(found.toSorted()).toEqual(names.toSorted())
   })
 
-  it('every row of PARITY.md describes what its scenario asserts and has a parsable status', () => {
+  it('every row of the scenario coverage table (PARITY.md) says what its scenario asserts and has a status that can be parsed', () => {
     const unsaid = rows.filter(({ asserts, verdict }) => asserts.trim() === '' || verdict.type === 'unreadable')
     expect(unsaid.map(({ name }) => name)).toEqual([])
   })
 
-  it('PARITY.md has no open rows in finished groups', () => {
+  it('in the scenario coverage table (PARITY.md), no group marked as finished has a scenario whose status is still open', () => {
     const open = rows.filter(({ group, verdict }) => FINISHED.includes(group) && verdict.type === 'open')
     expect(open.map(({ name }) => name)).toEqual([])
     // A renamed group would otherwise pass this test unchecked.
     expect(FINISHED.filter((group) => rows.every((row) => row.group !== group))).toEqual([])
   })
 
-  it('PARITY.md cites only tests that exist', () => {
+  it('every test cited in the scenario coverage table (PARITY.md) exists', () => {
     const complaints = rows.flatMap(({ name, verdict }) => {
       const found = verdict.type === 'tests' ? verdict.tests.map((test) => complaintAbout(test, root)) : []
       return found.filter((complaint) => complaint !== null).map((complaint) => `${name}: ${complaint}`)
@@ -47,7 +47,7 @@ describe('scenario parity', () => {
     expect(complaints).toEqual([])
   })
 
-  it('rows of PARITY.md wait only for features in AWAITED_FEATURES', () => {
+  it('a scenario in the coverage table (PARITY.md) can be marked as waiting for a feature only if AWAITED_FEATURES lists that feature', () => {
     const features = rows.flatMap(({ verdict }) => (verdict.type === 'waits' ? [verdict.feature] : []))
     expect(features.filter((feature) => !AWAITED_FEATURES.includes(feature))).toEqual([])
   })
@@ -65,11 +65,14 @@ describe('the PARITY.md parser', () => {
     ['waits for:', { type: 'unreadable' }],
     ['a test without a file', { type: 'unreadable' }],
     ['`a.test.ts` one<br>and more', { type: 'unreadable' }],
-  ])('parseTable parses the status cell "%s"', (cell, verdict) => {
-    expect(verdictOf(cell)).toEqual(verdict)
-  })
+  ])(
+    'the parser of the scenario coverage table (PARITY.md) classifies the status cell "%s" correctly',
+    (cell, verdict) => {
+      expect(verdictOf(cell)).toEqual(verdict)
+    },
+  )
 
-  it('parseTable parses several tests in one cell, including a script without a title', () => {
+  it('the parser of the scenario coverage table (PARITY.md) reads several test citations from one cell, including a file with no test title', () => {
     const tests = [
       { file: 'a.test.ts', name: 'one, and `another`' },
       { file: 'b.txt', name: '' },
@@ -97,7 +100,7 @@ describe('the PARITY.md parser', () => {
     },
     { file: 'src/testing/suites/log-store-cases.ts', name: 'close is idempotent', complaint: null },
   ])(
-    'checking a PARITY.md citation of the test "$name" in $file reports the problem $complaint',
+    'the check that tests cited in PARITY.md exist returns $complaint for the test "$name" in $file (null means no problem)',
     ({ complaint, ...reference }) => {
       expect(complaintAbout(reference, root)).toBe(complaint)
     },

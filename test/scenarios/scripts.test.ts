@@ -20,7 +20,7 @@ describe('golden scripts', () => {
     })
   }
 
-  it('golden scripts exist, each starts with a title, and none contains a violation or error', () => {
+  it('the golden-file scenario scripts exist, each starts with a title, and none has a safety violation or error in its expected output', () => {
     expect(scripts.length).toBeGreaterThan(10)
     for (const name of scripts) {
       const script = readFileSync(new URL(name, folder), 'utf8')

@@ -8,24 +8,27 @@ describe('the churn profile', () => {
   it.each([
     [1n, ['churn.holderClosed', 'churn.upgraded']],
     [2n, ['churn.holderKilled', 'deployments.joinedAfterWipe']],
-  ])('the churn profile finds no violation with seed %i, which covers %j', async (seed, buckets) => {
-    const { violation, coverage } = await runSeed(seed, { profile })
-    expect(violation).toBeNull()
-    expect(buckets.filter((bucket) => !(bucket in coverage))).toEqual([])
-  })
+  ])(
+    'a simulation of processes repeatedly joining and leaving violates no invariant with seed %i, and reaches the coverage points %j',
+    async (seed, buckets) => {
+      const { violation, coverage } = await runSeed(seed, { profile })
+      expect(violation).toBeNull()
+      expect(buckets.filter((bucket) => !(bucket in coverage))).toEqual([])
+    },
+  )
 
   it.each([90n, 191n])(
-    'a closing process gives up its voter role even if a running task delays the close (churn profile, seed %i)',
+    'a process that shuts down gives up its voter role even if a running task delays the shutdown (simulation seed %i)',
     async (seed) => {
       expect(await runSeed(seed, { profile })).toMatchObject({ violation: null })
     },
   )
 
-  it("the simulator's churn profile detects an injected bug that loses the jobs of a process when that process dies", async () => {
+  it("the simulator detects an injected bug that loses a process's jobs when that process dies", async () => {
     expect(await runSeed(4n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
   })
 
-  it('simulated commands contain no stack frames, which would make the trace hash depend on the machine', async () => {
+  it("errors inside simulated commands contain no stack frames, so that a simulation's trace is the same on every machine", async () => {
     const errors: string[] = []
     const onTrace = (line: string): void => {
       if (!line.includes('"step":"propose"')) return

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the cluster profile', () => {
-  it('the cluster profile exercises locks, roles, jobs and maps, finds no violation, and is deterministic', async () => {
+  it('a simulation that exercises distributed locks, roles, jobs and maps violates no invariant and is deterministic', async () => {
     const { violation, coverage, traceHash } = await runSeed(1n, { profile: 'cluster' })
     expect(violation).toBeNull()
     for (const begun of ['lock', 'role', 'job']) expect(coverage[`layer.begins.${begun}`]).toBeGreaterThan(1)
@@ -12,7 +12,7 @@ describe('the cluster profile', () => {
   })
 
   it.each([77n, 226n, 1301n, 3428n])(
-    'scheduled jobs start on time even if a node whose clock is ahead starts and becomes leader (simulation seed %s)',
+    'scheduled jobs start on time even if a newly started node with a clock set ahead becomes leader (simulation seed %s)',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
     },
@@ -27,12 +27,15 @@ describe('the cluster profile', () => {
     ['held-until-timer', 'one-holder', 61n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
-  ] as const)('the cluster profile finds the seeded bug %s', async (bug, due, firstSeed) => {
-    let found: string | null = null
-    for (let seed: bigint = firstSeed; seed <= firstSeed + 40n && found === null; seed++) {
-      const { check } = await runSeed(seed, { profile: 'cluster', bug })
-      found = check
-    }
-    expect(found).toBe(due)
-  })
+  ] as const)(
+    'the simulation of distributed locks, roles, jobs and maps detects the injected bug %s',
+    async (bug, due, firstSeed) => {
+      let found: string | null = null
+      for (let seed: bigint = firstSeed; seed <= firstSeed + 40n && found === null; seed++) {
+        const { check } = await runSeed(seed, { profile: 'cluster', bug })
+        found = check
+      }
+      expect(found).toBe(due)
+    },
+  )
 })

@@ -52,7 +52,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     for (const id of sim.ids) expect(sim.commands(id), id).toEqual(commands)
   })
 
-  it('the cluster keeps committing with its leader and as many other nodes down as it tolerates', async () => {
+  it('the cluster keeps committing after the largest tolerable minority of nodes, including the leader, has crashed', async () => {
     const { stage: sim, leader } = await started(size)
     const first = await sim.commit(leader)
     leader.crash()

@@ -3,9 +3,13 @@ import { describe, it } from 'vitest'
 import { checkRollingUpgrade, survivesFaults } from './combined-runs.js'
 
 describe('a combined state machine', () => {
-  it('a combined state machine stays identical on all nodes under faults (50 seeds)', () => survivesFaults(50), 300_000)
+  it(
+    'a state machine composed of several smaller state machines stays identical on all nodes under simulated faults (50 seeds)',
+    () => survivesFaults(50),
+    300_000,
+  )
 
-  it('in 30 rolling upgrades, all nodes switch a sub-machine of a combined state machine to its new version at the same entry', async () => {
+  it('in 30 simulated rolling upgrades, all nodes switch one part of a composite state machine to its new version at the same log index', async () => {
     for (let seed = 1; seed <= 30; seed++) await checkRollingUpgrade(seed)
   }, 600_000)
 })

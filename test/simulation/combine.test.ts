@@ -3,8 +3,9 @@ import { describe, it } from 'vitest'
 import { checkRollingUpgrade, survivesFaults } from './combined-runs.js'
 
 describe('a combined state machine', () => {
-  it('a combined state machine stays identical on all nodes under faults', () => survivesFaults(2))
+  it('a state machine composed of several smaller state machines stays identical on all nodes under simulated faults', () =>
+    survivesFaults(2))
 
-  it('in a rolling upgrade, all nodes switch a sub-machine of a combined state machine to its new version at the same entry', () =>
+  it('in a simulated rolling upgrade, all nodes switch one part of a composite state machine to its new version at the same log index', () =>
     checkRollingUpgrade(1))
 })

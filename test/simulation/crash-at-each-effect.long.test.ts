@@ -81,7 +81,7 @@ describe('a process that crashes between two effects', () => {
   )
 
   it.each([1, 3])(
-    'a cluster of %d voters completes its bootstrap when the first node crashes at any message or write',
+    'a cluster of %d voters finishes bootstrapping after its first node crashes and restarts, whichever message or disk write the crash follows',
     async (voters) => {
       let effects = 0
       for (; ; effects += 1) {

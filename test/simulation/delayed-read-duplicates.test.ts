@@ -10,7 +10,7 @@ describe('delayed duplicates of an old read request and its confirmations', () =
     expect([violation, coverage['point.lateReadCopies']]).toEqual([null, 1])
   }, 120_000)
 
-  it("the simulator finds a stale read when an injected bug reuses a read's request id as the id of its heartbeat round", async () => {
+  it("the simulator detects a stale read when an injected bug reuses a read's request id to identify the heartbeats that confirm leadership", async () => {
     const { check } = await runSeed(SEED, { profile: 'staleReads', bug: 'round-named-after-request' })
     expect(check).toBe('stale-read')
   }, 120_000)

@@ -9,7 +9,7 @@ describe('the deployments profile', () => {
   const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, at) => 1 + at * SEEDS_PER_TEST)
 
   it.each(firstSeeds)(
-    `the deployments profile finds no violation in ${SEEDS_PER_TEST} seeds starting at %i`,
+    `simulated deployments, in which processes join and leave, violate no invariant in ${SEEDS_PER_TEST} seeds starting at %i`,
     async (first) => {
       for (let seed = BigInt(first); seed < first + SEEDS_PER_TEST; seed++) {
         expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
@@ -23,7 +23,7 @@ describe('the deployments profile', () => {
     [2_228n, 'a joining process does not wait for every address that has since disappeared'],
     [8_040n, 'voters that close during an election wait until spares have taken over their votes'],
     [6_510n, 'a paused process readmits a member whose machine lost power'],
-  ])('deployments seed %i: %s', async (seed) => {
+  ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })
 })

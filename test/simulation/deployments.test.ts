@@ -8,7 +8,7 @@ import { VotesChecker } from '../tools/src/deployments/votes-checker.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the deployments profile', () => {
-  it('the deployments profile replaces processes, finds no violation, and is deterministic', async () => {
+  it('a simulated deployment, in which processes are replaced and the voters change, violates no invariant and is deterministic', async () => {
     let result = await runSeed(1n, { profile: 'deployments' })
     const hasAll = (): boolean =>
       ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
@@ -23,14 +23,17 @@ describe('the deployments profile', () => {
     ['close-does-not-wait-for-spare', 'vote-handed-over'],
     ['damaged-disks-found-anew', 'log-matching'],
     ['copy-speaks-first', 'copy-stays-out'],
-  ] as const)('the deployments profile finds the seeded bug %s', async (bug, expected) => {
-    let check = null
-    for (let seed = 1n; seed <= 150n && check !== expected; seed++)
-      check = (await runSeed(seed, { profile: 'deployments', bug })).check
-    expect(check).toBe(expected)
-  })
+  ] as const)(
+    'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
+    async (bug, expected) => {
+      let check = null
+      for (let seed = 1n; seed <= 150n && check !== expected; seed++)
+        check = (await runSeed(seed, { profile: 'deployments', bug })).check
+      expect(check).toBe(expected)
+    },
+  )
 
-  it('a closing process gives up its voter role even if a running task delays the close for longer than aliveMs', async () => {
+  it('a process that shuts down gives up its voter role even if a running task delays the shutdown beyond the liveness timeout (aliveMs)', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }
     const settings = { ...drawDeployments(random), shape, voters: 3, aliveMs: 1_000, zones: [undefined] }
@@ -47,7 +50,7 @@ describe('the deployments profile', () => {
     expect([fleet.votes(pod), fleet.cluster.invariants.violation]).toEqual([false, null])
   })
 
-  it("the simulator's VotesChecker allows removing a voter whose disk was wiped, even if its process responded recently", async () => {
+  it('the simulator reports no violation when the cluster removes a voter whose disk was wiped, even if that process responded recently', async () => {
     const random = new SimulationRandom(1n)
     const drawn = drawDeployments(random)
     const settings = { ...drawn, voters: 3, shape: { ...drawn.shape, voters: 3 } }

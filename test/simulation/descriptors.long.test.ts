@@ -5,7 +5,7 @@ import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the descriptors profile', () => {
-  it('a simulation in which file opens fail, at startup and later, violates no invariant and records the fault in its script', async () => {
+  it('a simulation in which opening files sometimes fails violates no invariant, and its replay script records the failure rate', async () => {
     const recorder = new PlanRecorder()
     const { violation, coverage } = await runSeed(1n, { profile: 'descriptors', recorder })
     expect(violation).toBeNull()

@@ -7,7 +7,7 @@ import { ScriptedCluster } from './scripted-cluster.js'
 
 describe('a rolled-back disk', () => {
   it.each(['entries', 'level', 'wal'] as const)(
-    "the putBack fault rolls a follower's disk (store type %s) back to an earlier copy, and the leader repairs its log",
+    "when the simulator rolls a follower's disk (store type %s) back to an earlier copy, the leader repairs that follower's log",
     async (storedAs) => {
       const sim = new ScriptedCluster(3, 1n, null, storedAs)
       const { cluster } = sim
@@ -29,7 +29,7 @@ describe('a rolled-back disk', () => {
     },
   )
 
-  it('a node whose disk is rolled back to before a restart and a snapshot still gets correct results for forwarded proposals', async () => {
+  it('a follower restored from an old disk backup still gets the correct result for a proposal that it forwards to the leader', async () => {
     const cluster = { voters: 3, options: { snapshot: { everyEntries: 2, trailingEntries: 0 } } }
     await using simulated = new SimulatedCluster<number, number>({
       stateMachine: () => new Counter(),
@@ -68,15 +68,15 @@ describe('disk rollbacks that the simulator skips', () => {
     return cluster.processes.filter(({ disk }) => disk.lastIndex < cluster.invariants.committed.lastIndex).length
   }
 
-  it('the simulator skips a disk rollback while another rolled-back node has not caught up', async () => {
+  it('the simulator does not inject a disk rollback fault while another node is still catching up after its own disk rollback', async () => {
     expect(await putBack(5, ['n2', 'n3'])).toBe(1)
   })
 
-  it('the simulator skips a disk rollback if the other voters are not a quorum', async () => {
+  it("the simulator does not roll a node's disk back to an earlier copy if the remaining voters would not form a quorum", async () => {
     expect(await putBack(2, ['n2'])).toBe(0)
   })
 
-  it('the simulator skips a disk rollback that would restore a configuration in which that node is the only voter', async () => {
+  it("the simulator does not roll a node's disk back to an earlier copy in which that node is the cluster's only voter", async () => {
     expect(await putBack(3, ['n1'], { isBootstrapping: true })).toBe(0)
     expect(await putBack(3, ['n2'], { isBootstrapping: true })).toBe(1)
   })

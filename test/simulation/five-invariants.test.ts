@@ -36,15 +36,18 @@ describe('the five invariants', () => {
     ],
     ['leaderCompleteness', 'any-log-may-lead', /^n\d leads term \d+ without entry \d+, committed in term \d+$/],
     ['stateMachineSafety', 'commit-follows-leader', /^n\d and n\d applied different entries at \d+$/],
-  ] as const)('the %s invariant catches the seeded bug %s', async (name, bug, problem) => {
-    const internals = BUGS[bug]?.internals
-    expect(internals).toBeDefined()
-    let found: string | null = null
-    for (let seed = 1; seed <= MAX_SEEDS && found === null; seed++) {
-      found = INVARIANTS[name](await play(seed, { internals, voters: bug === 'half-elects' ? 4 : 5 }))
-    }
-    expect(found).toMatch(problem)
-  })
+  ] as const)(
+    'the exported check for the Raft safety property %s detects the injected bug %s',
+    async (name, bug, problem) => {
+      const internals = BUGS[bug]?.internals
+      expect(internals).toBeDefined()
+      let found: string | null = null
+      for (let seed = 1; seed <= MAX_SEEDS && found === null; seed++) {
+        found = INVARIANTS[name](await play(seed, { internals, voters: bug === 'half-elects' ? 4 : 5 }))
+      }
+      expect(found).toMatch(problem)
+    },
+  )
 
   it('all five Raft safety properties hold under partitions and crashes when no bug is injected', async () => {
     for (const [seed, voters] of sized({ quick: [4], long: [4, 5, 5] }).entries()) {

@@ -5,7 +5,7 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 import { Counter } from '../support/counter.js'
 
 describe('a joining node', () => {
-  it('a joining node takes no snapshot before the entry that adds it, because it lacks the earlier configuration', async () => {
+  it('a node that joins with frequent snapshots enabled catches up and snapshots correctly, although it lacks the configuration from before it joined', async () => {
     const snapshot = { everyEntries: 2, trailingEntries: 100 }
     const cluster = { voters: 1, options: { snapshot } }
     await using simulated = new SimulatedCluster<number, number>({
@@ -29,13 +29,13 @@ describe('the membership profile', () => {
   // for one range waited two heartbeats for each. 1263: a removed leader sent TimeoutNow and appended another entry in
   // the same step.
   it.each([2n, 21n, 27n, 90n, 868n, 1263n, 1608n, 2852n])(
-    'the membership profile finds no violation with regression seed %i',
+    'the simulation of membership changes violates no invariant with regression seed %i',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'membership' })).toMatchObject({ violation: null })
     },
   )
 
-  it('the membership profile detects a leader that commits with only one majority of a joint configuration (H41)', async () => {
+  it('the simulator detects an injected bug in which a leader commits with only one of the two majorities of a joint configuration (H41)', async () => {
     const { check } = await runSeed(37n, { profile: 'membership', bug: 'joint-half-commits' })
     expect(check).toBe('committed-is-durable')
   })

@@ -25,7 +25,7 @@ async function changeAll(sim: ScriptedCluster, steps: readonly Changes[]): Promi
 }
 
 describe('changing timings at runtime', () => {
-  it('switching from LAN to WAN timings and back in the documented order causes no election', async () => {
+  it("switching a running cluster's timeouts from LAN to WAN values and back, in the documented order, causes no election", async () => {
     for (let seed = 1n; seed <= sized({ quick: 1n, long: 4n }); seed++) {
       const sim = new ScriptedCluster(3, seed)
       sim.cluster.startAll()
@@ -43,7 +43,7 @@ describe('changing timings at runtime', () => {
     }
   }, 180_000)
 
-  it('changing timings in any order on arbitrary nodes loses no write, despite crashes and partitions', async () => {
+  it('changing election timeouts and heartbeat intervals at runtime, in any order, loses no write despite crashes and partitions', async () => {
     const seedCount = sized({ quick: 2, long: 12 })
     let elections = 0
     for (let seed = 1n; seed <= seedCount; seed++) {
@@ -71,7 +71,7 @@ describe('changing timings at runtime', () => {
     expect(elections).toBeGreaterThan(2 * seedCount)
   }, 360_000)
 
-  it('timing changes are recorded in the trace, and replay applies them', async () => {
+  it("runtime changes to a node's timeouts are recorded in the simulation trace, and are applied again when the trace is replayed", async () => {
     const lines: string[] = []
     const header = traceHeader({ source: 'sim', seed: '7', bug: null, cluster: null, epochMs: 0 })
     const sim = new ScriptedCluster(3, 7n, new TraceWriter((line) => lines.push(line), header))

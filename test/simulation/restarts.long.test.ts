@@ -10,7 +10,7 @@ describe('a restarting node', () => {
     ['snapshots', 4n, 'log-kept-before-snapshot', 'written-as-logged', 'point.logResetAtStart'],
     ['membership', 4n, 'founding-forgotten-at-restart', 'liveness', 'restore.whileFounding'],
   ] as const)(
-    'the %s profile with seed %i finds the seeded bug %s, and passes without it',
+    'the %s simulation with seed %i detects the injected bug %s, and passes when the bug is not injected',
     async (profile, seed, bug, check, bucket) => {
       expect(await runSeed(seed, { profile, bug })).toMatchObject({ check })
       const { violation, coverage } = await runSeed(seed, { profile })

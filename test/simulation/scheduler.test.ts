@@ -81,7 +81,7 @@ async function play(scheduler: fc.Scheduler) {
 }
 
 describe('nodes whose store and transport are scheduled by fast-check', () => {
-  it('proposals and reads stay consistent under any order of writes and messages', async () => {
+  it('proposals and reads return consistent results when fast-check randomizes the order of disk writes and message deliveries', async () => {
     const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
       const { results, reads } = await play(scheduler)
       const acknowledged = results.filter((result) => result > 0)
@@ -92,7 +92,7 @@ describe('nodes whose store and transport are scheduled by fast-check', () => {
     await fc.assert(property, { seed: 3, numRuns: 15 })
   }, 180_000)
 
-  it('the same fast-check schedule produces the same results', async () => {
+  it('a cluster returns the same results in two runs in which fast-check orders disk writes and messages from the same seed', async () => {
     const [scheduler] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
     const [same] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
     if (scheduler === undefined || same === undefined) throw new Error('no scheduler')

@@ -9,7 +9,7 @@ const folder = new URL('scripts/', import.meta.url)
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'))
 
 describe('simulator scripts', () => {
-  it.each(names)('the script %s runs without a violation', async (name) => {
+  it.each(names)("the simulator's regression script %s runs without an invariant violation", async (name) => {
     const text = readFileSync(new URL(name, folder), 'utf8')
     expect(text.startsWith('# '), 'it begins with what it is about').toBe(true)
     const { violation, events } = await runPlan(parseScript(text), undefined)
@@ -17,7 +17,7 @@ describe('simulator scripts', () => {
     expect(events).toBeGreaterThan(0)
   })
 
-  it('the scripts folder contains at least one script', () => {
+  it('the folder of simulator regression scripts is not empty', () => {
     expect(names.length).toBeGreaterThan(0)
   })
 })

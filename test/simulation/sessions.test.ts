@@ -7,7 +7,7 @@ describe('the sessions profile', () => {
   // follow its clock. 2733: a leader whose disk hung permanently stayed leader. 2815: a follower counted applied
   // entries as in flight, and stopped accepting entries.
   it.each([220n, 1940n, 2733n, 2815n])(
-    'the sessions profile finds no violation with regression seed %i',
+    'the simulation of client sessions violates no invariant with regression seed %i',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'sessions' })).toMatchObject({ violation: null })
     },

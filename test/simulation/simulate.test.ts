@@ -41,7 +41,7 @@ const adds = (count: number): WorkloadStep<Command, 'sum'>[] => {
 const query = (counter: Counter, _query: 'sum'): number => counter.sum
 
 describe('simulate', () => {
-  it("simulate runs a user's state machine without faults: every call succeeds and all replicas are equal", async () => {
+  it("when simulate() runs a user's state machine with no faults injected, every call succeeds and all replicas end in the same state", async () => {
     const reads: WorkloadStep<Command, 'sum'>[] = [
       { atMs: 4_000, client: 9, on: 'leader', action: { type: 'read', query: 'sum' } },
       { atMs: 4_000, client: 9, on: 'n1', action: { type: 'read', query: 'sum', consistency: 'local' } },
@@ -64,7 +64,7 @@ describe('simulate', () => {
     expect(report.seed).toBe(1n)
   })
 
-  it('simulate applies and answers each session command exactly once, despite a leader crash and lost messages', async () => {
+  it('in a simulated cluster, each command sent in a client session is applied and answered exactly once, despite a crash and lost messages', async () => {
     const workload = adds(60).map((step, at): WorkloadStep<Command, 'sum'> => {
       const on = at % 2 === 0 ? 'n2' : 'n3'
       return { ...step, on, action: { type: 'propose', command: { add: 1 }, session: true } }
@@ -83,7 +83,7 @@ describe('simulate', () => {
     }
   })
 
-  it('simulate reports how many workload steps were skipped because their node was down', async () => {
+  it('simulate() reports how many client operations it skipped because their target node was down', async () => {
     const step = { client: 1, on: 'n1', action: { type: 'propose', command: { add: 1 } } } as const
     const workload: WorkloadStep<Command, 'sum'>[] = [2_500, 2_600].map((atMs) => ({ atMs, ...step }))
     const faults = { faults: [{ atMs: 2_000, type: 'crash', node: 'n1' }] } as const
@@ -91,7 +91,7 @@ describe('simulate', () => {
     expect(report).toMatchObject({ skippedSteps: 2, history: [] })
   })
 
-  it('simulate produces the same trace and history for the same seed, even with many faults', async () => {
+  it('simulate() produces the same event trace and client operation history for the same seed, even with many injected faults', async () => {
     const run = () => {
       return simulate({
         stateMachine: () => new Counter(),
@@ -131,7 +131,7 @@ describe('simulate', () => {
     expect([...sums][0]).toBeGreaterThanOrEqual(acknowledged)
   })
 
-  it('simulate detects a state machine whose results are not deterministic', async () => {
+  it("simulate() fails if the user's state machine returns different results on different nodes", async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++
@@ -148,7 +148,7 @@ describe('simulate', () => {
     expect(await replay(trace)).toEqual({ steps: expect.any(Number), divergedAt: null })
   })
 
-  it('simulate detects replicas whose states differ although their results are equal', async () => {
+  it("simulate() fails if the replicas' snapshots differ, even though their state machines returned the same results", async () => {
     let instances = 0
     class Secretive extends Counter {
       readonly #number = instances++
@@ -161,7 +161,7 @@ describe('simulate', () => {
     )
   })
 
-  it('simulate reports a violated invariant and the entry after which it failed', async () => {
+  it('when a user-supplied invariant fails, simulate() reports the error and the log entry after which it failed', async () => {
     const invariant = ({ sum }: Counter): void => {
       if (sum > 2) throw new Error(`the sum is ${sum}`)
     }
@@ -169,7 +169,7 @@ describe('simulate', () => {
     await expect(run).rejects.toThrow(/the invariant does not hold after entry \d+: the sum is 3/)
   })
 
-  it('a simulation failure includes a runnable reproduction script, minimized unless shrink is false', async () => {
+  it('a simulation failure includes a runnable script that reproduces it, minimized unless the shrink option is false', async () => {
     const invariant = ({ sum }: Counter): void => {
       if (sum > 100) throw new Error(`the sum is ${sum}`)
     }
@@ -194,7 +194,7 @@ describe('simulate', () => {
     expect((await failureOf(false)).script.match(/add:/g)).toHaveLength(20)
   })
 
-  it('simulate checks the history against a model, and reports operations that are not linearizable', async () => {
+  it('simulate() checks client operations against a user-supplied sequential model, and fails if they are not linearizable', async () => {
     const reads: WorkloadStep<Command, 'sum'>[] = Array.from({ length: 10 }, (_, at) => {
       return { atMs: 2_000 + at * 70, client: 5, on: 'any', action: { type: 'read', query: 'sum' } }
     })
@@ -215,7 +215,7 @@ describe('simulate', () => {
     )
   })
 
-  it('simulate restarts crashed nodes for its liveness check, unless liveness is false', async () => {
+  it('simulate() restarts crashed nodes at the end of a run to check that the cluster recovers, unless the liveness option is false', async () => {
     // Unless faults are healed, one of the two voters stays down, so there is no quorum.
     const faults = { faults: [{ atMs: 1_200, type: 'crash', node: 'n2' }] } as const
     const cluster = { voters: 2, options: {} }
@@ -233,7 +233,7 @@ describe('simulate', () => {
     expect(healed.stateMachines.size).toBe(2)
   })
 
-  it('simulate waits for messages delayed on a clogged link after all faults are healed', async () => {
+  it('simulate() does not report a failure when a congested link is still delaying messages after the injected faults have ended', async () => {
     const clog = { atMs: 4_142, type: 'clog', from: 'n1', to: 'n2', forMs: 10_000 } as const
     const step = { atMs: 4_720, client: 2, on: 'leader', action: { type: 'propose', command: { add: 1 } } } as const
     const options = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 }
@@ -247,7 +247,7 @@ describe('simulate', () => {
     expect(report.stateMachines.size).toBe(2)
   })
 
-  it('simulate does not report a node that can never catch up as divergent', async () => {
+  it('simulate() does not report diverging replicas when a node is behind only because no leader is left to bring it up to date', async () => {
     // n3 lost its disk, and its vote is needed once the leader is removed, so there is no leader when the learner
     // restarts.
     const faults = [
@@ -269,7 +269,7 @@ describe('simulate', () => {
     expect(new Set([...report.stateMachines.values()].map(({ sum }) => sum)).size).toBe(2)
   })
 
-  it('simulate rejects with the abort reason of its signal', async () => {
+  it('simulate() rejects with the abort reason when it is given an aborted AbortSignal', async () => {
     const signal = AbortSignal.abort(new Error('enough'))
     await expect(simulate({ stateMachine: () => new Counter(), workload: adds(3), seed: 7, signal })).rejects.toThrow(
       'enough',
@@ -282,7 +282,7 @@ describe('simulate', () => {
     [{ seed: 1n << 64n }, /seed is 18446744073709551616/],
     [{ seed: 1, cluster: { voters: 0, options: {} } }, /cluster.voters is 0/],
     [{ seed: 1, cluster: { voters: 8, options: {} } }, /cluster.voters is 8/],
-  ])('simulate rejects the invalid options %o', async (options, message) => {
+  ])('simulate() rejects the invalid options %o with an error that names the bad value', async (options, message) => {
     await expect(simulate({ stateMachine: () => new Counter(), ...options })).rejects.toThrow(message)
   })
 })

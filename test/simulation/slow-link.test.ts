@@ -98,7 +98,7 @@ describe('a snapshot', () => {
     expect(scenario.sentRatio()).toBeLessThan(1.3)
   })
 
-  it('snapshot chunks quickly grow beyond 1 MB on a fast link, even with high latency', async () => {
+  it('a snapshot transfer quickly raises its chunk size beyond 1 MB on a high-bandwidth link, even with high latency', async () => {
     const scenario = await leftBehind(Array(8).fill(ONE_MB), { isCompacted: true })
     scenario.cluster.setLinks({ ...HEALTHY_LINKS, latencyMs: [150, 155] })
     scenario.comeBack(1_000_000)
@@ -112,17 +112,20 @@ describe('large entries', () => {
   it.each([
     { way: 'TCP', usesTcp: true },
     { way: 'any transport', usesTcp: false },
-  ])('large entries arrive over a 1 Mbit/s link through $way without retransmission (H93)', async ({ usesTcp }) => {
-    const scenario = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
-    scenario.comeBack(1_000)
-    await scenario.run(15_000)
-    expect(scenario.isLevel()).toBe(false)
-    await scenario.run(3_000, scenario.isLevel)
-    expect([scenario.cluster.invariants.violation, scenario.isLevel()]).toEqual([null, true])
-    expect(scenario.sentRatio()).toBeLessThan(1.05)
-  })
+  ])(
+    '1 MB log entries reach a follower over a 1 Mbit/s link using $way, without being retransmitted (H93)',
+    async ({ usesTcp }) => {
+      const scenario = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
+      scenario.comeBack(1_000)
+      await scenario.run(15_000)
+      expect(scenario.isLevel()).toBe(false)
+      await scenario.run(3_000, scenario.isLevel)
+      expect([scenario.cluster.invariants.violation, scenario.isLevel()]).toEqual([null, true])
+      expect(scenario.sentRatio()).toBeLessThan(1.05)
+    },
+  )
 
-  it('large entries are resent after a connection reset', async () => {
+  it('the leader resends a large log entry when a connection reset interrupts its transmission', async () => {
     const scenario = await leftBehind([ONE_MB])
     scenario.comeBack(1_000)
     await scenario.run(4_000)
@@ -131,7 +134,7 @@ describe('large entries', () => {
     expect(scenario.isLevel()).toBe(true)
   })
 
-  it('large entries in flight do not keep a connection to an unresponsive peer open (H95)', async () => {
+  it('the TCP connection to an unresponsive peer is closed even while large log entries are still being sent to it (H95)', async () => {
     const { cluster, leader, far, run, comeBack } = await leftBehind([ONE_MB, ONE_MB])
     comeBack(1_000)
     await run(8_000)

@@ -34,7 +34,7 @@ async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: 
 
 describe('a port that drops large packets', () => {
   it.each(['leader', 'n2'])(
-    "if the leader's port drops large packets, writes submitted on %s resume after one election and a few seconds",
+    "if the leader's network drops large packets (MTU black hole), writes submitted on %s resume within 9 s, after one leader change",
     async (writer) => {
       const { firstMs, changes } = await writeThrough(writer, 'n1')
       expect(changes).toBe(1)
@@ -43,7 +43,7 @@ describe('a port that drops large packets', () => {
   )
 
   it.each(['leader', 'n3'])(
-    "if a follower's port drops large packets, writes submitted on %s cause no election",
+    "if a follower's network drops large packets (MTU black hole), writes submitted on %s cause no leader change",
     async (writer) => {
       expect((await writeThrough(writer, 'n3')).changes).toBe(0)
     },

@@ -16,7 +16,7 @@ const FIRST_SEEDS: Readonly<Record<string, bigint>> = {
 }
 
 describe('the snapshots profile', () => {
-  it('the snapshots profile covers snapshots, compaction and crashes without a violation', async () => {
+  it('simulations with frequent snapshots, log compaction and crashes violate no invariant', async () => {
     const counts: Record<string, number> = {}
     for (let seed = 1n; seed <= 12n; seed++) {
       const { violation, coverage } = await runSeed(seed, { profile: 'snapshots' })
@@ -28,7 +28,7 @@ describe('the snapshots profile', () => {
     }
   }, 360_000)
 
-  it('replaying the recorded plan of a snapshots run gives the same trace hash', async () => {
+  it('replaying the recorded script of a simulation with frequent snapshots produces an identical event trace', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(3n, { profile: 'snapshots', recorder })
     const plan = parseScript(printScript(recorder.plan as SimulationPlan))
@@ -36,7 +36,7 @@ describe('the snapshots profile', () => {
   }, 180_000)
 
   it.each(Object.keys(SNAPSHOT_BUGS))(
-    'the simulator finds the seeded snapshot bug %s',
+    'the simulator detects the injected snapshot bug %s',
     async (bug) => {
       const first = FIRST_SEEDS[bug] ?? 1n
       let found: string | null = null

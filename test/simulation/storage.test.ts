@@ -36,11 +36,11 @@ describe('the storage profile', () => {
   }, 360_000)
 
   // 2107: a snapshot whose commit failed kept its slot in the store, so no other snapshot could be received.
-  it('the storage profile finds no violation with regression seed 2107', async () => {
+  it('the simulation of disk faults violates no invariant with regression seed 2107', async () => {
     expect(await runSeed(2107n, { profile: 'storage' })).toMatchObject({ violation: null })
   })
 
-  it('replaying the recorded plan of a storage run uses the same store and gives the same trace hash', async () => {
+  it('replaying the recorded script of a disk fault simulation uses the same store settings and produces an identical event trace', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(9n, { profile: 'storage', recorder })
     const plan = recorder.plan as SimulationPlan

@@ -17,13 +17,13 @@ describe('a simulator run', () => {
     first = await runSeed(5n)
   })
 
-  it('runSeed gives the same result for the same seed, and a different trace for another seed', async () => {
+  it('the simulator gives the same result for the same seed, and a different event trace for another seed', async () => {
     const [again, other] = [await runSeed(5n), await runSeed(6n)]
     expect(again).toEqual(first)
     expect(other.traceHash).not.toBe(first.traceHash)
   })
 
-  it('recording a trace does not change the result of a run', async () => {
+  it('recording an event trace does not change the result of a simulation run', async () => {
     const lines: string[] = []
     const traced = await runSeed(5n, { onTrace: (line) => lines.push(line) })
     expect(traced).toEqual(first)
@@ -38,7 +38,7 @@ describe('seeded bugs', () => {
     ['answers-do-not-wait', 1n, 10],
     ['truncate-always', 1n, 10],
   ])(
-    'the simulator finds the seeded bug %s, starting at seed %d, within %d seeds',
+    'the simulator detects the injected bug %s when it starts at seed %d and tries at most %d seeds',
     async (bug, firstSeed, seedCount) => {
       expect(bugNames()).toContain(bug)
       const found = await firstViolation(bug, firstSeed, seedCount)

@@ -15,7 +15,7 @@ class Sum {
 }
 
 describe('leadership transfers in the simulator', () => {
-  it('leadership transfers under load cause no violation', async () => {
+  it('simulated leadership transfers under client load violate no invariant, whether they complete or time out', async () => {
     const counts: Record<string, number> = {}
     for (let seed = 1n; seed <= 6n; seed++) {
       const { violation, coverage } = await runSeed(seed, { profile: 'liveness' })
@@ -33,7 +33,7 @@ describe('leadership transfers in the simulator', () => {
     }
   }, 360_000)
 
-  it('a follower that becomes leader keeps new proposals after those it forwarded earlier, even if their responses are late', async () => {
+  it('when a follower becomes leader, its new proposals are ordered after those it forwarded to the old leader, even if responses are delayed', async () => {
     const sends = Array.from({ length: 1_200 }, (_, at) => ({ at, on: `n${(at % 3) + 1}` }))
     const workload = sends.map(({ at, on }) => {
       const action = { type: 'propose', command: { add: at } } as const
@@ -51,7 +51,7 @@ describe('leadership transfers in the simulator', () => {
     'transfer-never-given-up',
     'every-candidate-disturbs',
   ])(
-    'the liveness profile finds the seeded transfer bug %s',
+    'the simulator detects the injected leadership transfer bug %s',
     async (bug) => {
       let found: string | null = null
       for (let seed = 1n; seed <= 12n && found === null; seed++) {

@@ -10,7 +10,7 @@ const clusterOf = (voters: number): SimulatedCluster<number, number> =>
 
 describe('a member whose disk was wiped', () => {
   it.each(['n1', 'n2'])(
-    'a wiped member (%s) is refused and casts no votes until it is removed and re-added',
+    'a member whose disk was wiped (%s) is refused by its peers and casts no votes until it is removed from the cluster and re-added',
     async (wiped) => {
       await using simulated = clusterOf(3)
       await simulated.advance(10_000)
@@ -38,7 +38,7 @@ describe('a member whose disk was wiped', () => {
     },
   )
 
-  it('the simulator skips a disk wipe if the other voters are not a quorum', async () => {
+  it("the simulator does not wipe a node's disk if the remaining voters would not form a quorum", async () => {
     await using simulated = clusterOf(2)
     await simulated.advance(10_000)
     await simulated.inject({ type: 'wipe', node: 'n2' })

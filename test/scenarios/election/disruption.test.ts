@@ -57,7 +57,7 @@ describe('a follower whose term is ahead', () => {
 })
 
 describe('a learner whose term is ahead', () => {
-  it('a learner that rejoins with a higher term is not elected, and the cluster then commits under a stable leader', () => {
+  it('when a learner rejoins with a higher term, a voter is elected above that term and keeps committing without further elections', () => {
     const cluster = new CoreCluster({ learners: ['l'], disks: { l: diskOf([], 21, 'l') } })
     cluster.crash('l')
     cluster.elect('a')
@@ -76,7 +76,7 @@ describe('a learner whose term is ahead', () => {
 })
 
 describe('endless pre-votes', () => {
-  it('repeated pre-votes from a leader whose heartbeats are lost do not prevent the election of a new leader', () => {
+  it("followers elect a new leader when the old leader's heartbeats are lost, even if its pre-vote requests keep arriving", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.run(100)

@@ -88,7 +88,7 @@ describe('delayed vote messages', () => {
   ]
 
   test.each(rows)(
-    'leaders are elected and no write is lost across failovers, despite delayed vote $what',
+    'the cluster elects leaders and loses no write across repeated failovers, even when vote $what are delayed',
     async ({ isSlow }) => {
       cluster = new TestCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
       const { network, clock, ids } = cluster

@@ -16,7 +16,7 @@ const BECOME: Readonly<Record<Role, (node: SoloCore) => void>> = {
 }
 
 describe('role transitions', () => {
-  it('under partitions and message loss, nodes make only the role transitions of figure 4, plus pre-candidate', () => {
+  it('under partitions and message loss, nodes change roles only as figure 4 of the Raft paper allows, extended by the pre-candidate role', () => {
     const allowed = new Set([
       'follower preCandidate',
       'preCandidate candidate',
@@ -55,7 +55,7 @@ describe('role transitions', () => {
     { from: 'leader', by: 'a timeout', to: 'follower', term: 3, leaderId: null },
     { from: 'leader', by: 'a granted vote', to: 'leader', term: 3, leaderId: 'a' },
   ] as const)(
-    'a $from that gets $by becomes $to, with term $term and known leader $leaderId',
+    'role transition: after $by, a $from is a $to in term $term, with leaderId $leaderId',
     ({ from, by, to, term, leaderId }) => {
       const node = new SoloCore({ terms: [1], currentTerm: 2 })
       BECOME[from](node)
@@ -79,7 +79,7 @@ describe('a higher term', () => {
   const rows = messages.flatMap((row) => (Object.keys(BECOME) as Role[]).map((role) => ({ ...row, role })))
 
   it.each(rows)(
-    'a higher term in $message.type makes a $role a follower with leader $leaderId, and leaves its log unchanged',
+    'on receiving $message.type with a higher term, a $role becomes a follower with leaderId $leaderId and keeps its log unchanged',
     (row) => {
       const { message, leaderId, role } = row
       const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
@@ -127,7 +127,7 @@ describe('a leader', () => {
     expect(node.state).toMatchObject({ role: 'follower', leaderId: 'c', commitIndex: 1, persistedIndex: 2 })
   })
 
-  it('a deposed leader does not count its pending write as persisted if the new leader overwrote the entry', () => {
+  it("when a deposed leader's disk write completes after the new leader has overwritten that entry, the entry is not counted as persisted", () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.becomeLeader()
     node.persistence = 'later'
@@ -144,7 +144,7 @@ describe('an abandoned election', () => {
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
     { what: 'a higher term', message: heartbeat({ term: 2 }), votedFor: 'b' },
   ])(
-    'a candidate that stepped down on seeing $what does not become leader when its own vote becomes durable',
+    'a candidate that stepped down on seeing $what does not become leader when the disk write of its vote for itself completes later',
     ({ message, votedFor }) => {
       const node = new SoloCore({ voters: ['a', 'b', 'c'] })
       node.persistence = 'later'

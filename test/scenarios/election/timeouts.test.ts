@@ -22,7 +22,7 @@ describe('followers with 500 different seeds', () => {
     { elapsedMs: 180, share: 0.8 },
     { elapsedMs: 200, share: 1 },
   ])(
-    'with a 100 ms election timeout, the fraction of followers timed out after $elapsedMs ms is $share',
+    'with a randomized election timeout of at least 100 ms, the fraction of followers that have timed out after $elapsedMs ms is about $share',
     ({ elapsedMs, share }) => {
       const late = SEEDS.filter((seed) => {
         const node = new SoloCore({ seed })

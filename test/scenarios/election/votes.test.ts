@@ -43,7 +43,7 @@ describe('RequestVote with a higher term', () => {
   })
 
   it.each(ROLES)(
-    'a %s denies its vote to a candidate with an outdated log, but adopts the higher term unless it is leader',
+    'a %s does not vote for a higher-term candidate whose log is outdated; every role except leader still adopts the higher term',
     (role) => {
       const node = nodeAs(role)
       node.receive('b', requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 1 }))
@@ -70,7 +70,7 @@ describe('RequestVote in the current term', () => {
     { log: [], votedFor: null, last: '0/0', granted: true },
     { log: [], votedFor: 'c', last: '9/3', granted: false },
   ] as const)(
-    'a follower with log $log and votedFor $votedFor responds voteGranted $granted to a candidate whose log ends at $last',
+    'a follower with log terms $log and votedFor $votedFor answers voteGranted: $granted to a candidate whose last index/term is $last',
     (row) => {
       const { log: terms, votedFor, granted, last } = row
       const [lastLogIndex = 0, lastLogTerm = 0] = last.split('/').map(Number)
@@ -132,7 +132,7 @@ describe('unsolicited votes', () => {
 })
 
 describe('a learner that is unaware of its promotion', () => {
-  it('a learner that is unaware of its promotion casts the deciding vote, and follows the new leader', () => {
+  it('a learner that has not yet heard of its promotion to voter casts the deciding vote in an election, and follows the new leader', () => {
     // a is down. b knows that c was promoted, but c does not.
     const candidate = new SoloCore({ id: 'b', terms: [1, 1], currentTerm: 1 })
     const learner = new SoloCore({ id: 'c', voters: ['a', 'b'], learners: ['c'], terms: [1], currentTerm: 1 })

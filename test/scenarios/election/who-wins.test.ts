@@ -33,7 +33,7 @@ const ELECTION_CASES: readonly ElectionCase[] = [
 
 describe('an election', () => {
   it.each(ELECTION_CASES)(
-    'whether a candidate with an empty log wins the election against peers $peers is $wins',
+    'a candidate with an empty log campaigns against peers that are up, down or hold the listed log terms, $peers (expected to win: $wins)',
     ({ peers, wins }) => {
       const logs = peers.map((peer, at) => [IDS[at + 1], diskOf(typeof peer === 'string' ? [] : peer, 2)] as const)
       const disks = Object.fromEntries([['a', diskOf([], 2)], ...logs])
@@ -71,7 +71,7 @@ describe('an election', () => {
     { size: 7, answers: '+++---', role: 'leader' },
     { size: 7, answers: '++----', role: 'candidate' },
   ])(
-    'a candidate in a cluster of $size ends up as $role after the vote responses $answers',
+    'a candidate in a cluster of $size ends up as $role after the vote responses $answers (+ is granted, - is denied)',
     ({ size, answers, role }) => {
       const voters = IDS.slice(0, size)
       const node = new SoloCore({ voters })

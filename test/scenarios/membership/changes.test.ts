@@ -38,7 +38,7 @@ describe('adding a member', () => {
     expect(leader.changes).toMatchObject([{ type: 'done', index: 2 }])
   })
 
-  it('after promoting a voter, the leader waits a full election timeout for it before stepping down', () => {
+  it('after promoting a learner to voter, the leader waits a full election timeout to hear from it before stepping down for lack of a quorum', () => {
     const cluster = new CoreCluster({ voters: ['a'], learners: ['b'] })
     const leader = cluster.elect('a')
     cluster.run(60)
@@ -211,7 +211,7 @@ describe('an unfinished change from an earlier leader', () => {
     expect(cluster.node('b').voters).toBe('abcde/')
   })
 
-  it("an isolated leader's uncommitted membership change is undone if a new leader overwrites it, and completes otherwise", () => {
+  it("an isolated leader's uncommitted membership change is undone if the other nodes elect a new leader, and commits later if they cannot", () => {
     for (const first of ['abc', 'ab']) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
       const leader = cluster.elect('a')
@@ -259,7 +259,7 @@ describe('an unfinished change from an earlier leader', () => {
 
 describe('leadership transfer during a membership change', () => {
   it.each(['set', 'demote'] as const)(
-    "a transfer is aborted with 'notVoter' when a membership change (%s) takes away the target's vote",
+    "a leadership transfer is aborted with 'notVoter' when a membership change (%s) leaves the target no longer a voter",
     (type) => {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
       const leader = cluster.elect('a')
@@ -278,7 +278,7 @@ describe('leadership transfer during a membership change', () => {
     },
   )
 
-  it('after a transfer in the middle of a joint change, the new leader completes the change', () => {
+  it('after a leadership transfer in the middle of a joint-consensus membership change, the new leader completes the change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])

@@ -112,7 +112,7 @@ describe('adding and removing members', () => {
     }
   })
 
-  it('a follower can remove the leader, which then rejects proposals with RAFT_NOT_MEMBER', async () => {
+  it('removeMember() called on a follower can remove the leader, and the removed node rejects proposals with RAFT_NOT_MEMBER', async () => {
     const start = clusterOn(new MemoryNetwork({ seed: 5 }))
     const running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
     await running[0]!.node.waitFor(followsLeader)
@@ -160,7 +160,7 @@ describe('a joining node', () => {
     return { node, storage }
   }
 
-  it('a joining node persists the cluster id of the first leader that adds it, and rejects other clusters', async () => {
+  it('a joining node persists the cluster id of the first leader that adds it, and cannot be added to another cluster afterwards', async () => {
     const network = new MemoryNetwork({ seed: 7 })
     const blue = await start(network, 'a', 'blue')
     const green = await start(network, 'b', 'green')

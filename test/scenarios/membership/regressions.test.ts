@@ -6,7 +6,7 @@ import { installSnapshot } from '../../support/core-node.js'
 import { append, entriesOf, heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
 describe('regressions from other libraries: membership', () => {
-  it('etcd 12359: a new leader is elected if the old one crashes before followers learn that its change committed', () => {
+  it('etcd 12359: a new leader is elected if the old leader crashes before followers learn that a membership change has committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('promote', ['c'])
@@ -36,7 +36,7 @@ describe('regressions from other libraries: membership', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('openraft 2091: a leader is elected even if the voter with the newest log has an uncommitted entry that removes itself', () => {
+  it('openraft 2091: a leader is elected even if the voter with the newest log holds an uncommitted entry that removes it from the cluster', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
@@ -167,7 +167,7 @@ describe('regressions from other libraries: voting and campaigning', () => {
     expect(removed.state).toMatchObject({ role: 'follower', currentTerm: 1 })
   })
 
-  it('etcd 10998: a learner that is unaware of its promotion casts the deciding vote', () => {
+  it('etcd 10998: a learner that has not yet heard of its promotion to voter casts the deciding vote in an election', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('promote', ['c'])
@@ -214,7 +214,7 @@ describe('regressions from other libraries: voting and campaigning', () => {
 })
 
 describe('regressions from other libraries: leadership transfer', () => {
-  it('hashicorp/raft 696: a leader deposed during a transfer accepts proposals once it is re-elected', () => {
+  it('hashicorp/raft 696: a leader deposed during a leadership transfer accepts proposals once it is re-elected', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     leader.propose('that b does not get')
@@ -234,7 +234,7 @@ describe('regressions from other libraries: leadership transfer', () => {
     expect(again.state.commitIndex).toBe(again.state.log.lastIndex)
   })
 
-  it('openraft 1747: reads do not keep a transfer to a crashed target from timing out', () => {
+  it('openraft 1747: a leadership transfer to a crashed node times out even while the leader keeps serving reads', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     cluster.crash('b')
@@ -249,7 +249,7 @@ describe('regressions from other libraries: leadership transfer', () => {
     expect(leader.reads.filter(({ type }) => type === 'ready')).toHaveLength(20)
   })
 
-  it('openraft 1747: the old leader serves no reads once the transfer target is leading and writing', () => {
+  it('openraft 1747: after a leadership transfer, the partitioned old leader serves no reads while the new leader accepts writes', () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
     cluster.read('a')
@@ -303,7 +303,7 @@ describe('regressions from other libraries: commit safety', () => {
     expect(node.entry(commitIndex)?.data).toEqual(new TextEncoder().encode('y'))
   })
 
-  it("hashicorp/raft 695: a leader deposed by a heartbeat never sends entries in its successor's term, in any order", () => {
+  it("hashicorp/raft 695: a deposed leader never sends entries with its successor's term, however proposals, messages and writes interleave", () => {
     const place = { term: 3, prevLogIndex: 1, prevLogTerm: 1 }
     const steps: Readonly<Record<string, (node: SoloCore) => unknown>> = {
       propose: (node) => node.propose('of the last term'),

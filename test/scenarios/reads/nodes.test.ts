@@ -58,7 +58,7 @@ describe('leadership confirmation', () => {
     await cluster.runUntil(() => cluster.ids.some((id) => id !== leader.id && cluster.nodes.get(id)?.isLeader))
   })
 
-  it('a read fails with RAFT_NO_LEADER and the leader steps down if a follower responds with a higher term', async () => {
+  it('if a follower responds with a higher term, the leader steps down and its pending read fails with RAFT_NO_LEADER', async () => {
     await begin({ ids: ['a', 'b'] })
     const { leader, network } = cluster
     const [follower] = cluster.followers
@@ -91,7 +91,7 @@ describe('leadership confirmation', () => {
 })
 
 describe('a local read', () => {
-  it('a local read on a follower with a slow disk returns stale data and its index, unless minIndex is set', async () => {
+  it("a local read on a follower with a stalled disk returns stale data, but waits for the newer write if minIndex names that write's log index", async () => {
     await begin()
     const [slow] = cluster.followers
     const before = slow!.status().lastApplied
@@ -123,25 +123,28 @@ describe('a local read', () => {
 })
 
 describe('a read with a future minIndex', () => {
-  it.each(['local', 'linearizable'] as const)('a %s read waits until minIndex is applied', async (consistency) => {
-    await begin()
-    const { leader } = cluster
-    const minIndex = leader.status().lastIndex + 2
-    const read = leader.read(total(leader.id), { consistency, minIndex })
-    await cluster.settled(leader.propose(bytes(1)))
-    let settled = false
-    read.then(
-      () => void (settled = true),
-      () => undefined,
-    )
-    await cluster.clock.run(100)
-    expect(settled).toBe(false)
-    await cluster.settled(leader.propose(bytes(2)))
-    expect(await cluster.settled(read)).toEqual({ value: 3, index: minIndex })
-  })
+  it.each(['local', 'linearizable'] as const)(
+    'a %s read with the minIndex option waits until the node has applied that log index',
+    async (consistency) => {
+      await begin()
+      const { leader } = cluster
+      const minIndex = leader.status().lastIndex + 2
+      const read = leader.read(total(leader.id), { consistency, minIndex })
+      await cluster.settled(leader.propose(bytes(1)))
+      let settled = false
+      read.then(
+        () => void (settled = true),
+        () => undefined,
+      )
+      await cluster.clock.run(100)
+      expect(settled).toBe(false)
+      await cluster.settled(leader.propose(bytes(2)))
+      expect(await cluster.settled(read)).toEqual({ value: 3, index: minIndex })
+    },
+  )
 
   it.each(['local', 'linearizable'] as const)(
-    'a %s read fails with RAFT_TIMEOUT at its deadline if minIndex is never reached',
+    'a %s read fails with RAFT_TIMEOUT at its deadline if the node never applies the log index given as minIndex',
     async (consistency) => {
       await begin()
       const { leader } = cluster
@@ -158,7 +161,7 @@ describe('a read with a future minIndex', () => {
   )
 
   it.each(['local', 'linearizable'] as const)(
-    'a %s read that is waiting for minIndex fails with RAFT_STOPPED when the node stops',
+    'a %s read that is waiting for a log index (minIndex) to be applied fails with RAFT_STOPPED when the node stops',
     async (consistency) => {
       await begin()
       const { leader } = cluster

@@ -15,7 +15,7 @@ describe('a read', () => {
     { on: 'a', proposals: 0 },
     { on: 'b', proposals: 0 },
   ])(
-    'a read on node $on after $proposals more entries resolves once, with a read index that covers them',
+    'a linearizable read on node $on after $proposals new entries completes exactly once, with a read index that includes those entries',
     ({ on, proposals }) => {
       const cluster = new CoreCluster({ learners: ['l'] })
       cluster.elect('a')
@@ -70,7 +70,7 @@ describe('a read', () => {
     for (const node of cluster.up) expect(node.reads.at(-1)?.type).toBe('retry')
   })
 
-  it('a read sent to a former leader gets a retry, and then succeeds through the new leader', () => {
+  it('a follower that forwards a read to a former leader is told to retry, and the retry succeeds through the new leader', () => {
     // Given: b still follows a, while a already knows that c is leader.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
@@ -121,7 +121,7 @@ describe('heartbeat responses that confirm a read', () => {
     expect(leader.state.progress.get('d')?.matchIndex).toBe(0)
   })
 
-  it("a read counts each voter's heartbeat response once, and ignores responses to earlier rounds", () => {
+  it('when confirming its leadership for a read, a leader counts each voter once and ignores responses to earlier heartbeat rounds', () => {
     const { leader, round } = reading()
     for (let copy = 0; copy < 3; copy++) leader.receive('b', heartbeatResponse({ term: 2, round, index: 3 }))
     leader.receive('c', heartbeatResponse({ term: 2, round: round - 1, index: 3 }))
@@ -143,20 +143,23 @@ describe('a new leader', () => {
     { terms: [], acknowledged: 1 },
     { terms: [1], acknowledged: 2 },
     { terms: [1, 1, 2, 2], acknowledged: 5 },
-  ])('a new leader with log $terms serves reads only after its no-op commits, and at that index', (row) => {
-    const { terms, acknowledged } = row
-    const leader = new SoloCore({ terms })
-    leader.becomeLeader()
-    const { currentTerm: term } = leader.state
-    const answered = (): number[] => {
-      for (const from of ['b', 'c']) leader.receive(from, heartbeatResponse({ term, round: leader.state.readRound }))
-      return leader.reads.map((read) => (read.type === 'ready' ? read.readIndex : -1))
-    }
-    for (let count = 0; count < 3; count++) leader.read()
-    expect(answered()).toEqual([])
-    if (terms.length > 0) leader.acknowledge('b', terms.length)
-    expect(answered()).toEqual([])
-    leader.acknowledge('c', acknowledged)
-    expect(answered()).toEqual([acknowledged, acknowledged, acknowledged])
-  })
+  ])(
+    "a new leader with log terms $terms serves reads only after its no-op entry commits, using that entry's index as the read index",
+    (row) => {
+      const { terms, acknowledged } = row
+      const leader = new SoloCore({ terms })
+      leader.becomeLeader()
+      const { currentTerm: term } = leader.state
+      const answered = (): number[] => {
+        for (const from of ['b', 'c']) leader.receive(from, heartbeatResponse({ term, round: leader.state.readRound }))
+        return leader.reads.map((read) => (read.type === 'ready' ? read.readIndex : -1))
+      }
+      for (let count = 0; count < 3; count++) leader.read()
+      expect(answered()).toEqual([])
+      if (terms.length > 0) leader.acknowledge('b', terms.length)
+      expect(answered()).toEqual([])
+      leader.acknowledge('c', acknowledged)
+      expect(answered()).toEqual([acknowledged, acknowledged, acknowledged])
+    },
+  )
 })

@@ -78,7 +78,7 @@ describe("the leader's commitIndex", () => {
   ]
 
   it.each(table)(
-    'the leader of term $term with log terms $terms and match indexes $match has commitIndex $commits',
+    "a leader in term $term with log terms $terms advances commitIndex to $commits when the voters' matchIndex values are $match",
     ({ match, terms, term, commits }) => {
       // Build a leader of `term` with that log. Its no-op serves as the first entry of `term`, or else stays
       // unacknowledged.
@@ -181,7 +181,7 @@ describe("a follower's commitIndex", () => {
     { entries: ['x'], leaderCommit: 7, applies: 1 },
     { entries: ['x', 'y', 'z'], leaderCommit: 0, applies: 0 },
   ])(
-    'a follower that receives $entries with leaderCommit $leaderCommit commits and applies up to $applies',
+    'a follower that receives the entries $entries with leaderCommit $leaderCommit commits and applies up to index $applies',
     ({ entries, leaderCommit, applies }) => {
       const node = new SoloCore({ currentTerm: 1 })
       const message = append({ term: 1, entries: entriesOf(1, ...entries.map(() => 1)), leaderCommit })

@@ -6,7 +6,7 @@ import { appendResponse, SoloCore } from '../../support/solo-core.js'
 import { answerHeartbeat, leaderOf, progressOf, sentTo, streaming } from './leaders.js'
 
 describe('a probe', () => {
-  it('a probing leader sends one AppendEntries, and the next only after a response to a later heartbeat', () => {
+  it("while probing for a follower's log position, a leader resends an unanswered AppendEntries only after a later heartbeat is answered", () => {
     const leader = leaderOf()
     for (let round = 0; round < 3; round++) {
       for (const command of ['x', 'y']) leader.propose(command)
@@ -24,7 +24,7 @@ describe('a probe', () => {
     }
   })
 
-  it('proposals do not advance nextIndex while probing, but do while replicating', () => {
+  it("proposals advance a follower's nextIndex during normal replication, but not while the leader is still probing for its log position", () => {
     const leader = leaderOf({ terms: [1, 1] })
     expect(progressOf(leader)?.nextIndex).toBe(3)
     leader.propose('x')
@@ -36,7 +36,7 @@ describe('a probe', () => {
     expect(progressOf(leader)?.nextIndex).toBe(7)
   })
 
-  it('an unanswered probe to one follower does not delay replication to another', () => {
+  it('a leader keeps replicating to one follower while another follower has not answered its first AppendEntries', () => {
     const leader = leaderOf()
     leader.acknowledge('b', 1)
     expect(leader.state.commitIndex).toBe(1)
@@ -70,7 +70,7 @@ describe("a follower's response", () => {
   ] as const
 
   it.each(table)(
-    'a probe answered with $what gives matchIndex $match, nextIndex $next and commitIndex $commits, and sends $sends',
+    'when a follower answers a log probe with $what, the leader has matchIndex $match, nextIndex $next, commitIndex $commits and sends $sends',
     (row) => {
       const leader = leaderOf({ terms: [1, 1] })
       leader.receive('b', { ...appendResponse({ term: 2, index: 0 }), ...row.answer })
@@ -138,7 +138,7 @@ describe('heartbeats', () => {
     }
   })
 
-  it('a heartbeat does not make a follower commit entries that it is not known to have', () => {
+  it("a heartbeat does not advance a follower's commitIndex past the entries that the leader knows the follower has", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.settle()

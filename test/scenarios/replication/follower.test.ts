@@ -19,7 +19,7 @@ describe('the consistency check', () => {
     { prev: [3, 3], fits: false },
     { prev: [1, 0], fits: false },
   ])(
-    'whether a follower with log terms [1, 2] accepts AppendEntries with [prevLogIndex, prevLogTerm] $prev is $fits',
+    'a follower with log terms [1, 2] checks an AppendEntries with [prevLogIndex, prevLogTerm] $prev against its log (accepted: $fits)',
     ({ prev: [prevLogIndex = 0, prevLogTerm = 0], fits }) => {
       const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
       node.receive('b', append({ term: 3, prevLogIndex, prevLogTerm }))
@@ -51,7 +51,7 @@ describe('entries', () => {
   ]
 
   it.each(table)(
-    'a follower with log terms $log that gets terms $entries after index $prev ends with $becomes, writing $writes entries',
+    'a follower with log terms $log that receives entries with terms $entries after index $prev ends with log $becomes, writing $writes entries',
     ({ log, prev, entries, becomes, writes }) => {
       const node = new SoloCore({ terms: log, currentTerm: 4 })
       node.persistence = 'later'
@@ -116,11 +116,14 @@ describe('entries', () => {
       ],
       first: 0,
     },
-  ])('firstNewEntry returns $first for the entries $entries against log terms [1, 2, 3]', ({ entries, first }) => {
-    const { state } = new SoloCore({ terms: [1, 2, 3], currentTerm: 4 })
-    const message = entries.flatMap(([index = 0, term = 0]) => entriesOf(index, term))
-    expect(RULES.firstNewEntry(message, state.log)).toBe(first)
-  })
+  ])(
+    'firstNewEntry, which finds the first received entry not already in the log, returns $first for $entries and log terms [1, 2, 3]',
+    ({ entries, first }) => {
+      const { state } = new SoloCore({ terms: [1, 2, 3], currentTerm: 4 })
+      const message = entries.flatMap(([index = 0, term = 0]) => entriesOf(index, term))
+      expect(RULES.firstNewEntry(message, state.log)).toBe(first)
+    },
+  )
 
   it('entries received twice before they are durable are written once, and both messages are then acknowledged', () => {
     const node = new SoloCore({ currentTerm: 1 })
@@ -147,7 +150,7 @@ describe('entries', () => {
     }).toThrow(/committed/)
   })
 
-  it('a follower commits up to leaderCommit, but no further than the AppendEntries verified its log', () => {
+  it("a follower commits up to leaderCommit, but never beyond the last index that the AppendEntries showed to match the leader's log", () => {
     for (const { prev, entries, leaderCommit, commits } of [
       { prev: 1, entries: [], leaderCommit: 3, commits: 1 },
       { prev: 1, entries: [2], leaderCommit: 3, commits: 2 },
@@ -166,7 +169,7 @@ describe('entries', () => {
 })
 
 describe('a heartbeat', () => {
-  it('a heartbeat raises commitIndex up to the verified index, and never lowers it', () => {
+  it("a heartbeat raises a follower's commitIndex at most to the index known to match the leader's log, and never lowers it", () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     const beat = { term: 1, prevLogIndex: 3, prevLogTerm: 1 }
     const seen = [2, 3, 1, 0, 9].map((leaderCommit) => {
@@ -230,7 +233,7 @@ describe('a follower with a slow disk', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 3 })
   })
 
-  it('a follower acknowledges only the index that the message verified, even if its log is longer', () => {
+  it("a follower acknowledges only up to the index that the leader's message showed to match, even if the follower's log is longer", () => {
     // Entry 2 is from another leader, so a message that verifies index 1 must be answered with index 1.
     const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
     node.receive('c', heartbeat({ term: 3, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 2 }))
@@ -240,7 +243,7 @@ describe('a follower with a slow disk', () => {
     expect(node.state.commitIndex).toBe(1)
   })
 
-  it('a follower does not acknowledge to a new leader unverified entries that it was writing for the old one', () => {
+  it('if the leader changes while a follower is writing entries to disk, the follower acknowledges them to the old leader, not the new leader', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1, 1) }))
@@ -256,7 +259,7 @@ describe('a follower with a slow disk', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
-  it('a node that has lost its leader acknowledges newly durable entries only to the leader that sent them', () => {
+  it('a follower whose election timeout fires during a disk write still acknowledges the entries, only to the leader that sent them', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))

@@ -60,7 +60,7 @@ describe('a lagging follower', () => {
     expect(cluster.leader.status().currentTerm).toBe(currentTerm)
   })
 
-  it('an unreachable follower gets at most one probe, and streaming resumes when it reconnects', async () => {
+  it('a leader sends at most one AppendEntries to a disconnected follower, and resumes normal replication when the follower reconnects', async () => {
     await begin()
     const [behind] = cluster.followers
     cluster.network.isolate(behind!.id)
@@ -120,7 +120,7 @@ describe('a leader under load', () => {
 })
 
 describe('writes while the leader stops', () => {
-  it('when the leader stops, acknowledged writes apply once, rejected ones never, and unknown ones at most once', async () => {
+  it('when the leader stops, acknowledged writes are applied once, rejected writes never, and writes with an unknown outcome at most once', async () => {
     await begin()
     const { leader } = cluster
     const [follower] = cluster.followers

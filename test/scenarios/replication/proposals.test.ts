@@ -25,7 +25,7 @@ describe('a proposal', () => {
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 2, commits: true },
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 3, commits: false },
   ])(
-    'whether a proposal commits while $down of the nodes $ids are unreachable is $commits',
+    'a proposal commits only if a majority is reachable: $down of the nodes $ids unreachable (commits: $commits)',
     async ({ ids, down, commits }) => {
       await begin({ ids })
       const { leader } = cluster
@@ -62,7 +62,7 @@ describe('a proposal', () => {
 })
 
 describe('a leader without a quorum', () => {
-  it('an isolated leader rejects proposals beyond limits.uncommittedBytes, and commits the rest if it reconnects in time', async () => {
+  it('an isolated leader rejects proposals over its uncommitted bytes limit, and commits the accepted proposals if it reconnects in time', async () => {
     await begin({ options: { limits: { uncommittedBytes: 64, commandBytes: 16 } } })
     const { leader, network, clock } = cluster
     network.isolate(leader.id)
@@ -87,7 +87,7 @@ describe('a leader without a quorum', () => {
 })
 
 describe('a long log', () => {
-  it('a follower catches up through messages of at most appendBytes, most of them full', async () => {
+  it('a leader catches up a lagging follower with AppendEntries messages that fill, but never exceed, the appendBytes size limit', async () => {
     const limits = { appendBytes: 100, commandBytes: 40 }
     await begin({ options: { limits } })
     const [behind] = cluster.followers

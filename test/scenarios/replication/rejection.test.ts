@@ -107,7 +107,7 @@ describe('divergent logs', () => {
     },
   )
 
-  it('the leader sends no second probe before the first is answered', () => {
+  it("while searching for the point where a follower's log matches its own, the leader keeps only one AppendEntries in flight", () => {
     const cluster = pair([1, 3, 5, 7], [1, 2, 4, 6])
     const probes = both(ofType('appendEntries'), to('b'))
     for (let probe = 0; probe < 4; probe++) {
@@ -119,7 +119,7 @@ describe('divergent logs', () => {
     expect(cluster.node('a').state.progress.get('b')?.state).toBe('replicate')
   })
 
-  it('after the first accepted probe, the leader replicates all remaining entries', () => {
+  it('once a lagging follower accepts an AppendEntries, the leader stops probing for a log match and replicates all remaining entries', () => {
     const cluster = pair([1, 1, 1, 1], [1])
     cluster.node('a').propose('x')
     cluster.settle()
@@ -156,7 +156,7 @@ describe('an AppendEntries rejection', () => {
     }
   })
 
-  it('a rejection always lowers nextIndex, even if its hint is beyond the probed index', () => {
+  it("a rejected AppendEntries always lowers nextIndex, even if the follower's hint points beyond the index that was rejected", () => {
     const leader = probing()
     refuse(leader, 6, [9, 5])
     expect(nextIndex(leader)).toBe(6)
@@ -164,7 +164,7 @@ describe('an AppendEntries rejection', () => {
     expect(nextIndex(leader)).toBe(5)
   })
 
-  it('the leader ignores a duplicate rejection, and one that is not for the probe in flight', () => {
+  it('the leader ignores an AppendEntries rejection that is a duplicate, or that does not answer the request currently in flight', () => {
     const leader = probing()
     refuse(leader, 5, [0, 0])
     expect(nextIndex(leader)).toBe(7)
@@ -174,7 +174,7 @@ describe('an AppendEntries rejection', () => {
     expect([nextIndex(leader), leader.sent]).toEqual([5, []])
   })
 
-  it('a replicating leader ignores rejections up to matchIndex, and falls back to probing on a later one', () => {
+  it("the leader ignores AppendEntries rejections at or below a follower's matchIndex, but probes for a log match again after a rejection above it", () => {
     const leader = probing()
     leader.acknowledge('b', 7)
     for (const command of ['x', 'y', 'z']) leader.propose(command)
@@ -188,7 +188,7 @@ describe('an AppendEntries rejection', () => {
     expect(leader.take('appendEntries')).toMatchObject([{ to: 'b', message: { prevLogIndex: 8 } }])
   })
 
-  it('the leader ignores a rejection from an earlier term or another replication session', () => {
+  it("the leader ignores an AppendEntries rejection from an earlier term, or from another period of the follower's cluster membership", () => {
     const leader = probing()
     const stale = { outcome: 'mismatch', index: 6, hintIndex: 0, hintTerm: 0 } as const
     leader.receive('b', appendResponse({ term: 6, ...stale }))
@@ -211,7 +211,7 @@ describe('an empty AppendEntries', () => {
     }
   })
 
-  it('a matching empty AppendEntries is accepted, and later entries stay until a new entry conflicts with them', () => {
+  it('a follower accepts an empty AppendEntries that matches its log, and keeps the entries after prevLogIndex until a new entry conflicts', () => {
     const node = new SoloCore({ terms: [1, 1, 2], currentTerm: 2 })
     node.receive('b', append({ term: 3, prevLogIndex: 2, prevLogTerm: 1 }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 2 })

@@ -48,7 +48,7 @@ describe('a leader with several writes in flight', () => {
     expect(other.state).toMatchObject({ commitIndex: 3, persistedIndex: 2, lastApplied: 2 })
   })
 
-  it('a deposed leader does not count its pending writes as persisted once their entries are overwritten', () => {
+  it("when a deposed leader's disk writes complete after the new leader has overwritten those entries, they are not counted as persisted", () => {
     const leader = writing()
     leader.receive('c', append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2), leaderCommit: 2 }))
     expect(leader.state).toMatchObject({ role: 'follower', commitIndex: 2, persistedIndex: 1, lastApplied: 1 })
@@ -86,7 +86,7 @@ describe('a follower with several writes in flight', () => {
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 4 })
   })
 
-  it('a follower whose pending entries are overwritten twice keeps the last ones, and acknowledges each in its term', () => {
+  it('a follower whose not yet persisted entries are overwritten twice keeps the newest, and acknowledges each AppendEntries in its own term', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     for (const term of [1, 2, 3]) node.receive('b', append({ term, entries: entriesOf(1, term, term) }))
@@ -150,7 +150,7 @@ describe('a candidate with writes in flight', () => {
 })
 
 describe('a lagging state machine', () => {
-  it('a lagging state machine delays neither commits nor proposals, and may report progress in any increments', () => {
+  it('a leader keeps accepting and committing proposals while its state machine lags, and the applied index may advance by any step size', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.applies = 'later'
@@ -166,7 +166,7 @@ describe('a lagging state machine', () => {
     expect(() => leader.step({ type: 'applied', now: leader.clock, index: 7 })).toThrow(/committed/)
   })
 
-  it('the core fails an assertion if the applied index exceeds the durable index or goes backwards', () => {
+  it('the Raft core fails an assertion if the reported applied index goes backwards or exceeds the last index persisted to disk', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.applies = 'later'

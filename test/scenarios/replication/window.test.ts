@@ -54,7 +54,7 @@ describe('the in-flight window', () => {
     expect(progressOf(leader)?.inflight).toEqual([5, 9, 10])
   })
 
-  it('with a full window, heartbeat responses trigger one empty AppendEntries per interval, and free no slot', () => {
+  it("when a follower's in-flight window is full, the leader sends it one empty AppendEntries per heartbeat interval and no new entries", () => {
     const leader = full()
     leader.propose('waits')
     for (let beat = 0; beat < 3; beat++) {
@@ -70,7 +70,7 @@ describe('the in-flight window', () => {
     expect(sentTo(leader)).toEqual([[5, 6]])
   })
 
-  it('the leader clears the in-flight window when the connection closes, and probes from matchIndex', () => {
+  it("when a follower's connection closes, the leader forgets the messages in flight to it and resets nextIndex to matchIndex + 1", () => {
     const leader = full()
     leader.acknowledge('b', 3)
     leader.peerStatus('b', 'closed')
@@ -93,7 +93,7 @@ describe('the in-flight window after a busy response', () => {
     leader.acknowledge('b', (progressOf(leader)?.nextIndex ?? 0) - 1)
   }
 
-  it('a busy response shrinks the in-flight window to one message, and it then doubles every heartbeat interval', () => {
+  it("after a follower responds 'busy', the leader allows one AppendEntries in flight, and doubles that limit every heartbeat interval", () => {
     const leader = busyOnce()
     expect(sentTo(leader)).toEqual([])
     leader.tick(HEARTBEAT_MS)
@@ -110,7 +110,7 @@ describe('the in-flight window after a busy response', () => {
     expect(widths).toEqual([2, 4, 8, 8])
   })
 
-  it("a follower's second 'busy' response shrinks the leader's regrown in-flight window back to one message", () => {
+  it("if a follower responds 'busy' again after the leader has raised its limit on in-flight messages, the limit drops back to one", () => {
     const leader = busyOnce()
     leader.tick(HEARTBEAT_MS)
     answerHeartbeat(leader)
@@ -137,14 +137,14 @@ describe('the backoff after a busy response', () => {
     return leader
   }
 
-  it('the backoff after a busy response ends with the next heartbeat response, even before a full interval', () => {
+  it("after a follower responds 'busy', the leader resumes sending entries on the next heartbeat response, without waiting a full interval", () => {
     const leader = busyAfter(5)
     leader.tick(HEARTBEAT_MS - 4)
     answerHeartbeat(leader)
     expect(sentTo(leader)).toEqual([[1, 2]])
   })
 
-  it("after a 'busy' response the leader sends no entries for half a heartbeat interval, even if reads cause extra heartbeats", () => {
+  it("after a follower responds 'busy', the leader sends it no entries for half a heartbeat interval, even if heartbeat responses arrive sooner", () => {
     const leader = busyAfter(0)
     for (let elapsed = 1; elapsed < HEARTBEAT_MS / 2; elapsed++) {
       leader.tick(1)
@@ -171,7 +171,7 @@ describe('Progress.inflight', () => {
     return progress
   }
 
-  it('maySend returns false exactly when inflightMessages messages are in flight', () => {
+  it("the leader's flow control check (maySend) blocks sending to a follower exactly when the limit on in-flight messages is reached", () => {
     expect(hasRoom(window(3, 1, 2), 3)).toBe(true)
     expect(hasRoom(window(3, 1, 2, 3), 3)).toBe(false)
     expect(hasRoom(window(1, 9), 1)).toBe(false)
@@ -186,7 +186,7 @@ describe('Progress.inflight', () => {
     { acknowledged: 9, left: [] },
     { acknowledged: 20, left: [] },
   ])(
-    'when a follower acknowledges index $acknowledged, the messages that end at indexes $left remain in flight',
+    'when a follower acknowledges index $acknowledged, the leader still counts the AppendEntries that end at indexes $left as in flight',
     ({ acknowledged, left }) => {
       const progress = window(4, 2, 5, 7, 9)
       acknowledge(progress, acknowledged)
@@ -202,7 +202,7 @@ describe('Progress.inflight', () => {
     expect(hasRoom(progress, 2)).toBe(true)
   })
 
-  it('becomeProbe clears the in-flight list, and keeps nextIndex above matchIndex', () => {
+  it("resetting a follower's replication progress to the probe state clears its in-flight messages and keeps nextIndex above matchIndex", () => {
     const progress = window(4, 2, 5)
     acknowledge(progress, 2)
     becomeProbe(progress, 1)

@@ -59,7 +59,7 @@ describe('bare-node', () => {
     [2, 0],
     [1, 2],
   ] as const)(
-    "the benchmark's baseline replication program responds only after a majority has written: nodes %i and %i",
+    "the benchmark's baseline replication program answers a command only after two of its three nodes (%i and %i) have written it to disk",
     async (first, second) => {
       const { disks, answered, send } = bareCluster()
       await send('one')
@@ -70,7 +70,7 @@ describe('bare-node', () => {
     },
   )
 
-  it('every bare node batches the commands of one event loop turn, and those that arrive during a write', async () => {
+  it("the benchmark's baseline replication program batches commands that arrive in the same event loop turn or during a disk write", async () => {
     const { disks, answered, send } = bareCluster()
     const [leader, follower] = disks
     await send('one', 'two')
@@ -90,7 +90,7 @@ describe('bare-node', () => {
     expect(answered).toEqual(['one', 'two', 'three', 'four'])
   })
 
-  it('recycledFile wraps around instead of growing the file', async () => {
+  it("the benchmark's fixed-size log file (recycledFile) wraps around to its start when full, instead of growing", async () => {
     const directory = tempDirectory('helios-bare-')
     const save = recycledFile(join(directory, 'log'), 8)
     for (const text of ['aaa', 'bbb', 'ccc']) await new Promise<void>((done) => save(Buffer.from(text), done))
