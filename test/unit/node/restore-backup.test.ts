@@ -118,7 +118,7 @@ describe('a corrupt backup', () => {
     expect(await isUntouched(held)).toBe(true)
   })
 
-  it('restoreBackup rejects intact records that are swapped, missing, repeated or from another backup', async () => {
+  it('restoreBackup rejects a backup whose records are each intact but are out of order, missing, repeated or taken from another backup', async () => {
     const meta = { lastIncludedIndex: 4, lastIncludedTerm: 1, lastIncludedTimestamp: 1, configurationIndex: 0 }
     const configuration = { members: [{ id: 'a', address: 'a:1', suffrage: 'voter' }], votersOutgoing: [] } as const
     const records = (...values: number[]): Uint8Array[] => {

@@ -88,7 +88,7 @@ describe('proposal spans', () => {
     await cluster.stop()
   })
 
-  test('each session command gets a span, and their shared proposal is a child of the first', async () => {
+  test("session commands batched into one proposal each get a tracing span, and the proposal's span is a child of the first command's span", async () => {
     const { cluster, tree, run, follower } = await traced()
     const session = await run(follower.openSession())
     tree.spans.length = 0
@@ -103,7 +103,7 @@ describe('proposal spans', () => {
     await cluster.stop()
   })
 
-  test('a failed proposal records its error on its own span and on the stages still open', async () => {
+  test('a failed proposal records its error on its tracing span and on the child spans that are still open', async () => {
     const { cluster, tree, run } = await traced()
     cluster.network.isolate(cluster.leader.id)
     const written = cluster.leader.propose(bytes(1), { timeoutMs: 20 })
@@ -115,7 +115,7 @@ describe('proposal spans', () => {
     await cluster.stop()
   })
 
-  test('an unsampled span gets no child spans on any node', async () => {
+  test('a proposal whose tracing span is not sampled creates no child spans on any node', async () => {
     const names: string[] = []
     const unsampled: Instrumentation = {
       name: 'unsampled',

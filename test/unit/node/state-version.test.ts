@@ -52,7 +52,7 @@ function makeCluster() {
 }
 
 describe('state machine versions', () => {
-  it('the state version is raised on all nodes at the same index once the last member supports it', async () => {
+  it('in a rolling upgrade, all nodes switch to the new state machine version at the same log index once every member supports that version', async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 2), make('b', 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))
@@ -72,7 +72,7 @@ describe('state machine versions', () => {
     }
   })
 
-  it("the state version is not raised while a member is down, or beyond any member's maxVersion", async () => {
+  it("the cluster does not raise the state machine version while a member is down, or above any member's maxVersion", async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 3), make('b', 3, 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))
@@ -94,7 +94,7 @@ describe('state machine versions', () => {
     expect((await a.node.propose('free')).result).toBe(3)
   })
 
-  it('the state machine version is raised even if the last member becomes ready for it by installing a snapshot', async () => {
+  it('the cluster raises the state machine version even if the last member to become ready catches up by installing a snapshot', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     for (const id of cluster.ids)
@@ -113,7 +113,7 @@ describe('state machine versions', () => {
     expect(leader.status().configuration.stateVersion).toBe(2)
   })
 
-  it('the state version survives membership changes and snapshots', async () => {
+  it("the cluster's state machine version is preserved across a membership change and a restart from snapshots", async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     const [a, b, c] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]]
@@ -128,7 +128,7 @@ describe('state machine versions', () => {
     expect((await again[0]?.node.propose('two'))?.result).toBe(2)
   })
 
-  it('the state version survives restoreBackup and recoverCluster', async () => {
+  it("the cluster's state machine version is preserved by restoreBackup and recoverCluster", async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))
@@ -181,7 +181,7 @@ describe('state machine versions', () => {
     expect(current.stateMachine.seen).toEqual([['one', 2]])
   })
 
-  it('a node whose program is too old stops before it applies an entry of a newer version', async () => {
+  it('a node with an outdated state machine stops with RAFT_VERSION instead of applying an entry that needs a newer state machine version', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))
@@ -198,7 +198,7 @@ describe('state machine versions', () => {
     expect(tooOld.stateMachine.seen).not.toContainEqual(['under 2', 1])
   })
 
-  it('a new member whose program is too old stops before it acknowledges any entry', async () => {
+  it("a new member that does not support the cluster's state machine version stops with RAFT_VERSION before it acknowledges any entry", async () => {
     const network = new MemoryNetwork()
     const storage = memoryStorage()
     const leader = new RaftNode({
@@ -222,8 +222,13 @@ describe('state machine versions', () => {
     expect((await leader.propose('still served')).result).toBe(2)
   })
 
-  it.each([0, 1.5, '2', 2 ** 32])('%j is rejected as stateMachine.version and as maxVersion', (version) => {
-    expect(() => makeCluster()('a', version as number)).toThrow(/stateMachine.version is .*: use a whole number from 1/)
-    expect(() => makeCluster()('a', 1, version as number)).toThrow(/maxVersion is .*: use a whole number from 1/)
-  })
+  it.each([0, 1.5, '2', 2 ** 32])(
+    'the invalid version number %j is rejected for both the stateMachine.version and maxVersion options',
+    (version) => {
+      expect(() => makeCluster()('a', version as number)).toThrow(
+        /stateMachine.version is .*: use a whole number from 1/,
+      )
+      expect(() => makeCluster()('a', 1, version as number)).toThrow(/maxVersion is .*: use a whole number from 1/)
+    },
+  )
 })

@@ -46,7 +46,7 @@ describe('stop', () => {
     expect(await errorOf(proposal)).toMatchObject({ code: 'RAFT_STOPPED', outcome: 'unknown' })
   })
 
-  test('stop() waits at most two election timeouts for a hung start(), which closes its stores when it resumes', async () => {
+  test('stop() waits at most two election timeouts for a hung start(), and the log store is closed later, when start() unblocks', async () => {
     const { node, clock, logStore, transport } = createSingleVoter()
     logStore.isHeld = true
     const starting = errorOf(node.start())

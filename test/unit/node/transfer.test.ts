@@ -72,7 +72,7 @@ describe('transferLeadership', () => {
     expect(message).toMatch(/there is no other voter, add one first$/)
   })
 
-  test('a second concurrent transfer fails with RAFT_TRANSFERRING, and the first one completes', async () => {
+  test('transferLeadership fails with RAFT_TRANSFERRING while another leadership transfer is in progress, and the earlier transfer completes', async () => {
     const { leader } = await begin()
     const first = leader.transferLeadership('b' === leader.id ? 'c' : 'b')
     const second = leader.transferLeadership()
@@ -80,7 +80,7 @@ describe('transferLeadership', () => {
     await cluster.settled(first)
   })
 
-  test("a transfer whose TimeoutNow is lost times out after an election timeout with outcome 'unknown'", async () => {
+  test("a leadership transfer whose TimeoutNow message is lost fails after an election timeout with outcome 'unknown'", async () => {
     const { leader, clock } = await begin()
     loseTimeoutNow()
     const since = clock.now()
@@ -89,7 +89,7 @@ describe('transferLeadership', () => {
     expect(leader.isLeader).toBe(true)
   })
 
-  test("a transfer to a target that does not catch up times out as 'rejected', without sending TimeoutNow", async () => {
+  test("a leadership transfer to a follower that does not catch up times out with outcome 'rejected', and no TimeoutNow is sent", async () => {
     const { leader, network } = await begin()
     const [behind] = cluster.followers
     network.isLost = ({ to, message }) => to === behind!.id && message.type === 'appendEntries'
@@ -123,7 +123,7 @@ describe('transferLeadership', () => {
 })
 
 describe('proposals during a transfer', () => {
-  test('proposals made on the leader during a transfer wait and go to the new leader in order', async () => {
+  test('proposals made on the leader during a leadership transfer are held and forwarded to the new leader in order', async () => {
     const { leader } = await begin()
     const transfer = leader.transferLeadership()
     await settle()
@@ -134,7 +134,7 @@ describe('proposals during a transfer', () => {
     expect(valuesOf(leader.id)).toEqual([1, 2, 3])
   })
 
-  test('proposals made on the leader during a transfer are appended locally if the transfer fails', async () => {
+  test('proposals made on the leader during a leadership transfer are committed by the same leader if the transfer fails', async () => {
     const { leader } = await begin()
     loseTimeoutNow()
     const transfer = errorOf(leader.transferLeadership())
@@ -146,7 +146,7 @@ describe('proposals during a transfer', () => {
     expect(await transfer).toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
-  test("a proposal that times out during a transfer has outcome 'rejected' and is never applied", async () => {
+  test("a proposal that times out during a leadership transfer has outcome 'rejected' and is never applied", async () => {
     const { leader } = await begin()
     loseTimeoutNow()
     const transfer = errorOf(leader.transferLeadership())
@@ -158,7 +158,7 @@ describe('proposals during a transfer', () => {
     expect(valuesOf(leader.id)).toEqual([2])
   })
 
-  test('a follower retries its proposals in order after a failed transfer', async () => {
+  test('proposals made on a follower during a leadership transfer are retried in order after the transfer fails', async () => {
     const { leader } = await begin()
     const [follower] = cluster.followers
     loseTimeoutNow()
@@ -175,7 +175,7 @@ describe('proposals during a transfer', () => {
     await transfer
   })
 
-  test('a proposal made on a follower during a transfer goes to the new leader', async () => {
+  test('a proposal made on a follower during a leadership transfer is committed by the new leader', async () => {
     const { leader, network } = await begin()
     const [third, target] = cluster.followers
     loseTimeoutNow()
@@ -203,7 +203,7 @@ describe('stopping the leader', () => {
     expect(cluster.followers.concat(cluster.leader).map((node) => valuesOf(node.id))).toEqual([[1], [1]])
   })
 
-  test('stop() starts its own transfer when a transfer in progress fails', async () => {
+  test('stop() on the leader starts a new leadership transfer if the transfer already in progress fails', async () => {
     const { leader, network } = await begin()
     loseTimeoutNow()
     const transfer = failure(leader.transferLeadership(cluster.followers[0]!.id))
@@ -216,7 +216,7 @@ describe('stopping the leader', () => {
     expect(cluster.leader.id).not.toBe(leader.id)
   })
 
-  test('stop() waits at most transferMs for the transfer, and not at all for 0', async () => {
+  test('stop() on the leader waits at most transferMs for the leadership transfer, and does not wait if transferMs is 0', async () => {
     const { leader, clock } = await begin()
     loseTimeoutNow()
     const since = clock.now()
@@ -228,7 +228,7 @@ describe('stopping the leader', () => {
     expect(next.status().role).toBe('stopped')
   })
 
-  test('stop() on an isolated leader gives up the transfer within two election timeouts', async () => {
+  test('stop() on an isolated leader gives up transferring leadership within two election timeouts', async () => {
     const { leader, clock, network } = await begin()
     network.isolate(leader.id)
     await clock.run(140)
@@ -249,7 +249,7 @@ describe('stopping the leader', () => {
 })
 
 describe('stopping with a hung disk', () => {
-  test('with a hung disk, stop() transfers leadership and resolves; the stores close when the write ends (H109)', async () => {
+  test('stop() on a leader with a hung disk write transfers leadership and resolves, and the log store closes once the write completes (H109)', async () => {
     const { leader, clock } = await begin()
     const store = cluster.store(leader.id)
     store.isHeld = true

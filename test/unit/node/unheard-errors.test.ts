@@ -68,7 +68,7 @@ describe('a node that fails', () => {
 })
 
 describe('an application callback that throws', () => {
-  it('an error in a listener or a leadership task goes to stderr with its stack', async () => {
+  it('an error thrown by an event listener or an onLeadership callback is written to stderr with its stack', async () => {
     cluster = new TestCluster({ ids: ['a'] })
     const node = cluster.node('a')
     node.once('role', () => {

@@ -9,11 +9,14 @@ const settingsIn = (hash: string) => {
 }
 
 describe('playground URLs', () => {
-  it.each(SCENES.map(({ name }) => name))('#scene=%s opens that scene, and is its shortest URL', (name) => {
-    const wish = parseFragment(`#scene=${name}`)
-    expect(wish).toMatchObject({ type: 'scene', settings: { scene: { name } }, unknown: null })
-    if (wish.type === 'scene') expect(fragmentOf(wish.settings)).toBe(`#scene=${name}`)
-  })
+  it.each(SCENES.map(({ name }) => name))(
+    'the playground URL #scene=%s selects that scenario, and its default settings add nothing to the URL',
+    (name) => {
+      const wish = parseFragment(`#scene=${name}`)
+      expect(wish).toMatchObject({ type: 'scene', settings: { scene: { name } }, unknown: null })
+      if (wish.type === 'scene') expect(fragmentOf(wish.settings)).toBe(`#scene=${name}`)
+    },
+  )
 
   it("the playground URL sets the seed, the node count and whether the scenario's Raft safety rule is disabled", () => {
     expect(settingsIn('#scene=election&seed=7&nodes=3')).toMatchObject({ scene: 'election', seed: 7, nodes: 3 })

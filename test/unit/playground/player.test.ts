@@ -26,7 +26,7 @@ function stepTo(player: Player, text: RegExp): void {
 }
 
 describe('Player', () => {
-  it('Player steps from one major event to the next, and back through the same events', () => {
+  it("the playground's player steps forward from one major event to the next, and backward through the same events", () => {
     const player = playerOf('election')
     const said: string[] = []
     for (let steps = 0; steps < 8; steps++) {
@@ -42,7 +42,7 @@ describe('Player', () => {
     }
   })
 
-  it('Player starts with all nodes up, and cannot rewind past the start', () => {
+  it("the playground's player starts with all nodes running, and is back at time 0 after one step forward and one step back", () => {
     const player = playerOf('election')
     const down = (): number => [...player.moment.nodes.values()].filter(({ isUp }) => !isUp).length
     expect(down()).toBe(0)
@@ -51,7 +51,7 @@ describe('Player', () => {
     expect([player.atMs, down()]).toEqual([0, 0])
   })
 
-  it('Player shows the same node states whether it steps or plays', () => {
+  it("the playground's player shows the same node states at a given time, whether reached by single steps or by continuous playback", () => {
     const [stepped, played] = [playerOf('replication'), playerOf('replication')]
     stepTo(stepped, /^Entry 2 is committed/)
     played.play(true)
@@ -60,7 +60,7 @@ describe('Player', () => {
     expect(played.moment.nodes).toEqual(stepped.moment.nodes)
   })
 
-  it('Player pauses at an invariant violation, and can be resumed', () => {
+  it("the playground's player pauses when a Raft invariant is violated, and playback can be resumed", () => {
     const player = playerOf('forgotten-vote', true)
     player.play(true)
     for (let frames = 0; player.isPlaying; frames++) {
@@ -73,7 +73,7 @@ describe('Player', () => {
     expect(player.isPlaying).toBe(true)
   })
 
-  it('Player.broken reports a violation only from the moment at which it occurs', () => {
+  it("the playground's player reports an invariant violation after it has occurred, but not when rewound to an earlier time", () => {
     const player = playerOf('forgotten-vote', true)
     player.run.extendTo(1_000)
     player.jump(1_000)
@@ -82,7 +82,7 @@ describe('Player', () => {
     expect(player.broken).toBeNull()
   })
 
-  it('Player animates to the next step within half a second', () => {
+  it("the playground's player finishes animating a single step in about half a second", () => {
     const player = playerOf('election')
     player.reducedMotion = false
     player.step(isMajor)
@@ -97,7 +97,7 @@ describe('Player', () => {
 })
 
 describe('LiveRun.upTo', () => {
-  it('LiveRun.upTo copies a playground run up to a given moment, and the copy can then take a different course', () => {
+  it('a playground simulation can be copied up to an earlier moment, and killing the leader in the copy does not affect the original', () => {
     const player = playerOf('replication')
     stepTo(player, /leads term 1/)
     const run = player.run as LiveRun
@@ -117,7 +117,7 @@ describe('LiveRun.upTo', () => {
     expect(leaders[1]).toHaveLength(1)
   })
 
-  it('LiveRun.upTo copies a playground run with only the user actions from before the given moment', () => {
+  it('a playground simulation copied up to an earlier moment includes only the user actions from before that moment', () => {
     const player = playerOf('election')
     const run = player.run as LiveRun
     run.extendTo(50)

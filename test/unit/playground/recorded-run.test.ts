@@ -51,7 +51,7 @@ describe('a recorded run with a seeded bug', () => {
     expect(run.verdict?.broken.check).toBe('restored-as-stored')
   })
 
-  it('a truncated, corrupt or other-version trace is rejected with an explanation', async () => {
+  it('the playground refuses, with an explanation, a simulator trace that is truncated, corrupt or written by another library version', async () => {
     const [header = '', ...rest] = lines
     expect(await refusalOf(open(lines.slice(0, 50).join('\n')))).toMatch(
       /^'run.ndjson' can’t be played: line 50 .* cut off\.$/,
@@ -64,7 +64,7 @@ describe('a recorded run with a seeded bug', () => {
 
 describe('invalid input', () => {
   it.each(['', 'hello', '<!doctype html><p>404</p>', '{"a":1}'])(
-    'the input %j is rejected as not a trace',
+    'the playground refuses to open a file that contains %j, explaining that it is not a simulator trace',
     async (text) => {
       expect(await refusalOf(open(text))).toMatch(
         /^'run.ndjson' can’t be played: it is not a trace of the simulator\. .*--trace FILE/,
@@ -72,18 +72,18 @@ describe('invalid input', () => {
     },
   )
 
-  it('a simulator script is rejected with instructions for converting it to a trace', async () => {
+  it('the playground refuses to open a simulator script, and explains how to convert the script to a trace file', async () => {
     expect(await refusalOf(open('seed 46\nfound leader-completeness'))).toMatch(
       /it is a script\. .*--script FILE --trace OTHER/,
     )
   })
 
-  it('a file over 64 MB is rejected before it is read', async () => {
+  it('the playground rejects a trace file over 64 MB before reading it', async () => {
     const file = { name: 'big', size: 65 * 1024 * 1024, stream: () => expect.unreachable() } as unknown as File
     expect(await refusalOf(runOfFile(file, nothing))).toMatch(/limit of 64 MB/)
   })
 
-  it('a trace that claims an enormous log is rejected immediately', async () => {
+  it('the playground refuses a simulator trace that declares a Raft log too long to display', async () => {
     const header = {
       format: 'helios-raft-trace',
       version: 1,
@@ -105,7 +105,10 @@ describe('invalid input', () => {
     ['file:///etc/hostname', /don’t let a page read file: URLs/],
     ['javascript:alert(1)', /must begin with http: or https:, not javascript:/],
     ['http://[', /is not a valid URL/],
-  ])('the URL %s is rejected without being fetched', async (address, why) => {
-    expect(await refusalOf(runOfUrl(address, 'http://127.0.0.1/', nothing))).toMatch(why)
-  })
+  ])(
+    'the playground refuses to load a simulator trace from the invalid or unsupported URL %s',
+    async (address, why) => {
+      expect(await refusalOf(runOfUrl(address, 'http://127.0.0.1/', nothing))).toMatch(why)
+    },
+  )
 })

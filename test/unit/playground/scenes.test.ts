@@ -26,14 +26,14 @@ const logsOf = ({ moments }: LiveRun): readonly string[] =>
   [...(moments.at(-1)?.nodes.values() ?? [])].map(({ log }) => log.map(({ term }) => term).join(' '))
 
 describe('playground guide', () => {
-  it('the playground guide lists every scene', () => {
+  it('the guide to the playground lists exactly the scenarios that the playground offers', () => {
     const names = [...read('docs/how-to/use-the-playground.md').matchAll(/^\| `#scene=([a-z0-9-]+)` \|/gm)].map(
       ([, name]) => name,
     )
     expect(names.toSorted()).toEqual(SCENES.map(({ name }) => name).toSorted())
   })
 
-  it('the docs link only to scenes that exist', () => {
+  it('every link from the docs to a playground scenario names a scenario that exists', () => {
     const files = readdirSync(new URL('docs', ROOT), { recursive: true, encoding: 'utf8' })
     const pages = files.filter((file) => file.endsWith('.md')).map((file) => `docs/${file}`)
     const names = pages.flatMap((page) =>
@@ -44,13 +44,13 @@ describe('playground guide', () => {
 })
 
 describe('playground narration', () => {
-  it('the narration says that a committed entry is permanent only when no rule is disabled', () => {
+  it("the playground's commentary says that every later leader will have a committed entry, unless a Raft safety rule has been disabled", () => {
     expect(textOf(runOf('figure-8', 1, false))).toContain('Every later leader will have')
     expect(textOf(runOf('figure-8', 1, true))).toMatch(/Entr.* committed/)
     expect(textOf(runOf('figure-8', 1, true))).not.toContain('Every later leader')
   })
 
-  it('the narration says that a client cannot reach a node that is down', async () => {
+  it("the playground's commentary reports that the client cannot reach the node when a command is sent to a node that is down", async () => {
     const run = runOf('election', 1)
     const before = logsOf(run)
     run.do({ type: 'kill', node: 'n1' })
@@ -63,7 +63,7 @@ describe('playground narration', () => {
 
 describe.each(SEEDS)('with seed %i', (seed) => {
   it.each(SCENES.map(({ name }) => name))(
-    'the scene %s plays all its cues, ends with a leader, and produces a replayable trace',
+    'the playground scenario %s shows all its scripted commentary, ends with a leader, and produces a replayable trace',
     async (name) => {
       const run = runOf(name, seed)
       const said = (sceneNamed(name)?.cues ?? []).flatMap(({ says }) => says ?? [])
@@ -73,17 +73,17 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     },
   )
 
-  it("the playground's figure 8 scenario loses a committed entry only if the commit rule for earlier terms is disabled", () => {
+  it("the playground scenario for figure 8 of the Raft paper loses a committed entry only if the rule on committing earlier terms' entries is disabled", () => {
     expect(breachOf(runOf('figure-8', seed, false))).toBeNull()
     expect(breachOf(runOf('figure-8', seed, true))).toBe('leader-completeness')
   })
 
-  it('the forgotten-vote scene elects two leaders in one term only if the vote is not persisted', () => {
+  it("the playground's forgotten-vote scenario elects two leaders in one term only if votes are not persisted", () => {
     expect(breachOf(runOf('forgotten-vote', seed, true))).toBe('election-safety')
     expect(breachOf(runOf('forgotten-vote', seed, false))).toBeNull()
   })
 
-  it('the diverged-log scene makes all logs of figure 7 converge', () => {
+  it("in the playground scenario for figure 7 of the Raft paper, the nodes' diverged logs all become identical", () => {
     expect(new Set(logsOf(runOf('diverged-log', seed)))).toEqual(new Set(['1 1 1 4 4 5 5 6 6 6 8']))
   })
 })

@@ -208,7 +208,7 @@ describe('prometheusInstrumentation', () => {
     }
   })
 
-  test('a new node takes over the metrics of an earlier node with the same id', async () => {
+  test('stopping a node does not remove the Prometheus metrics of a newer node that has the same id', async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
     const earlier = createSingleVoter({ instrumentation }).node

@@ -68,7 +68,7 @@ afterEach(() => {
 })
 
 describe('ensure.mjs', () => {
-  it('ensure.mjs installs, compiles and runs the program, and exits with its exit code', async () => {
+  it("the launcher script ensure.mjs installs dependencies, compiles, runs the given program and exits with the program's exit code", async () => {
     const tree = createTree()
     const child = ensure(tree, ['node', '-e', 'process.exit(Number(process.argv[1]))', '23'])
     expect(await end(child)).toEqual({ code: 23, signal: null })
@@ -76,7 +76,7 @@ describe('ensure.mjs', () => {
     expect(readdirSync(tree).filter((name) => name.startsWith('.ensure-lock'))).toEqual([])
   })
 
-  it('ensure.mjs reinstalls only when the lockfile changes', async () => {
+  it('the launcher script ensure.mjs reinstalls dependencies only when package-lock.json changes', async () => {
     const tree = createTree()
     await end(ensure(tree, []))
     await end(ensure(tree, []))
@@ -85,14 +85,14 @@ describe('ensure.mjs', () => {
     expect(calls(tree).filter((call) => call === 'install ends')).toHaveLength(2)
   })
 
-  it('of several concurrent ensure.mjs runs, one installs and the others wait', async () => {
+  it('when the launcher script ensure.mjs is run several times concurrently, one run installs dependencies while the other runs wait', async () => {
     const tree = createTree()
     const ends = await Promise.all([1, 2, 3].map(() => end(ensure(tree, ['node', '-e', '0']))))
     expect(ends).toEqual([1, 2, 3].map(() => ({ code: 0, signal: null })))
     expect(calls(tree)).toEqual(['install begins', 'install ends', 'compile', 'compile', 'compile'])
   })
 
-  it('ensure.mjs takes over a lock left by a dead process', async () => {
+  it('the launcher script ensure.mjs takes over an install lock left by a dead process', async () => {
     const tree = createTree()
     const dead = spawn(process.execPath, ['-e', '0'])
     await once(dead, 'exit')
@@ -101,7 +101,7 @@ describe('ensure.mjs', () => {
     expect(await end(ensure(tree, ['node', '-e', '0']))).toEqual({ code: 0, signal: null })
   })
 
-  it('ensure.mjs exits with the code of a failed install, and retries on the next run', async () => {
+  it("the launcher script ensure.mjs exits with npm's exit code if installing dependencies fails, and tries again on the next run", async () => {
     const tree = createTree()
     const failed = await end(ensure(tree, ['node', '-e', '0'], { NPM_FAILS: 'yes' }))
     expect(failed).toEqual({ code: 7, signal: null })
@@ -110,7 +110,7 @@ describe('ensure.mjs', () => {
   })
 
   it.each(['SIGINT', 'SIGTERM'] as const)(
-    'ensure.mjs forwards %s to the program and waits for it to exit',
+    'the launcher script ensure.mjs forwards %s to the program it started and waits for that program to exit',
     async (signal) => {
       const tree = createTree()
       const program = `process.on('${signal}', () => { console.log('closing'); process.exit(5) }); console.log('up'); setInterval(() => {}, 1000)`
@@ -125,26 +125,29 @@ describe('ensure.mjs', () => {
     },
   )
 
-  it.skipIf(process.platform === 'win32')("ensure.mjs stops the program when npm's shell is terminated", async () => {
-    const tree = createTree()
-    const program =
-      "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
-    writeFileSync(join(tree, 'program.cjs'), program)
-    const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
-    const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
-    // The trailing `; true` keeps the shell from exec'ing the program.
-    const script = 'node scripts/ensure.mjs node program.cjs; true'
-    const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })
-    children.push(shell)
-    let output = ''
-    for await (const chunk of shell.stdout) {
-      output += String(chunk)
-      if (output === 'up\n') shell.kill('SIGTERM')
-    }
-    expect(output).toBe('up\nclosing\n')
-  })
+  it.skipIf(process.platform === 'win32')(
+    'the launcher script ensure.mjs stops the program it started when the parent shell of the npm script is terminated',
+    async () => {
+      const tree = createTree()
+      const program =
+        "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
+      writeFileSync(join(tree, 'program.cjs'), program)
+      const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
+      const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
+      // The trailing `; true` keeps the shell from exec'ing the program.
+      const script = 'node scripts/ensure.mjs node program.cjs; true'
+      const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })
+      children.push(shell)
+      let output = ''
+      for await (const chunk of shell.stdout) {
+        output += String(chunk)
+        if (output === 'up\n') shell.kill('SIGTERM')
+      }
+      expect(output).toBe('up\nclosing\n')
+    },
+  )
 
-  it('ensure.mjs terminates with the signal that killed the program', async () => {
+  it('the launcher script ensure.mjs terminates with the same signal that killed the program it started', async () => {
     const tree = createTree()
     expect(await end(ensure(tree, ['node', '-e', "process.kill(process.pid, 'SIGKILL')"]))).toEqual({
       code: null,
@@ -152,7 +155,7 @@ describe('ensure.mjs', () => {
     })
   })
 
-  it('ensure.mjs exits with 127 if the program does not exist', async () => {
+  it('the launcher script ensure.mjs exits with code 127 if the program to run does not exist', async () => {
     const tree = createTree()
     expect(await end(ensure(tree, ['no-such-program']))).toEqual({ code: 127, signal: null })
   })

@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 it.each([
   ['takeover', 'scripts/takeover.mjs'],
   ['upgrade-test', 'test/integration/upgrade/main.mjs'],
-])('%s prints its usage for --help, and rejects an unknown option', (name, program) => {
+])('npm run %s prints its usage for --help, and rejects an unknown option', (name, program) => {
   const run = (argument: string) => spawnSync(process.execPath, [program, argument], { cwd: ROOT, encoding: 'utf8' })
   const help = run('--help')
   expect([help.status, help.stderr]).toEqual([0, ''])

@@ -7,7 +7,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 const { movedTo } = await import(new URL('../../../scripts/build/join-library.mjs', import.meta.url).href)
 
-it('bundling rewrites a relative URL in code, but not the same text in a message', async () => {
+it('the bundler plugin adjusts new URL(..., import.meta.url) paths for the output directory, but not the same code quoted in a string', async () => {
   const directory = tempDirectory()
   const input = join(directory, 'main.js')
   const advice = "§5: use new URL('./job.js', import.meta.url)"

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 
 const { changedLines, isChosen } = await import(new URL('../../mutation/choice.mjs', import.meta.url).href)
 
-it('--since selects the mutants on added or changed lines', () => {
+it("the mutation test's --since option selects only the mutants on lines that the git diff adds or changes", () => {
   const diff = [
     '+++ b/src/a.ts',
     '@@ -1 +2 @@ x',
@@ -18,7 +18,7 @@ it('--since selects the mutants on added or changed lines', () => {
   expect(['src/a.ts', 'src/b.ts', 'src/c.ts'].map(chosenIn)).toEqual([[2, 6, 7], [9], []])
 })
 
-it('--sample selects about the requested share of mutants, independently for each seed', () => {
+it("the mutation test's --sample option selects about the requested percentage of mutants, and different seeds give independent samples", () => {
   const ids = Array.from({ length: 2_000 }, (_, id) => `${id}`)
   const drawn = (...seeds: string[]) =>
     ids.filter((id) => seeds.every((seed) => isChosen({ percent: 25, seed }, { id })))

@@ -35,20 +35,20 @@ function prepare(command: string, project: string, more: Readonly<Record<string,
 const isInstallNoted = () => existsSync(join(tree, 'node_modules/.helios-lock'))
 
 describe('prepare.mjs', () => {
-  it('after an install in the checkout, prepare.mjs compiles only src and records the install', () => {
+  it('after npm ci in the repository, the npm prepare script compiles only src and records that dependencies are installed', () => {
     installFakeCompiler()
     expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
     expect(readFileSync(join(tree, 'compiled'), 'utf8')).toBe('-b src --noCheck')
     expect(isInstallNoted()).toBe(true)
   })
 
-  it('prepare.mjs skips compiling if HELIOS_RAFT_BUILDS_LATER is set', () => {
+  it('the npm prepare script skips compiling if the environment variable HELIOS_RAFT_BUILDS_LATER is set', () => {
     installFakeCompiler()
     expect(prepare('ci', tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
     expect(existsSync(join(tree, 'compiled'))).toBe(false)
   })
 
-  it('prepare.mjs records no install when the package is packed, or linked from another project', () => {
+  it('the npm prepare script compiles but does not mark dependencies as installed during npm pack or an install from another project', () => {
     installFakeCompiler()
     expect(prepare('pack', tree).status).toBe(0)
     expect(prepare('install', tmpdir()).status).toBe(0)
@@ -56,14 +56,14 @@ describe('prepare.mjs', () => {
     expect(isInstallNoted()).toBe(false)
   })
 
-  it('prepare.mjs advises running npm ci if a linked checkout has no compiler and no build', () => {
+  it('the npm prepare script fails and advises npm ci when another project links a checkout that has neither a compiler nor build output', () => {
     const { status, stderr } = prepare('install', tmpdir())
     expect(status).toBe(1)
     expect(stderr).toContain(tree)
     expect(stderr).toContain("Run 'npm ci' in that folder")
   })
 
-  it('prepare.mjs succeeds without a compiler if dist exists or dev dependencies were omitted', () => {
+  it('the npm prepare script succeeds without a compiler if build output already exists or dev dependencies were omitted', () => {
     expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
     mkdirSync(join(tree, 'dist'))
     writeFileSync(join(tree, 'dist/index.js'), '')

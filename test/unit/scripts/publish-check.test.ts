@@ -26,13 +26,13 @@ function check(manifest: object) {
 
 describe('publish-check.mjs', () => {
   it.each([{}, { repository: { url: '' } }, { repository: { url: 'https://example.org/' } }])(
-    'publish-check.mjs rejects %j and names the field to fill in',
+    'the pre-publish check rejects the package.json %j and names repository.url as the field to fill in',
     (manifest) => {
       expect(check(manifest)).toEqual({ status: 1, stderr: expect.stringContaining('package.json: repository.url') })
     },
   )
 
-  it('publish-check.mjs accepts a git repository URL', () => {
+  it('the pre-publish check accepts a package.json that has a git repository URL', () => {
     expect(check({ repository: { url: 'git+https://example.org/a/b.git' } })).toEqual({ status: 0, stderr: '' })
   })
 })

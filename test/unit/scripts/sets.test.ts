@@ -14,7 +14,7 @@ function filesOf(project: string): readonly string[] {
   return listed.map(({ file }) => file.slice(root.length))
 }
 
-test('every test file is in exactly one set, and the long set is the *.long.test.ts files', () => {
+test('npm run test:long selects exactly the *.long.test.ts files, and npm test selects all other test files', () => {
   const isTest = (path: string): boolean => path.endsWith('.test.ts') && !path.includes('node_modules')
   const filesIn = (folder: string) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((path) => `${folder}/${path}`)

@@ -10,7 +10,7 @@ const { pictureOf } = (await import(new URL('../../../scripts/docs/terminal-pict
   pictureOf(printed: Printed): string
 }
 
-it('pictureOf escapes every line, and hides lines only when animation is allowed', () => {
+it('the generated SVG animation of terminal output escapes its text, and shows all lines at once to viewers who prefer reduced motion', () => {
   const lines = ['<script>1 & 2</script>', 'later'].map((text, at) => ({ text, atMs: at * 1_500 }))
   const picture = pictureOf({ command: 'echo "<b>"', title: 'a & b', lines })
   expect(picture).toContain('>&lt;script&gt;1 &amp; 2&lt;/script&gt;</text>')

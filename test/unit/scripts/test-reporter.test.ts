@@ -23,7 +23,7 @@ function npmTest(files: Readonly<Record<string, string>>): { status: number | nu
 }
 
 describe('npm test', () => {
-  it('npm test prints one line per group, the skips and the totals, but no output of passing tests', () => {
+  it('npm test prints one line per group of test files, the reasons for skipped tests and the totals, but not the console output of passing tests', () => {
     const { status, printed } = npmTest({
       'examples/shop/test/unit/cart/a.test.js': PASSING,
       'test/integration/deploy/a.test.js': "console.log('skipped: no tool'); test.skip('needs a tool', () => {})",

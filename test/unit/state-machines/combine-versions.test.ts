@@ -34,7 +34,7 @@ async function upgraded(node: RaftNode, version: number): Promise<void> {
 }
 
 describe('a combined state machine in a cluster', () => {
-  it('one part of a combined state machine is upgraded at the same log index on all nodes once every member supports it', async () => {
+  it('with combine(), one sub-state-machine switches to its new version at the same log index on all nodes once every member supports that version', async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
     const [a, b, old] = [await make('a', parts()), await make('b', parts()), await make('c', parts())]
@@ -59,7 +59,7 @@ describe('a combined state machine in a cluster', () => {
     }
   })
 
-  it('commands for a newly combined state machine fail with RAFT_VERSION until all members have it, and downgrading works', async () => {
+  it('commands for a sub-state-machine newly added to combine() fail with RAFT_VERSION until all members have it, and a node can still be downgraded', async () => {
     const make = makeCluster()
     const [a, b, old] = [
       await make('a', { total: new Total() }),
@@ -83,7 +83,7 @@ describe('a combined state machine in a cluster', () => {
     await (await make('a', { total: new Total() })).ready()
   })
 
-  it('a combined state machine rejects a command for an unknown part before it reaches the log', async () => {
+  it('with combine(), a command for an unknown sub-state-machine is rejected before it reaches the log', async () => {
     const make = makeCluster(['a'])
     const a = await make('a', { total: new Total() })
     await a.ready()
@@ -100,7 +100,7 @@ describe('a combined state machine in a cluster', () => {
     expect(a.node.status().lastIndex - lastIndex).toBeLessThanOrEqual(3)
   })
 
-  it('a combined state machine supports byte commands and a custom codec', async () => {
+  it('a state machine built with combine() accepts Uint8Array commands, and works with a custom codec', async () => {
     const machine = combine({ blob: new Blob(), total: new Total() })
     const one = [{ id: 'a', address: 'a' }]
     const options = { id: 'a', bootstrap: one, transport: new MemoryNetwork().transport('a') }
@@ -128,7 +128,7 @@ describe('a combined state machine in a cluster', () => {
     expect(plain.parts.total.versions).toEqual([2])
   })
 
-  it('combined state machines can be nested, and the inner parts keep their own versions', async () => {
+  it('combine() calls can be nested, and the inner state machines keep their own version numbers', async () => {
     const make = makeCluster(['a'])
     const inner = combine({ total: new Total(2), words: new Words() })
     const { node, machine, ready } = await make('a', { inner, other: new Total(3) })
@@ -144,7 +144,7 @@ describe('a combined state machine in a cluster', () => {
     await expect(refused).rejects.toThrow("there is no part 'x': use total or words")
   })
 
-  it("the compiler checks part names and infers each part's command and result types", () => {
+  it('with combine(), TypeScript checks the names of the sub-state-machines and infers their command and result types', () => {
     const machine = combine({ total: new Total(), words: new Words() })
     const check = async (node: RaftNode<Parameters<typeof machine.apply>[0], number | boolean>) => {
       const added: number = (await machine.through(node).total.propose({ add: 1 })).result

@@ -43,7 +43,7 @@ describe('a combined state machine', () => {
   const make = () => combine({ total: new Total(), words: new Words(), blob: new Blob() })
   void testStateMachine(make, { command, numRuns: 50 }, test)
 
-  it('a combined state machine routes each command to its part and returns the result', async () => {
+  it('a state machine built with combine() routes each command to the named sub-state-machine and returns the result', async () => {
     const { parts, apply } = make()
     expect(apply({ part: 'total', command: { add: 2 } }, context)).toBe(2)
     expect(await apply({ part: 'words', command: { type: 'add', word: 'x' } }, context)).toBe(false)
@@ -51,7 +51,7 @@ describe('a combined state machine', () => {
     expect([parts.total.value, parts.words.words, parts.blob.bytes]).toEqual([2, ['x'], Uint8Array.of(1, 2, 3)])
   })
 
-  it('when apply throws in a combined state machine, the error names the part that failed', async () => {
+  it('with combine(), an error thrown by apply names the sub-state-machine that failed', async () => {
     const fail = () => {
       throw new Error('out of stock')
     }
@@ -65,7 +65,7 @@ describe('a combined state machine', () => {
     )
   })
 
-  it('a combined snapshot is the same however a part chunks its data, and never buffers a whole part', async () => {
+  it('with combine(), snapshot bytes do not depend on the chunk sizes that a sub-state-machine yields, and its data is streamed, not buffered whole', async () => {
     const bytes = Uint8Array.from({ length: 2 * BLOCK_BYTES + 5 }, (_, at) => at % 251)
     const cut = (size: number) => {
       let pulled = 0
@@ -95,7 +95,7 @@ describe('a combined state machine', () => {
     expect(Buffer.compare(restored.parts.blob.bytes, bytes)).toBe(0)
   })
 
-  it('abandoning a combined snapshot closes the iterator of every part', async () => {
+  it('with combine(), abandoning a snapshot midway closes the snapshot iterator of every sub-state-machine', async () => {
     const ended: string[] = []
     const leaving = (name: string) =>
       Object.assign(new Total(), {
@@ -114,7 +114,7 @@ describe('a combined state machine', () => {
     expect(ended).toEqual(['a', 'b'])
   })
 
-  it("a combined state machine's digest lists the name and digest of each part that has applied a command", () => {
+  it('with combine(), the state digest lists the name and digest of each sub-state-machine that has applied a command', () => {
     const machine = combine({ total: new Total(), words: new Words(), other: new Total() })
     void machine.apply({ part: 'total', command: { add: 5 } }, context)
     expect(machine.digest?.({ version: 1 })).toBe('total=5')
@@ -127,7 +127,7 @@ describe('a combined state machine', () => {
     expect(tooLong.digest?.({ version: 1 })).toMatch(/^[0-9a-f]{64}$/)
   })
 
-  it('combine rejects no parts, an invalid name and a part without apply', () => {
+  it('combine() rejects an empty set of state machines, an invalid state machine name, and a state machine without an apply method', () => {
     expect(() => combine({})).toThrow('0 parts: give 1 to 255')
     expect(() => combine({ 'a b': new Total() })).toThrow("'a b' can't name a part")
     expect(() => combine({ a: {} as Total })).toThrow("the part 'a' has no method 'apply'")
@@ -136,7 +136,7 @@ describe('a combined state machine', () => {
 })
 
 describe('a snapshot of a combined state machine', () => {
-  it("restoring a combined state machine rolls back the parts already restored when a later part's restore fails", async () => {
+  it('with combine(), if one sub-state-machine fails to restore a snapshot, those already restored are rolled back to their previous state', async () => {
     const source = combine({ total: new Total(), words: new Words(), last: new Total() })
     void source.apply({ part: 'total', command: { add: 5 } }, context)
     const bytes = await snapshotOf(source)
@@ -149,7 +149,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.apply({ part: 'total', command: { add: 1 } }, context)).toBe(2)
   })
 
-  it('a combined state machine throws on apply and snapshot if a failed restore could not be rolled back', async () => {
+  it('with combine(), apply and snapshot throw after a failed snapshot restore that could not be rolled back', async () => {
     const source = combine({ total: new Total(), last: new Total() })
     const bytes = await snapshotOf(source)
     const total = new Total()
@@ -166,7 +166,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(() => target.snapshot({ index: 1, term: 1, signal })).toThrow('no way back')
   })
 
-  it('a combined restore finds the next part even if the previous one did not read to its end', async () => {
+  it('with combine(), a sub-state-machine is restored correctly even if the preceding sub-state-machine did not read all of its snapshot data', async () => {
     const source = combine({ blob: new Blob(), total: new Total() })
     void source.apply({ part: 'blob', command: new Uint8Array(3 * BLOCK_BYTES) }, context)
     void source.apply({ part: 'total', command: { add: 5 } }, context)
@@ -180,7 +180,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.parts.total.value).toBe(5)
   })
 
-  it('a combined state machine rejects a snapshot that has an unknown part and names it, unless that part was never used', async () => {
+  it('with combine(), restoring a snapshot that includes an unknown sub-state-machine fails, unless that sub-state-machine never applied a command', async () => {
     const newer = combine({ total: new Total(), words: new Words() })
     void newer.apply({ part: 'total', command: { add: 5 } }, context)
     const older = combine({ total: new Total() })
@@ -195,7 +195,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(older.parts.total.value).toBe(5)
   })
 
-  it('restoring a snapshot older than one part of a combined state machine leaves that part empty, or fails if it has state', async () => {
+  it('with combine(), restoring a snapshot taken before a sub-state-machine was added succeeds only while the added state machine is still empty', async () => {
     const older = combine({ total: new Total() })
     void older.apply({ part: 'total', command: { add: 5 } }, context)
     const newer = combine({ words: new Words(), total: new Total() })
@@ -207,13 +207,13 @@ describe('a snapshot of a combined state machine', () => {
     )
   })
 
-  it("a combined restore rejects another state machine's snapshot with RAFT_CORRUPTION", async () => {
+  it('a state machine built with combine() rejects a snapshot from an unrelated state machine with RAFT_CORRUPTION', async () => {
     const target = combine({ total: new Total() })
     const bytes = new TextEncoder().encode('{"what":"another state machine"}')
     await expect(target.restore(streamOf(bytes), meta)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('a combined restore rejects a snapshot that is truncated or has trailing bytes', async () => {
+  it('a state machine built with combine() refuses to restore a snapshot that is truncated or has trailing bytes', async () => {
     const source = combine({ a: new Total(), b: new Total() })
     const bytes = await snapshotOf(source)
     const target = combine({ a: new Total(), b: new Total() })

@@ -17,7 +17,7 @@ const MANY = 200_000
 const START = 1_800_000_000_000
 
 describe('DueQueue', () => {
-  it('DueQueue returns due items in the same order, regardless of insertion history and batch size', () => {
+  it('DueQueue, a priority queue of deadlines, returns expired items in the same order regardless of earlier insertions and removals', () => {
     // Few due times and many names: leaves split into branches within one millisecond, and remain branches when nearly
     // empty.
     const item = fc.record({ name: fc.nat(3_000).map(String), due: fc.integer({ min: 1, max: 3 }) })
@@ -50,7 +50,7 @@ describe('DueQueue', () => {
     )
   })
 
-  it('DueQueue accepts plain numbers as items and returns the earliest first', () => {
+  it('DueQueue, a priority queue of deadlines, accepts plain timestamps as items and returns the earliest first', () => {
     const queue = new DueQueue<number>((due) => due)
     expect([queue.next(), queue.takeFirst(Infinity, 1)]).toEqual([null, []])
     for (const [name, due] of [
@@ -68,7 +68,7 @@ describe('DueQueue', () => {
     expect([queue.next(), queue.size]).toEqual([30, 1])
   })
 
-  it('DueQueue visits only a fraction of 200,000 items for one add and one takeFirst', () => {
+  it('DueQueue, a priority queue of deadlines, inspects under a tenth of its 200,000 items to add an item and take the earliest few', () => {
     let visits = 0
     const queue = new DueQueue<Item>(({ due }) => {
       visits += 1

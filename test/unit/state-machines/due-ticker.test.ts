@@ -91,13 +91,13 @@ describe('DueTicker', () => {
     }
   }
 
-  it('DueTicker proposes nothing while nothing can expire', async () => {
+  it('the expiry timer (DueTicker) proposes no log entries while no item has a deadline', async () => {
     fakeNode.write()
     await pass(5_000)
     expect([fakeNode.ticks, timers]).toEqual([0, 0])
   })
 
-  it('DueTicker proposes one tick when an item is due, and not earlier', async () => {
+  it("the expiry timer (DueTicker) proposes one clock-advancing log entry when an item's deadline arrives, and none earlier", async () => {
     fakeNode.write('a', 500)
     await pass(495)
     expect(fakeNode.ticks).toBe(0)
@@ -107,7 +107,7 @@ describe('DueTicker', () => {
     expect(fakeNode.ticks).toBe(1)
   })
 
-  it('DueTicker reschedules after each expiry and when an earlier item is added', async () => {
+  it('the expiry timer (DueTicker) is rescheduled after each expiry, and when an item with an earlier deadline is added', async () => {
     fakeNode.write('late', 1_000)
     fakeNode.write('early', 200)
     await pass(300)
@@ -116,7 +116,7 @@ describe('DueTicker', () => {
     expect([fakeNode.ticks, fakeNode.ends.size]).toEqual([2, 0])
   })
 
-  it('DueTicker ticks on time even if another entry was written in the meantime', async () => {
+  it('the expiry timer (DueTicker) expires an item on time even if another log entry was written while it was waiting', async () => {
     fakeNode.write('a', 60_500)
     await pass(100)
     fakeNode.write('b', 3_600_000)
@@ -124,7 +124,7 @@ describe('DueTicker', () => {
     expect([...fakeNode.ends.keys()]).toEqual(['b'])
   })
 
-  it('DueTicker proposes nothing on a follower, and starts when the node becomes leader', async () => {
+  it('the expiry timer (DueTicker) proposes nothing on a follower, and expires overdue items once the node becomes leader', async () => {
     fakeNode.isLeader = false
     fakeNode.write('a', 100)
     await pass(1_000)
@@ -135,7 +135,7 @@ describe('DueTicker', () => {
     expect([fakeNode.ticks, fakeNode.ends.size]).toEqual([1, 0])
   })
 
-  it('DueTicker ticks when the node becomes leader, and cancels its timer when it steps down', async () => {
+  it('the expiry timer (DueTicker) proposes a clock-advancing log entry when the node becomes leader, and is cancelled when the node steps down', async () => {
     fakeNode.write('a', 10_000)
     fakeNode.emit('role', {})
     await pass(1)
@@ -145,7 +145,7 @@ describe('DueTicker', () => {
     expect(timers).toBe(0)
   })
 
-  it('DueTicker expires an item on time, with only a few extra tick entries, when the wall clock jumps an hour ahead', async () => {
+  it('the expiry timer (DueTicker) expires an item on time, with only a few extra log entries, when the wall clock jumps an hour ahead', async () => {
     fakeNode.write('a', 100_000)
     const { logTime } = fakeNode
     wallOffset = 3_600_000
@@ -164,7 +164,7 @@ describe('DueTicker', () => {
     expect(fakeNode.logTime - logTime).toBeLessThan(100_200)
   })
 
-  it("DueTicker throttles ticks that expire nothing because the leader's clock went backwards", async () => {
+  it("the expiry timer (DueTicker) rate-limits its proposals when they fail to expire an item because the leader's clock went backwards", async () => {
     fakeNode.write('a', 100)
     wallOffset = -3_600_000
     await pass(1_000)
@@ -173,7 +173,7 @@ describe('DueTicker', () => {
     expect(fakeNode.ticks).toBeLessThanOrEqual(1_000 / 50)
   })
 
-  it('DueTicker retries after failed proposals', async () => {
+  it('the expiry timer (DueTicker) retries failed proposals until the overdue item expires', async () => {
     fakeNode.write('a', 100)
     fakeNode.error = new Error('no leader')
     await pass(300)
@@ -185,7 +185,7 @@ describe('DueTicker', () => {
 })
 
 describe('LogClock', () => {
-  it("LogClock extrapolates from the last entry's timestamp, independent of the wall clock", () => {
+  it("LogClock estimates the current time as the last log entry's timestamp plus the time elapsed since, without using the wall clock", () => {
     let logTime = 5_000
     let now = 100.5
     const clock = new LogClock({ logTime: () => logTime, now: () => now })

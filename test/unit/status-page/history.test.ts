@@ -4,7 +4,7 @@ import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Series, SECONDS } from '../../../src/status-page/series.js'
 import { Timeline } from '../../../src/status-page/timeline.js'
 
-test('Series returns one value for each recent second, excluding the current one', () => {
+test("the time series behind the status page's charts returns one value for each recent second, excluding the current second", () => {
   const series = new Series()
   series.add(10_000, 2)
   series.add(10_900, 3)
@@ -18,7 +18,7 @@ test('Series returns one value for each recent second, excluding the current one
   expect(series.last(1e9 + 1_000).filter((value) => value !== null)).toEqual([4])
 })
 
-test('Timeline orders events by time, merges repeats and evicts the oldest', () => {
+test("the status page's event list is sorted by time, merges repeated events, and drops the oldest events when full", () => {
   const timeline = new Timeline()
   const add = (atMs: number, text: string, topic: string | null = null): void =>
     timeline.add({ atMs, kind: 'election', text, topic })

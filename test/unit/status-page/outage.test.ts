@@ -34,7 +34,7 @@ function timeOf({ body }: PageResult, text: string): number {
 }
 
 describe('event times on the status page', () => {
-  test("the leader's page shows when an outage began and ended, even if it was not viewed during the outage", async () => {
+  test("the leader's status page shows when a follower's outage began and ended, even if the page was not viewed during the outage", async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'a')
     await cluster.clock.run(2_000)
@@ -61,7 +61,7 @@ describe('event times on the status page', () => {
     },
   )
 
-  test("a follower's status page shows a time range for an event that happened at an unknown time between two page loads", async () => {
+  test("a follower's status page shows a time range for a member's return if it only knows that the member came back between two page loads", async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'c')
     cluster.network.isolate('b')
@@ -109,7 +109,7 @@ describe('a missing member', () => {
   test.each([
     ['its request hangs', frozen],
     ['its request fails for another reason', () => Promise.reject(new Error('HTTP 502'))],
-  ])('the page shows a missing member as silent, not down, when %s', async (_, request) => {
+  ])("the status page labels an unreachable member 'Silent' rather than 'Down' when %s", async (_, request) => {
     const cluster = await without('b')
     const { words } = await renderPage(cluster.node('a'), {
       others: () => [...running(cluster), request()],
@@ -120,7 +120,7 @@ describe('a missing member', () => {
     expect(words).not.toMatch(/\bdown\b/i)
   })
 
-  test('the page shows a missing member as down when the connection to it is refused', async () => {
+  test("the status page labels an unreachable member 'Down' when the connection to that member is refused", async () => {
     const [cluster, error] = [await without('b'), await refusal()]
     const { words } = await renderPage(cluster.node('a'), {
       others: () => [...running(cluster), Promise.reject(error)],
@@ -129,7 +129,7 @@ describe('a missing member', () => {
     expect(words).not.toMatch(/silent/i)
   })
 
-  test('the status page shows two missing members as silent, not down, if it cannot tell which one refused a connection', async () => {
+  test("the status page labels two unreachable members 'Silent' rather than 'Down' if it cannot tell which of the two refused a connection", async () => {
     const [cluster, error] = [await without('a', 'b'), await refusal()]
     const { words } = await renderPage(cluster.node('c'), {
       others: () => [Promise.reject(error), frozen()],
@@ -139,27 +139,27 @@ describe('a missing member', () => {
     expect(words).not.toContain('State Down')
   })
 
-  test('the Logs section lists a missing member with the last entry that it acknowledged', async () => {
+  test("the status page's Logs section shows the last entry that an unreachable member acknowledged", async () => {
     const cluster = await without('b')
     const { lastIndex } = cluster.leader.status()
     const { words } = await renderPage(cluster.node('c'), { others: () => running(cluster) })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toContain(` b Silent. It has acknowledged entry ${lastIndex}. `)
   })
 
-  test("the Logs section shows a member that reports its own stop as 'Stopped', not with zero indexes", async () => {
+  test("the status page's Logs section shows 'Stopped', rather than log indexes of 0, for a member whose status says that it has stopped", async () => {
     const cluster = await without('b')
     const { words } = await renderPage(cluster.node('a'), { others: () => [cluster.node('b').status()] })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toMatch(/ b Stopped\. .* c No answer\. /)
   })
 
-  test("a follower that polls no other member shows the cluster as 'working', not 'healthy'", async () => {
+  test("a follower's status page that does not poll the other members describes the cluster as 'working' rather than 'healthy'", async () => {
     const { words } = await renderPage((await without('b')).node('c'))
     expect(words).toContain('The cluster is working ')
     expect(words).not.toContain('healthy')
   })
 })
 
-test('the page marks queues as out of date while there is no leader', async () => {
+test('the status page marks its job queue statistics as possibly out of date while the node has no leader', async () => {
   const cluster = await startCluster()
   const counts = { waiting: 0, delayed: 0, running: 3, done: 0, failed: 0 }
   const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, capacity: 3, isPaused: false }] }
@@ -169,7 +169,7 @@ test('the page marks queues as out of date while there is no leader', async () =
   expect((await requestPage(statusPage(source))).words).toContain('Queues, as last known')
 })
 
-test("the page marks an outage's events as past only once it is over", async () => {
+test('the status page styles its event list as past history only after the outage has ended', async () => {
   const cluster = await startCluster()
   const page = pageOf(cluster, 'a')
   expect((await page()).words).toContain('None yet. Elections, membership changes, snapshots and outages will be')

@@ -16,7 +16,7 @@ const othersIn = (cluster: TestCluster, self: string) => (): readonly RaftStatus
 const pageOf = (cluster: TestCluster, id: string) => renderPage(cluster.node(id), { others: othersIn(cluster, id) })
 
 describe('status page content', () => {
-  test('the page shows a healthy cluster with its leader and followers', async () => {
+  test('the status page shows a healthy cluster with its leader and followers', async () => {
     const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     await cluster.clock.run(100)
@@ -41,7 +41,7 @@ describe('status page content', () => {
     expect(words).toMatch(/ c c:1 State Not asked voter /)
   })
 
-  test('the page shows a silent member and that no further voter may fail', async () => {
+  test('with one of three voters stopped, the status page warns about the unresponsive member and shows that no further failure can be tolerated', async () => {
     const cluster = await startCluster()
     await cluster.node('b').stop({ transferMs: 0 })
     await cluster.clock.run(1_000)
@@ -55,7 +55,7 @@ describe('status page content', () => {
     expect(words).toContain("'b' stopped answering")
   })
 
-  test('the page shows that there is no leader, and why', async () => {
+  test('after quorum is lost, the status page shows that there is no leader and names the unresponsive members', async () => {
     const cluster = await startCluster()
     for (const id of ['a', 'b']) await cluster.node(id).stop({ transferMs: 0 })
     await cluster.clock.run(2_000)
@@ -66,7 +66,7 @@ describe('status page content', () => {
     expect(words).toMatch(/ c c:1 State Candidate voter /)
   })
 
-  test('the page ignores a status from another cluster and reports the mismatch', async () => {
+  test('the status page ignores a status response from a node of another cluster, and reports the mismatch', async () => {
     const cluster = await startCluster({ options: { clusterId: 'shop' } })
     const stray = await startCluster({ ids: ['c'], options: { clusterId: 'test' } })
     const told = { ...stray.node('c').status(), currentTerm: 99 }
@@ -76,7 +76,7 @@ describe('status page content', () => {
     expect(words).toMatch(/ c c:1 State No answer voter /)
   })
 
-  test('the page shows how far a member is lagging', async () => {
+  test('the status page shows how many entries and bytes a lagging follower is behind, and for how long', async () => {
     const cluster = await startCluster()
     cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
     for (let i = 0; i < 3; i += 1) await cluster.settled(cluster.leader.propose(bytes(i)))
@@ -90,7 +90,7 @@ describe('status page content', () => {
 describe('escaping untrusted text', () => {
   const EVIL = `<script>alert(1)</script><img src=x onerror='alert("2")'>\u202e&amp;`
 
-  test('the page escapes HTML in ids, addresses, metadata and explanations', async () => {
+  test('the status page escapes HTML in node ids, addresses, metadata and explanatory text', async () => {
     const cluster = await startCluster()
     const status = cluster.node('a').status()
     const members = status.configuration.members.map((member) => ({
@@ -132,7 +132,7 @@ describe('polling the other members', () => {
     expect(words).toMatch(/ c c:1 State Follower voter Follows a Term – /)
   })
 
-  test("the page renders correctly when any field of a member's status has the wrong type", async () => {
+  test("the status page still renders, without 'undefined' or 'NaN', when any field of a member's status response has the wrong type", async () => {
     const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     const node = cluster.node('b')
@@ -149,7 +149,7 @@ describe('polling the other members', () => {
     }
   })
 
-  test('the page ignores a status with too many members, which would take a minute to process', async () => {
+  test('the status page ignores a status response that lists 300 members, which would be too slow to process', async () => {
     const cluster = await startCluster()
     const { configuration, ...status } = cluster.node('c').status()
     const members = Array.from({ length: 300 }, (_, at) => ({ id: `m${at}`, address: 'm:1', suffrage: 'voter' }))
@@ -158,7 +158,7 @@ describe('polling the other members', () => {
     expect(words).not.toContain('m299')
   })
 
-  test("an out-of-range time in a member's status does not break the page", async () => {
+  test("the status page still renders when a member's status response contains an out-of-range time", async () => {
     const cluster = await startCluster()
     const status = cluster.leader.status()
     const peers = status.peers.map((peer) => ({ ...peer, silent: true, lastContactMs: 1e16 }))
@@ -214,7 +214,7 @@ describe('polling the other members', () => {
   })
 })
 
-test('the page lists queues with escaped names and explains why jobs are waiting', async () => {
+test('the status page lists job queues with HTML-escaped names, and shows when a queue is paused or has no workers', async () => {
   const node = (await startCluster()).node('a')
   const counts = { waiting: 1_200, delayed: 2, running: 0, done: 4, failed: 5 }
   const queues = () => [
@@ -230,7 +230,7 @@ test('the page lists queues with escaped names and explains why jobs are waiting
 })
 
 describe('HTTP requests', () => {
-  test("a JSON request returns the node's status, which another node's page can consume", async () => {
+  test("the status page answers a request for JSON with the node's status, in a form that another node's status page can display", async () => {
     const cluster = await startCluster()
     const json = { headers: { accept: 'application/json' } }
     const { headers, body } = await requestPage(statusPage(cluster.node('a')), json)
@@ -241,14 +241,14 @@ describe('HTTP requests', () => {
     expect(words).toMatch(/ c c:1 State Follower /)
   })
 
-  test('the page responds to HEAD without a body and to POST with 405', async () => {
+  test('the status page responds to HEAD without a body and to POST with 405', async () => {
     const handler = statusPage((await startCluster()).node('a'))
     expect(await requestPage(handler, { ...asBrowser, method: 'HEAD' })).toMatchObject({ status: 200, body: '' })
     const refused = await requestPage(handler, { ...asBrowser, method: 'POST' })
     expect([refused.status, refused.headers['allow'], refused.body]).toEqual([405, 'GET, HEAD', ''])
   })
 
-  test('the page is self-contained, and its CSP allows only its own script and style', async () => {
+  test('the status page loads no external resources, and its Content Security Policy allows only its own inline script and style', async () => {
     const { headers, body } = await renderPage((await startCluster()).node('a'))
     const policy = headers['content-security-policy'] ?? ''
     expect(policy).toMatch(/^default-src 'none'; /)
@@ -264,7 +264,7 @@ describe('HTTP requests', () => {
   })
 })
 
-test("creating a handler per request leaks no listeners and does not swallow 'fatal' events", async () => {
+test("creating a status page handler for every request leaks no event listeners, and adds no listener that would swallow 'fatal' events", async () => {
   const { leader } = await startCluster()
   statusPage(leader)
   const before = leader.listenerCount('applied')

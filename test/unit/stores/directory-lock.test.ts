@@ -48,7 +48,7 @@ describe('DirectoryLock', () => {
     }
   })
 
-  test('DirectoryLock waits on a new, empty owner file, and fails with RAFT_LOCKED once another machine writes heartbeats to it', async () => {
+  test("DirectoryLock waits if another process's heartbeat file is new and empty, and fails with RAFT_LOCKED once another machine writes heartbeats to it", async () => {
     // Nothing listens on this socket, and no local process has this pid.
     await writeFile(join(root, 'lock-99999999-0'), '')
     await writeFile(join(root, 'owner-99999999-0'), '')

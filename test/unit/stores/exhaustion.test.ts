@@ -14,7 +14,7 @@ test.each([
   ['ENFILE', /whole machine .*fs\.file-max/],
   ['EDQUOT', /quota/],
   ['EIO', /Check the disk/],
-])('the message for a store error with code %s gives advice that matches %s', (code, advice) => {
+])('the error message for a file operation that fails with %s gives advice matching %s', (code, advice) => {
   expect(fileFailure('A write failed', systemError(code)).message).toMatch(advice)
 })
 
@@ -23,10 +23,13 @@ test.each([
   ['free inodes but no space', { files: 3_000, ffree: 2_000, bavail: 0 }, /its free space/],
   ['neither space nor inodes', { files: 3_000, ffree: 0, bavail: 0 }, /its free space/],
   ['no inode count', { files: 0, ffree: 0, bavail: 100_000 }, /its free space/],
-])('both stores name the exhausted resource for ENOSPC on a file system with %s', (_, counts, advice) => {
-  vi.mocked(statfsSync).mockReturnValue({ ...counts, bsize: 4096 } as never)
-  expect(fileFailure('A write failed', systemError('ENOSPC')).message).toMatch(advice)
-  expect(statfsSync).toHaveBeenLastCalledWith('/data/wal')
-  expect(databaseFailure("'/data'", 'A write', NO_SPACE_IN_LEVEL).message).toMatch(advice)
-  expect(statfsSync).toHaveBeenLastCalledWith('/data/log')
-})
+])(
+  'ENOSPC errors from the WAL and LevelDB stores say whether disk space or inodes ran out, on a file system with %s',
+  (_, counts, advice) => {
+    vi.mocked(statfsSync).mockReturnValue({ ...counts, bsize: 4096 } as never)
+    expect(fileFailure('A write failed', systemError('ENOSPC')).message).toMatch(advice)
+    expect(statfsSync).toHaveBeenLastCalledWith('/data/wal')
+    expect(databaseFailure("'/data'", 'A write', NO_SPACE_IN_LEVEL).message).toMatch(advice)
+    expect(statfsSync).toHaveBeenLastCalledWith('/data/log')
+  },
+)

@@ -79,7 +79,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual(['notes.txt', nameAt(5, 1)])
   })
 
-  test('after a crash between the rename and deleting the old snapshot, the new one is the latest', async () => {
+  test('FileSnapshotStore uses the new snapshot after a crash between publishing the new file and deleting the old file', async () => {
     await commit(make(), 5, contentOf(100, 1))
     const older = await readFile(join(directory, nameAt(5, 1)))
     const store = make()
@@ -91,7 +91,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual([nameAt(10, 3)])
   })
 
-  test('one partial snapshot survives close(), and is removed when a different transfer begins', async () => {
+  test('FileSnapshotStore keeps a partly received snapshot across close(), and deletes it when a different snapshot starts to arrive', async () => {
     const store = make()
     const [one, two] = [contentOf(1000, 1), contentOf(1000, 2)]
     const first = await store.create(metaAt(9), { digest: sha256(one), sizeBytes: 1000 })
@@ -107,7 +107,7 @@ describe('FileSnapshotStore directory', () => {
     await store.close()
   })
 
-  test('startup removes a partial snapshot that the latest snapshot covers, and keeps a newer one', async () => {
+  test('at startup, FileSnapshotStore deletes a partly received snapshot unless it is newer than the latest complete snapshot', async () => {
     const content = contentOf(1000, 1)
     const source = { digest: sha256(content), sizeBytes: 1000 }
     const partial = `received-${Buffer.from(source.digest).toString('hex')}.partial`
@@ -185,7 +185,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await collect((await make().latest())?.read() ?? nothing())).toEqual(content)
   })
 
-  test('FileSnapshotStore rejects a second sink of the same kind, even if both are created concurrently (H56)', async () => {
+  test('FileSnapshotStore refuses to write two local snapshots, or two received snapshots, at the same time (H56)', async () => {
     const store = make()
     const source = { digest: sha256(new Uint8Array()), sizeBytes: 0 }
     for (const sources of [undefined, source]) {
@@ -198,7 +198,7 @@ describe('FileSnapshotStore directory', () => {
 })
 
 describe('FileSnapshotStore corruption', () => {
-  test('any bit flip in the newest snapshot file is detected by latest() or read(), and nothing is deleted (H60)', async () => {
+  test('FileSnapshotStore detects any bit flip in the newest snapshot file, and leaves the damaged file in place (H60)', async () => {
     await commit(make(), 5, contentOf(40, 1))
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
@@ -221,7 +221,7 @@ describe('FileSnapshotStore corruption', () => {
     }
   }, 360_000)
 
-  test('latest() fails with RAFT_CORRUPTION on a truncated or extended file, without falling back to an older one', async () => {
+  test('FileSnapshotStore fails with RAFT_CORRUPTION if the newest snapshot file has the wrong length, instead of falling back to an older snapshot', async () => {
     await commit(make(), 5, contentOf(3000, 1))
     const older = await readFile(join(directory, nameAt(5, 1)))
     await commit(make(), 9, contentOf(3000, 2))
@@ -235,7 +235,7 @@ describe('FileSnapshotStore corruption', () => {
     }
   })
 
-  test('a read from any offset detects corrupt snapshot content before the last chunk', async () => {
+  test('reading a corrupt snapshot file from any offset fails with RAFT_CORRUPTION before the last chunk is returned', async () => {
     await commit(make(), 5, contentOf(1_000_000, 1))
     const path = join(directory, nameAt(5, 1))
     const bytes = await readFile(path)
@@ -260,7 +260,7 @@ describe('FileSnapshotStore corruption', () => {
     expect(String(error)).toContain('it is the snapshot of index 5')
   })
 
-  test('an incomplete snapshot file fails with RAFT_CORRUPTION, even under a final name', async () => {
+  test('FileSnapshotStore fails with RAFT_CORRUPTION if a file is named as a finished snapshot but its header marks it as incomplete', async () => {
     const content = contentOf(10, 1)
     const header = encodeHeader({ meta: metaAt(5), sizeBytes: 10, digest: sha256(content), complete: false })
     await writeFile(join(directory, nameAt(5, 1)), Buffer.concat([header, content]))
@@ -305,7 +305,7 @@ describe('FileSnapshotStore misuse', () => {
     await commit(store, 5, contentOf(10, 1))
   })
 
-  test('a committed or closed sink rejects writes and commits with RAFT_STOPPED', async () => {
+  test('a snapshot writer rejects further calls with RAFT_STOPPED once it has been committed or its FileSnapshotStore is closed', async () => {
     const store = make()
     const sink = await store.create(metaAt(5))
     await sink.commit()
@@ -317,7 +317,7 @@ describe('FileSnapshotStore misuse', () => {
     expect(await names()).toEqual([nameAt(5, 1)])
   })
 
-  test('a commit that fails on disk throws RAFT_STORAGE, closes the sink and publishes no snapshot (H78)', async () => {
+  test('committing a snapshot throws RAFT_STORAGE on a disk error, closes the snapshot writer and publishes no snapshot (H78)', async () => {
     const store = make()
     const sink = await store.create(metaAt(5))
     await sink.write(new Uint8Array(100))

@@ -61,7 +61,7 @@ describe('a directory that cannot be fsynced', () => {
     })
   })
 
-  test('EIO from a directory fsync is treated as a disk failure, not as missing support', async () => {
+  test('walStorage fails to open when a directory fsync returns EIO, instead of assuming that directory fsync is unsupported', async () => {
     await refuseDirectorySync('EIO')
     await expect(walStorage({ directory: join(root, 'node') }).logStore.open()).rejects.toMatchObject({
       code: 'RAFT_STORAGE',
@@ -85,7 +85,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     }
   })
 
-  test('O_DSYNC is trusted on ext4 and NFS, but not on FUSE, 9p or an unknown file system', async () => {
+  test('the store relies on O_DSYNC for durable writes on ext4 and NFS, but not on FUSE, 9p or an unknown file system', async () => {
     expect(constants.O_DSYNC).toBeGreaterThan(0)
     const answers = [
       ['ext4', 0xef53, true],

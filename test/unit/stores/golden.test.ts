@@ -152,7 +152,7 @@ const meta = {
 }
 const NAME = 'snapshot-0000004294967301-0000000000000001.snap'
 
-test('a snapshot file matches the golden file', async () => {
+test('FileSnapshotStore writes a snapshot file that matches the golden file byte for byte', async () => {
   const directory = tempDirectory('helios-golden-')
   const sink = await new FileSnapshotStore({ directory }).create(meta)
   await sink.write(Uint8Array.of(1, 2, 3))

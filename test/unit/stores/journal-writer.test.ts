@@ -7,7 +7,7 @@ import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/le
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-test('a retried JournalWriter.close() does not record the last write as being in a LevelDB journal created after that write', async () => {
+test('retrying JournalWriter.close() after LevelDB has started a new journal file does not record that file as holding the last write', async () => {
   const root = tempDirectory('helios-journal-')
   const [folder, away] = [join(root, 'log'), join(root, 'away')]
   await mkdir(folder)
@@ -33,7 +33,7 @@ async function writeDuringCompaction(options: JournalWriterOptions = {}): Promis
   return folder
 }
 
-test('JournalWriter records the last write under the LevelDB journal that holds it, not a newer one started by a compaction', async () => {
+test('JournalWriter records which LevelDB journal file holds the last write, even if a compaction has started a newer journal file meanwhile', async () => {
   expect(await readHighWaterMark(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
 })
 

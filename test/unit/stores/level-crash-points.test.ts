@@ -37,7 +37,7 @@ async function restart(disk: VirtualLevel, acknowledged: number): Promise<void> 
   await store.close()
 }
 
-test('a crash before any database batch loses no acknowledged write and produces no unwritten data', async () => {
+test('LevelLogStore recovers every acknowledged write, and nothing that was never written, after a crash before any of its database writes', async () => {
   const level = new VirtualLevel()
   let acknowledged = 0
   let points = 0

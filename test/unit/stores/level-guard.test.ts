@@ -86,7 +86,7 @@ describe('a cleanly closed LevelDB log', () => {
     await expectDamage(directory, journal, 'byte 0 ')
   })
 
-  test('a table with a corrupt first block cannot resurrect an older vote (H1)', async () => {
+  test('a LevelDB table file with a corrupt first block is reported as corruption, so that the node cannot revert to an older vote (H1)', async () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     const bytes = await readFile(table)
@@ -129,7 +129,7 @@ describe('a cleanly closed LevelDB log', () => {
     expect(seen).toBeGreaterThan(0)
   })
 
-  test('a CURRENT file that names a different manifest fails with RAFT_CORRUPTION', async () => {
+  test("opening a LevelDB log fails with RAFT_CORRUPTION if LevelDB's CURRENT file names the wrong manifest file", async () => {
     const directory = await closedLog(1)
     const path = join(directory, 'log', 'CURRENT')
     await writeFile(path, 'MANIFEST-000009\n')
@@ -150,7 +150,7 @@ describe('a LevelDB log after a power cut', () => {
     return { directory, journal: await newest(directory, /\.log$/) }
   }
 
-  test('a torn last write is truncated, whichever part of it survived (H123)', async () => {
+  test('opening a LevelDB log after a power cut discards a partly written last write, whichever part of that write reached the disk (H123)', async () => {
     const { directory, journal } = await cutOff()
     const bytes = await readFile(journal)
     const begins = bytes.indexOf(new Uint8Array(1_000).fill(7))
@@ -169,7 +169,7 @@ describe('a LevelDB log after a power cut', () => {
     }
   })
 
-  test('a torn deletion record in a LevelDB journal is tolerated if one write follows it, but is corruption if two do', async () => {
+  test('a damaged deletion record in a LevelDB journal is accepted as crash damage if one write follows it, but reported as corruption if two writes do', async () => {
     const living = join(root, 'living')
     const { logStore } = levelStorage({ directory: living })
     await logStore.open()
@@ -193,7 +193,7 @@ describe('a LevelDB log after a power cut', () => {
     await spared.close()
   })
 
-  test('a torn write in a journal that is followed by another journal fails with RAFT_CORRUPTION', async () => {
+  test('opening a LevelDB log fails with RAFT_CORRUPTION if a journal file ends in a partial write and a later journal file has intact records', async () => {
     const { directory, journal } = await cutOff()
     const bytes = await readFile(journal)
     const later = join(directory, 'log', '999999.log')

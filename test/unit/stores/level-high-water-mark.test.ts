@@ -61,7 +61,7 @@ async function newestJournal(folder: string): Promise<string> {
 
 const cutTo = (bytes: number) => async (folder: string) => truncate(await newestJournal(folder), bytes)
 
-test('a closed log truncated at any point fails with RAFT_CORRUPTION and the file name, never opening shorter', async () => {
+test('opening a cleanly closed LevelDB log whose journal was truncated fails with RAFT_CORRUPTION and the file name, instead of losing entries', async () => {
   await appendAndClose(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   expect(length).toBeGreaterThan(ENTRIES * 100)
@@ -72,7 +72,7 @@ test('a closed log truncated at any point fails with RAFT_CORRUPTION and the fil
   }
 })
 
-test('a zeroed sector anywhere in a closed log fails with RAFT_CORRUPTION', async () => {
+test('opening a cleanly closed LevelDB log fails with RAFT_CORRUPTION if any sector of its journal was zeroed', async () => {
   await appendAndClose(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   for (let sector = 0; sector < length; sector += 512) {
@@ -84,7 +84,7 @@ test('a zeroed sector anywhere in a closed log fails with RAFT_CORRUPTION', asyn
   }
 })
 
-test('a log directory that contains only the high-water mark file fails with RAFT_CORRUPTION', async () => {
+test('opening a LevelDB log fails with RAFT_CORRUPTION if all its files are gone except the marker file that records the last write', async () => {
   await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     for (const name of await readdir(folder)) if (name !== 'reached') await rm(join(folder, name), { recursive: true })
@@ -92,20 +92,20 @@ test('a log directory that contains only the high-water mark file fails with RAF
   expect(answer).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
-test('a log opens when its high-water mark file is missing or truncated', async () => {
+test('a LevelDB log opens with all its entries when the marker file that records its last write is missing or truncated', async () => {
   await appendAndClose(ENTRIES)
   expect(await start((folder) => rm(join(folder, 'reached')))).toBe(ENTRIES)
   for (const bytes of [0, 5, 20])
     expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
 })
 
-test("the marker of a LevelDB log's last write stays current across reopens, so a truncated tail fails with RAFT_CORRUPTION", async () => {
+test('a LevelDB log that was reopened several times still detects a truncated journal and fails with RAFT_CORRUPTION', async () => {
   for (const count of [ENTRIES, 5, 0, 3]) await appendAndClose(count)
   expect(await start()).toBe(ENTRIES + 8)
   expect(await start(cutTo(100))).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
-test('a log opens after an older release wrote to it and a crash tore that write', async () => {
+test('a LevelDB log opens with all its entries after an older release of the library crashed in the middle of a write', async () => {
   await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
@@ -116,7 +116,7 @@ test('a log opens after an older release wrote to it and a crash tore that write
   expect(answer).toBe(ENTRIES)
 })
 
-test("a log opens after a crash during LevelDB's open or shortly afterwards", async () => {
+test('a LevelDB log can be reopened after a crash that happened during or shortly after the previous open', async () => {
   await appendAndClose(ENTRIES)
   // LevelDB has created its next journal, but the manifest doesn't list it yet.
   expect(await start((folder) => writeFile(join(folder, '000007.log'), ''))).toBe(ENTRIES)
@@ -150,7 +150,7 @@ test('after a crash, opening a LevelDB log fails with RAFT_CORRUPTION if a write
   await logStore.close()
 })
 
-test('a LevelDB log reopens intact after a deletion makes LevelDB start a new journal that contains no log write', async () => {
+test("a LevelDB log reopens without data loss when LevelDB's newest journal file was started by a deletion and holds no other write", async () => {
   const database = new LevelDirectory(directory)
   await database.open()
   const folder = join(directory, 'log')
@@ -167,7 +167,7 @@ test('a LevelDB log reopens intact after a deletion makes LevelDB start a new jo
   await database.close()
 })
 
-test('a torn deletion at the end of a journal does not invalidate the writes in the next one', async () => {
+test('a LevelDB log opens with all its entries when one journal file ends in a partly written deletion and later writes are in the next file', async () => {
   await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     const journal = join(folder, '000003.log')
@@ -185,7 +185,7 @@ test('a torn deletion at the end of a journal does not invalidate the writes in 
   expect(answer).toBe(ENTRIES)
 })
 
-test('corruption below the high-water mark is not mistaken for a torn deletion', async () => {
+test('a damaged deletion record in a cleanly closed LevelDB log fails with RAFT_CORRUPTION instead of being accepted as crash damage', async () => {
   const { logStore } = levelStorage({ directory })
   await logStore.open()
   for (let index = 1; index <= 5; index++) await logStore.write({ entries: [entry(index)] })

@@ -28,7 +28,7 @@ test('scanJournal accepts an intact multi-block LevelDB journal, and does not tr
   for (let cut = 0; cut < 5_000; cut += 7) expect(scanJournal(bytes.subarray(0, bytes.length - cut)).behind).toEqual([])
 })
 
-test('a bit flip before other journal records fails every open with RAFT_CORRUPTION and the file name', async () => {
+test('a bit flip in a LevelDB journal, with intact records after it, makes every attempt to open the log fail with RAFT_CORRUPTION and the file name', async () => {
   const bytes = await readFile(journal)
   for (const place of [0, 4, 6, 300, 20_000, 32_768, 40_000]) {
     const damaged = Uint8Array.from(bytes)
@@ -48,7 +48,7 @@ test('a bit flip before other journal records fails every open with RAFT_CORRUPT
   await logStore.close()
 })
 
-test('after a crash, a torn last record is truncated and all earlier entries remain', async () => {
+test('opening a LevelDB log after a crash discards a partly written last record and keeps all earlier entries', async () => {
   // After a crash there may be no high-water mark.
   await rm(join(root, 'log', 'reached'))
   const bytes = await readFile(journal)

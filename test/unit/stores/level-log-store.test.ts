@@ -130,34 +130,40 @@ describe('LevelLogStore at open', () => {
     ['a configuration entry', entryKey(5)],
   ]
 
-  test.each(records)('any bit flip in the record of %s fails open() with RAFT_CORRUPTION', async (_, key) => {
-    const database = await filled()
-    const value = (await database.raw()).get(key) ?? ''
-    expect(value).not.toBe('')
-    for (let bit = 0; bit < value.length * 4; bit++) {
-      await database.putRaw(key, flipBit(value, bit))
-      const error = await rejection(open(database))
-      expect(error, `bit ${bit}`).toMatchObject({ code: 'RAFT_CORRUPTION' })
-      expect(String(error)).toContain('/somewhere/node-1')
-      expect(String(error)).toContain('Leave this node off')
-    }
-    await database.putRaw(key, value)
-    expect((await open(database)).lastIndex).toBe(8)
-  })
+  test.each(records)(
+    'LevelLogStore.open fails with RAFT_CORRUPTION after any bit flip in the database record that stores %s',
+    async (_, key) => {
+      const database = await filled()
+      const value = (await database.raw()).get(key) ?? ''
+      expect(value).not.toBe('')
+      for (let bit = 0; bit < value.length * 4; bit++) {
+        await database.putRaw(key, flipBit(value, bit))
+        const error = await rejection(open(database))
+        expect(error, `bit ${bit}`).toMatchObject({ code: 'RAFT_CORRUPTION' })
+        expect(String(error)).toContain('/somewhere/node-1')
+        expect(String(error)).toContain('Leave this node off')
+      }
+      await database.putRaw(key, value)
+      expect((await open(database)).lastIndex).toBe(8)
+    },
+  )
 
-  test.each(records)('a truncated or extended record of %s fails open() with RAFT_CORRUPTION', async (_, key) => {
-    const database = await filled()
-    const value = (await database.raw()).get(key) ?? ''
-    for (const changed of ['', value.slice(0, 2), value.slice(0, -2), `${value}00`]) {
-      await database.putRaw(key, changed)
-      expect(await rejection(open(database)), `'${changed}'`).toMatchObject({ code: 'RAFT_CORRUPTION' })
-    }
-  })
+  test.each(records)(
+    'LevelLogStore.open fails with RAFT_CORRUPTION if the database record that stores %s is too short or too long',
+    async (_, key) => {
+      const database = await filled()
+      const value = (await database.raw()).get(key) ?? ''
+      for (const changed of ['', value.slice(0, 2), value.slice(0, -2), `${value}00`]) {
+        await database.putRaw(key, changed)
+        expect(await rejection(open(database)), `'${changed}'`).toMatchObject({ code: 'RAFT_CORRUPTION' })
+      }
+    },
+  )
 
   // A missing configuration mark can't be detected without reading the whole log, because its entry looks like any
   // other.
   test.each(records.filter(([name]) => name !== 'a configuration mark'))(
-    'a missing record of %s fails open() with RAFT_CORRUPTION instead of giving an empty log (H88)',
+    'LevelLogStore.open fails with RAFT_CORRUPTION, instead of returning an empty log, if the database record that stores %s is missing (H88)',
     async (_, key) => {
       const database = await filled()
       await database.deleteRaw(key)
@@ -167,7 +173,7 @@ describe('LevelLogStore at open', () => {
     },
   )
 
-  test('two swapped but intact records fail open() with RAFT_CORRUPTION (H82)', async () => {
+  test('LevelLogStore.open fails with RAFT_CORRUPTION if the values of two database keys have been swapped (H82)', async () => {
     const pairs = [
       [entryKey(3), entryKey(8)],
       [run(3), run(6)],
@@ -182,7 +188,7 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  test('an intact entry beyond the end of the log fails open() with RAFT_CORRUPTION (H84)', async () => {
+  test("LevelLogStore.open fails with RAFT_CORRUPTION if the database holds an entry beyond the log's recorded last index (H84)", async () => {
     const database = await filled()
     await database.putRaw(entryKey(12), (await database.raw()).get(entryKey(8)) ?? '')
     const error = await rejection(open(database))
@@ -190,7 +196,7 @@ describe('LevelLogStore at open', () => {
     expect(String(error)).toContain('but an entry of index 12 follows')
   })
 
-  test('a newer schema version fails open() with RAFT_VERSION (H89)', async () => {
+  test('LevelLogStore.open fails with RAFT_VERSION if the database has a newer schema version than this release supports (H89)', async () => {
     const database = await filled()
     const key = Buffer.from(SCHEMA, 'hex')
     const body = Buffer.from(encodeSchema(key)).subarray(0, -4)
@@ -210,7 +216,7 @@ describe('LevelLogStore at open', () => {
     expect(await database.raw()).toEqual(new Map([['6162', '63']]))
   })
 
-  test('an unreadable record fails open() with RAFT_STORAGE and is not treated as missing (H88)', async () => {
+  test('LevelLogStore.open fails with RAFT_STORAGE on a read error, instead of treating the unreadable record as missing (H88)', async () => {
     for (const call of ['get', 'nextv'] as const) {
       const database = await filled()
       database.failure = { call, error: IO_ERROR }
@@ -239,7 +245,7 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  test('intact records that contradict each other fail open() with RAFT_CORRUPTION (H84)', async () => {
+  test('LevelLogStore.open fails with RAFT_CORRUPTION if its records have valid checksums but say that terms decrease along the log (H84)', async () => {
     const database = await filled()
     const key = Buffer.from(run(5), 'hex')
     await database.putRaw(run(5), Buffer.from(encodeTermRun(key, 9)).toString('hex'))
@@ -248,7 +254,7 @@ describe('LevelLogStore at open', () => {
     expect(String(error)).toContain("the run of term 2 from 6 doesn't follow term 9 at 5")
   })
 
-  test('a second store on the same database fails with RAFT_LOCKED until the first is closed (H85)', async () => {
+  test('opening a second LevelLogStore on the same database fails with RAFT_LOCKED until the first store is closed (H85)', async () => {
     const database = new WatchedDatabase()
     const first = new LevelLogStore({ database })
     await first.open()
@@ -294,7 +300,7 @@ describe('LevelLogStore at open', () => {
     expect(await stored()).toEqual([entryKey(8)])
   })
 
-  test('a compaction whose deletion fails throws RAFT_STORAGE, but the new first index is persisted', async () => {
+  test("LevelLogStore.compact throws RAFT_STORAGE if deleting the old entries fails, but the log's new first index is still persisted", async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -308,7 +314,7 @@ describe('LevelLogStore at open', () => {
     expect(keys).toEqual([entryKey(7), entryKey(8)])
   })
 
-  test('a reset to a lower index removes entries left by an interrupted compaction (H84)', async () => {
+  test('resetting a LevelLogStore to a lower index also removes stale entries left by an interrupted compaction (H84)', async () => {
     const database = await filled()
     await database.putRaw(entryKey(2), (await database.raw()).get(entryKey(3)) ?? '')
     const store = new LevelLogStore({ database })
@@ -379,7 +385,7 @@ describe('LevelLogStore reads during an unsynced write', () => {
 })
 
 describe('LevelLogStore options', () => {
-  test('LevelLogStore rejects a non-database and a database without implicit snapshots, naming what is missing', () => {
+  test("LevelLogStore rejects a database option that is not a Level database or lacks Level's implicitSnapshots feature, and says what is missing", () => {
     expect(() => new LevelLogStore({ database: {} as never })).toThrow("has no method 'open'")
     expect(() => new LevelLogStore({ database: undefined as never })).toThrow("has no method 'open'")
     const database = Object.assign(new WatchedDatabase(), { supports: { implicitSnapshots: false } })

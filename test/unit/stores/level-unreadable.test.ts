@@ -55,7 +55,7 @@ const READER = `
 `
 
 test.runIf(process.platform === 'linux')(
-  'a table that becomes unreadable kills the process with SIGBUS, and the next start names the file',
+  'when a memory-mapped LevelDB table file becomes unreadable, the process dies with SIGBUS, and the next start reports that file as corrupt',
   async () => {
     const folder = await closedLog()
     const table = join(folder, (await readdir(folder)).find((name) => name.endsWith('.ldb')) ?? '')

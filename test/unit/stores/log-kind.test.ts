@@ -73,7 +73,7 @@ describe('logKindIn', () => {
     expect(await everything()).toEqual([])
   })
 
-  test("logKindIn does not mistake an application's text logs for a Raft log", async () => {
+  test("detection of a directory's storage format does not mistake an application's text log files for a Raft log", async () => {
     await mkdir(join(directory, 'log'))
     await writeFile(join(directory, 'log', 'server.log'), 'started')
     expect(await logKindIn(directory)).toBeNull()

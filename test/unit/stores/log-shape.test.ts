@@ -23,11 +23,11 @@ const entries = (...terms: readonly number[]) => terms.map((term, i) => entry(i 
 const shape = shapeAfter(EMPTY_SHAPE, { entries: entries(1, 1, 3, 3, 4) })
 
 describe('log shape', () => {
-  test("shapeAfter reuses the log's existing list of term ranges for an append in the current term", () => {
+  test("appending an entry in the current term reuses the log store's in-memory list of term ranges instead of copying it", () => {
     expect(shapeAfter(shape, { entries: [entry(6, 4)] }).runs).toBe(shape.runs)
   })
 
-  test('termAt returns the term of every index from the base index on', () => {
+  test("after compaction, the log store's in-memory metadata gives the term of the last compacted entry and of every later entry", () => {
     const compacted = shapeCompacted(shape, 2)
     expect([2, 3, 4, 5].map((index) => termAt(compacted, index))).toEqual([1, 3, 3, 4])
   })
@@ -47,7 +47,7 @@ describe('log shape', () => {
     ['a reset to the maximum index', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
     ['a reset to a non-integer term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
   ]
-  test.each(refused)('shapeAfter rejects %s', (_, batch, message) => {
+  test.each(refused)("the log store's validation rejects a write that contains %s", (_, batch, message) => {
     expect(() => shapeAfter(shape, batch)).toThrow(message)
     expect(() => shapeAfter(shape, batch)).toThrow(expect.objectContaining({ code: 'RAFT_INVARIANT' }))
   })

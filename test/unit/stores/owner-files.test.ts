@@ -28,7 +28,7 @@ async function fillDisk(): Promise<() => void> {
 }
 
 test.each([false, true])(
-  "an owner's heartbeats are visible to others, and it recognizes its own file (disk full: %s)",
+  "a directory lock's owner can keep renewing its heartbeat file, and other readers see each renewal (disk full: %s)",
   async (isFull) => {
     const makeRoom = isFull ? await fillDisk() : () => undefined
     const [own, other] = [new OwnerFiles(directory), new OwnerFiles(directory)]
@@ -60,7 +60,7 @@ test.each([1970, 1980, 2000, 2010, 2026, 2037])(
   },
 )
 
-test('OwnerFiles.renew neither overwrites a file that another process changed nor recreates a missing one', async () => {
+test("renewing a directory lock's heartbeat file fails, and writes nothing, if the file was changed by another process or deleted", async () => {
   const files = new OwnerFiles(directory)
   await files.create(NAME, text(STATE_OWNER, 7))
   expect(await files.renew(NAME, text(STATE_OWNER, 2), (found) => found === text(STATE_OWNER, 1))).toBe(false)

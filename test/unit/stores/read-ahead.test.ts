@@ -18,7 +18,7 @@ function counting({ failsAt = Number.NaN } = {}) {
   return { seen, items: readAhead(source(), 3) }
 }
 
-it('readAhead prefetches up to its limit and no further', async () => {
+it('the prefetching iterator readAhead reads no more than its limit of items ahead of the consumer', async () => {
   const { seen, items } = counting()
   await items.next()
   await settle()
@@ -28,13 +28,13 @@ it('readAhead prefetches up to its limit and no further', async () => {
   expect(rest).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10])
 })
 
-it('readAhead yields the items before an error, then throws it', async () => {
+it('when its source fails, the prefetching iterator readAhead yields the items already read before it throws the error', async () => {
   const { items } = counting({ failsAt: 3 })
   expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2])
   await expect(items.next()).rejects.toThrow('damaged')
 })
 
-it('readAhead closes its source when the consumer returns, and drops an unconsumed error', async () => {
+it('the prefetching iterator readAhead closes its source when the consumer stops early, and discards an error that the consumer never reached', async () => {
   for (const { seen, items } of [counting(), counting({ failsAt: 3 })]) {
     await items.next()
     await items.return()

@@ -47,7 +47,7 @@ function writeFailing(times: number, reason: string): () => Promise<void> {
 }
 
 test.each(['Too many open files', 'No file descriptors available', 'Too many open files in system'])(
-  'a write that fails with "%s" is retried after LevelDB is reopened',
+  'a LevelDB write that fails with "%s" is retried after the database is reopened',
   async (reason) => {
     await level.write(writeFailing(2, reason))
     expect(events).toEqual(['open 1', 'write', 'close 1', 'open 2', 'write', 'close 2', 'open 3', 'write'])
@@ -57,7 +57,7 @@ test.each(['Too many open files', 'No file descriptors available', 'Too many ope
 )
 
 test.each(['No space left on device', 'Input/output error'])(
-  'a write that fails with "%s" is never retried (H78)',
+  'a LevelDB write that fails with "%s" is never retried (H78)',
   async (reason) => {
     await expect(level.write(writeFailing(1, reason))).rejects.toThrow(reason)
     expect(events).toEqual(['open 1', 'write'])

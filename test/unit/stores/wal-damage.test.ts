@@ -79,7 +79,7 @@ describe('corruption in a cleanly closed WAL', () => {
     expect(refused).toBeGreaterThan(1_000)
   })
 
-  test('the WAL refuses to open if any segment is missing, except a free one', async () => {
+  test('the WAL refuses to open if any segment file is missing, unless the missing file is an unused spare', async () => {
     const { files, held } = await closedLog()
     const segments = segmentsOf(files)
     const refusals = await Promise.all(
@@ -111,7 +111,7 @@ describe('corruption in a cleanly closed WAL', () => {
     }
   })
 
-  test('a WAL without segments is corrupt if its `reached` file remains, and new otherwise', async () => {
+  test('a WAL with no segment files is reported as corrupt if its high-water mark file still exists, and otherwise opens as an empty log', async () => {
     const { files } = await closedLog()
     for (const name of segmentsOf(files)) files.forget(name)
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -145,7 +145,7 @@ describe('corruption in a WAL after a crash', () => {
     return files
   }
 
-  test('after a crash, a corrupt last batch is truncated, whichever byte is affected', async () => {
+  test('opening the WAL after a crash discards a corrupt last write, whichever of its bytes is damaged', async () => {
     const files = await openLog()
     const [name = ''] = files.names
     const end = usedBytes(files.bytesOf(name))
@@ -158,7 +158,7 @@ describe('corruption in a WAL after a crash', () => {
     }
   })
 
-  test('a corrupt last batch that had been on disk for a while fails with RAFT_CORRUPTION', async () => {
+  test('opening the WAL after a crash fails with RAFT_CORRUPTION if the last write is corrupt but had already been recorded as durable', async () => {
     const files = await openLog((work) => void Promise.resolve().then(work))
     const [name = ''] = files.names
     files.flip(name, { position: usedBytes(files.bytesOf(name)) - 1, bits: 1 })
@@ -166,7 +166,7 @@ describe('corruption in a WAL after a crash', () => {
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 
-  test('a corrupt batch followed by a valid one fails with RAFT_CORRUPTION and gives the last intact entry', async () => {
+  test('opening the WAL fails with RAFT_CORRUPTION, naming the last intact entry, if a corrupt write is followed by a valid write', async () => {
     const files = await openLog()
     const [name = ''] = files.names
     files.flip(name, { position: usedBytes(files.bytesOf(name)) - 24 - 4 * 52 - 1, bits: 1 })
@@ -204,7 +204,7 @@ const RUN: readonly LogWrite[] = [
 
 describe('a disk that fails', () => {
   test.each([true, false])(
-    'EIO at any file change fails the WAL until it is reopened (the change took effect: %s)',
+    'after EIO from any operation that modifies a file, the WAL rejects calls until it is reopened (the failed operation took effect: %s)',
     async (isMade) => {
       for (let at = 0; ; at++) {
         const files = new VirtualFiles()

@@ -33,7 +33,7 @@ describe('WalLogStore', () => {
     await store.write({ entries: entries(1, 1, { term: 1 }) })
   })
 
-  test('WalLogStore keeps an empty last segment that the previous segment points to, even when reopened with other segmentBytes', async () => {
+  test('the WAL can be reopened repeatedly, even with a different segment size, after a crash during the first write to a new segment', async () => {
     const files = new VirtualFiles()
     const prompt = immediateAccess(files)
     let writes = 0

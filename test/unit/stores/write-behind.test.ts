@@ -25,7 +25,7 @@ function memoryFile() {
 }
 
 it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])(
-  'WriteBehind syncs chunks of %d bytes in pieces of at most 512 KiB',
+  'the snapshot file writer (WriteBehind) syncs after at most 512 KiB when it is given chunks of %d bytes',
   async (size) => {
     const file = memoryFile()
     const content = new WriteBehind(file.handle, 7)
@@ -42,7 +42,7 @@ it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])(
   },
 )
 
-it('WriteBehind accepts a large chunk before it is fully on disk, and reports a failed write at the next call', async () => {
+it('the snapshot file writer (WriteBehind) returns before a large chunk is fully on disk, and reports a disk error on the next call', async () => {
   const file = memoryFile()
   let fail = (_: Error): void => {}
   const syncs = [Promise.resolve(), new Promise<void>((_, reject) => (fail = reject))]

@@ -55,21 +55,21 @@ describe.each([
     expect(await again).toMatchObject(ran === 1 ? { result: 5 } : { outcome: 'rejected' })
   })
 
-  it('with forgetAbandonedCalls, a call that the client gave up on does not limit the session to 1,024 further commands', async () => {
+  it('with forgetAbandonedCalls, a client session accepts more than 1,024 further commands after the client gave up on a call', async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
     await cluster.expectTotal(5 * ran + MAX_ANSWERS + 1)
   })
 
-  it("with forgetAbandonedCalls, an abandoned call's error does not advise a retry, though an immediate retry still works", async () => {
+  it('with forgetAbandonedCalls, the error of a session call that the client gave up on does not advise a retry, though an immediate retry works', async () => {
     await openOnFollower(FORGETTING)
     expect((await abandon(lost)).message).not.toContain('propose it again')
     expect(await cluster.settled(session.propose(bytes(5), { sequence: 1 }))).toMatchObject({ result: 5 })
     await cluster.expectTotal(5)
   })
 
-  it("with forgetAbandonedCalls, retrying an abandoned call after a later command has run fails with outcome 'unknown'", async () => {
+  it("with forgetAbandonedCalls, retrying a session call that the client gave up on fails with outcome 'unknown' once a later command has run", async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     await cluster.settled(session.propose(bytes(1)))
@@ -99,7 +99,7 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(applied()).toEqual([1])
   })
 
-  it('with forgetAbandonedCalls, calls that were batched with a timed-out call still get their cached responses', async () => {
+  it('with forgetAbandonedCalls, session calls that were sent in the same batch as a timed-out call still get their results after responses are lost', async () => {
     await openOnFollower(FORGETTING)
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
     const first = session.propose(bytes(1))
@@ -115,7 +115,7 @@ describe('a session with forgetAbandonedCalls', () => {
     await cluster.expectTotal(10 + MAX_ANSWERS + 1)
   })
 
-  it('with forgetAbandonedCalls, a session also releases the cached response of a call whose result could not be decoded', async () => {
+  it("with forgetAbandonedCalls, a result that cannot be decoded does not stay in the session's response cache and block later commands", async () => {
     let decoded = 0
     const decode = (): number => {
       if (decoded++ === 0) throw new Error('boom')
@@ -127,7 +127,7 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
   })
 
-  it('with forgetAbandonedCalls, retries of acknowledged sequence numbers do not fill up the session', async () => {
+  it('with forgetAbandonedCalls, a client session still accepts commands after 65,536 commands were each submitted twice and aborted', async () => {
     await openOnFollower(FORGETTING)
     const commands = Array.from({ length: MAX_ANSWERS }, () => bytes(1))
     // The maximum number of sequence numbers that a session tracks, each tried twice.
@@ -140,7 +140,7 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(await refusalsOf(1)).toEqual([])
   })
 
-  it('with forgetAbandonedCalls and random faults, no command runs twice or out of order, and outcomes are accurate', async () => {
+  it("with forgetAbandonedCalls and random faults, no session command runs twice or out of order, and a command reported as 'rejected' never runs", async () => {
     const seen = new Set<string>()
     await fc.assert(
       fc.asyncProperty(fc.array(ROUND, { minLength: 10, maxLength: 20 }), async (rounds) => {

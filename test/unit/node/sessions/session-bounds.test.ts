@@ -53,7 +53,7 @@ describe('session limits', () => {
     await node.stop()
   })
 
-  it("H36: a batch interrupted by a full response cache has outcome 'unknown', as it may be partly applied", async () => {
+  it("H36: aborting a batch of session commands that a full response cache interrupted gives outcome 'unknown', as the batch may be partly applied", async () => {
     const { node, clock, stateMachine } = createSingleVoter({
       resultCodec: { encode: (total) => new Uint8Array(total === 1 ? 10 : 600 * 1024), decode: () => 1 },
     })

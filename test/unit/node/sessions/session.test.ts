@@ -46,7 +46,7 @@ describe('session.propose', () => {
     expect(requests).toBe(1)
   })
 
-  it('repeating a sequence number returns the first response and applies nothing', async () => {
+  it('a session command that repeats a sequence number returns the original response and is not applied again', async () => {
     await started()
     const session = await open(cluster.leader)
     const first = await cluster.settled(session.propose(bytes(7)))
@@ -107,7 +107,7 @@ describe('session.propose', () => {
     await expectTotal(5)
   })
 
-  it("a session command that was never sent fails as 'rejected' and retryable", async () => {
+  it("a session command that times out before it is sent, for lack of a leader, fails as 'rejected' and retryable", async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -143,7 +143,7 @@ describe('session.propose', () => {
     await expectTotal(3)
   })
 
-  it("a retry that was never sent keeps the outcome 'unknown' of the first attempt", async () => {
+  it("if a session command's first attempt had outcome 'unknown', a retry that fails before it is sent also reports 'unknown', not 'rejected'", async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -311,7 +311,7 @@ describe('openSession', () => {
 })
 
 describe('cached session responses', () => {
-  it('a session releases responses as they arrive, so it can run any number of commands', async () => {
+  it('a client session frees each cached response once the client has received it, so thousands of commands do not fill the cache', async () => {
     const { node, clock } = createSingleVoter()
     await node.start()
     await clock.run(2_000)
@@ -337,7 +337,7 @@ describe('cached session responses', () => {
     await server.node.stop()
   })
 
-  it('a session converts any result to a plain value without failing, and returns the same value on a retry', async () => {
+  it('a client session converts command results such as a Date, Map or cyclic object to plain values, and returns the same value on a retry', async () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
     const results: [given: unknown, kept: unknown][] = [
@@ -369,7 +369,7 @@ describe('cached session responses', () => {
     }
   })
 
-  it('a result that resultCodec cannot encode reaches the waiting caller, but is not available to a retry', async () => {
+  it("a session command's result that resultCodec cannot encode is returned to the original caller, but a retry of the command gets an error", async () => {
     const given = new Date(0)
     const { node, session, settled } = await begin([given], { resultCodec: bytesCodec as unknown as Codec<number> })
     expect((await settled(session.propose(bytes(1)))).result).toBe(given)

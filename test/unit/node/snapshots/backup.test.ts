@@ -105,19 +105,22 @@ describe('a backup that ends early', () => {
     ],
     ['its signal is aborted', { signal: AbortSignal.abort() }, 'RAFT_ABORTED', /./],
     ['its options are invalid', { timeout: 1 } as object, 'RAFT_INVALID_OPTION', /./],
-  ] as const)('a backup rejects once, with the reason, when %s', async (_name, options, code, message) => {
-    const all = await cluster()
-    const [follower] = all.followers
-    all.network.isolate(...all.ids)
-    await all.clock.run(1_000)
-    const backup = iterate(follower!.backup(options))
-    expect(await all.settled(errorOf(backup.next()))).toMatchObject({
-      ...{ code, outcome: 'rejected' },
-      message: expect.stringMatching(message),
-    })
-    expect(await backup.next()).toEqual({ done: true, value: undefined })
-    await all.stop()
-  })
+  ] as const)(
+    "node.backup()'s iterator throws one error that gives the reason, and is finished afterwards, when %s",
+    async (_name, options, code, message) => {
+      const all = await cluster()
+      const [follower] = all.followers
+      all.network.isolate(...all.ids)
+      await all.clock.run(1_000)
+      const backup = iterate(follower!.backup(options))
+      expect(await all.settled(errorOf(backup.next()))).toMatchObject({
+        ...{ code, outcome: 'rejected' },
+        message: expect.stringMatching(message),
+      })
+      expect(await backup.next()).toEqual({ done: true, value: undefined })
+      await all.stop()
+    },
+  )
 
   it('an abort or timeout in the middle of a backup ends it and releases the snapshot', async () => {
     const { server, store } = await watched(1, 2, 3)
@@ -139,7 +142,7 @@ describe('a backup that ends early', () => {
     await server.node.stop()
   })
 
-  it('return() ends a backup and releases the snapshot, even while a chunk is pending', async () => {
+  it("calling return() on a backup's iterator ends the backup and closes its snapshot read, even while a chunk is being read", async () => {
     const { server, store } = await watched(1, 2, 3)
     const loop = async (): Promise<void> => {
       for await (const piece of server.node.backup()) {

@@ -20,11 +20,11 @@ describe('ChunkPace', () => {
     expect(settled(pace, (sizeBytes) => sizeBytes / 125) / 125).toBeCloseTo(101, -1)
   })
 
-  it('ChunkPace does not mistake constant latency for low bandwidth', () => {
+  it('ChunkPace, which sizes snapshot chunks for a transfer, still chooses large chunks on a link with high but constant latency', () => {
     expect(settled(new ChunkPace(), () => 800)).toBeGreaterThan(MIB)
   })
 
-  it('ChunkPace never goes below MIN_CHUNK_BYTES, and restarts from it after a loss', () => {
+  it('ChunkPace never makes snapshot chunks smaller than MIN_CHUNK_BYTES, and returns to that size when it is reset after a lost chunk', () => {
     const pace = new ChunkPace()
     settled(pace, () => 1)
     expect(settled(pace, (sizeBytes) => sizeBytes)).toBe(MIN_CHUNK_BYTES)

@@ -77,7 +77,7 @@ class Steps {
 const ORDER = ['pause log', 'pause snapshotter', 'idle log', 'commit', 'reset 5/2', 'restore']
 
 describe('InstallSnapshot', () => {
-  it('InstallSnapshot pauses applying, drains the log, commits, resets the log and restores, strictly in order', async () => {
+  it('installing a received snapshot runs in order: pause applying, finish log writes, commit the snapshot, reset the log, restore the state machine', async () => {
     const steps = new Steps()
     const outcome = steps.run()
     for (const begun of [2, 3, 4, 5, 6]) {
@@ -99,7 +99,7 @@ describe('InstallSnapshot', () => {
     expect(steps.failed).toEqual(['from b'])
   })
 
-  it('a failed restore during InstallSnapshot is fatal, because the log was already reset', async () => {
+  it('if the state machine fails to restore a snapshot received from the leader, the node stops, because its log has already been discarded', async () => {
     const steps = new Steps()
     steps.restoreError = new Error('too large')
     const outcome = steps.run()
@@ -109,7 +109,7 @@ describe('InstallSnapshot', () => {
   })
 
   it.each(['idle log', 'commit', 'reset 5/2', 'restore'])(
-    "InstallSnapshot runs no further step when the node stops during '%s'",
+    "installing a received snapshot runs no further step if the node stops during the step '%s'",
     async (at) => {
       const steps = new Steps()
       steps.closesAt = at
@@ -121,7 +121,7 @@ describe('InstallSnapshot', () => {
     },
   )
 
-  it("InstallSnapshot.finish resumes the log after the snapshot's last index", () => {
+  it("finishing the installation of a received snapshot makes the log continue after the snapshot's last index", () => {
     const steps = new Steps()
     steps.installation().finish(SNAPSHOT.meta)
     expect(steps.begun).toEqual(['begin behind', 'installed'])

@@ -53,30 +53,30 @@ describe('LogRetention', () => {
     [99, 9],
     [100, 10],
     [101, 10],
-  ])('with trailingBytes %d, LogRetention keeps %d entries of ten bytes', (trailingBytes, trailing) => {
+  ])('with trailingBytes set to %d, log compaction keeps %d entries of ten bytes each', (trailingBytes, trailing) => {
     expect(kept({ policy: { trailingBytes }, entryCount: 50, entryBytes: 10 }).trailing).toBe(trailing)
   })
 
   test.each([{}, { trailingEntries: 10_000 }, { trailingEntries: 1_000 }])(
-    'LogRetention keeps at most 64 MiB with the policy %o',
+    'log compaction keeps at most 64 MiB of trailing entries with the snapshot options %o',
     (policy) => {
       expect(kept({ policy, entryCount: 3_000, entryBytes: 2 * MIB }).trailing).toBe(32)
     },
   )
 
-  test('LogRetention has no byte limit when trailingEntries exceeds the default, unless trailingBytes is set', () => {
+  test('log compaction puts no byte limit on the entries it keeps when trailingEntries exceeds the default, unless trailingBytes is set', () => {
     const scenario = { entryCount: 3_000, entryBytes: 2 * MIB }
     expect(kept({ ...scenario, policy: { trailingEntries: 10_001 } }).trailing).toBe(3_000)
     expect(kept({ ...scenario, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
   })
 
-  test("after a large snapshot, LogRetention keeps as many log bytes as the snapshot's size, and twice that for lagging peers", () => {
+  test("after a large snapshot, log compaction keeps as many bytes of entries as the snapshot's size, and twice as many for lagging followers", () => {
     const scenario = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
     expect(kept(scenario)).toEqual({ trailing: 30, forPeers: 60 })
     expect(kept({ ...scenario, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
   })
 
-  test('LogRetention keeps just under MAX_BYTES_KEPT_FOR_PEERS for lagging peers when each entry is much smaller than that', () => {
+  test('log compaction keeps close to, but no more than, MAX_BYTES_KEPT_FOR_PEERS bytes of entries for lagging followers', () => {
     const { forPeers } = kept({ entryCount: 10_000, entryBytes: MAX_BYTES_KEPT_FOR_PEERS / 1_000 })
     expect(forPeers).toBeLessThanOrEqual(1_000)
     expect(forPeers).toBeGreaterThanOrEqual(1_000 - 1_000 / 60)
@@ -86,7 +86,7 @@ describe('LogRetention', () => {
     [90, 41],
     [91, 1],
   ])(
-    'LogRetention keeps or drops the entries from before startup as a whole: if they take %d bytes, it keeps %d entries',
+    'log compaction keeps either all or none of the entries written before startup: if those take %d bytes, the log keeps %d entries',
     (logBytes, trailing) => {
       const scenario = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
       expect(kept({ ...scenario, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)

@@ -240,7 +240,7 @@ describe('a corrupt snapshot at startup', () => {
   )
 
   it.each(['latest', 'content'] as const)(
-    'with a corrupt snapshot (%s), the log is not compacted until a snapshot with a higher index exists (H53, H60)',
+    'after starting with a corrupt snapshot (%s), a node does not compact its log until it has a snapshot with a higher index (H53, H60)',
     async (damage) => {
       const snapshotStore = new DamagedStore()
       const logStore = new MemoryLogStore()

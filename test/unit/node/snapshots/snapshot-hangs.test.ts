@@ -29,7 +29,7 @@ describe('a snapshot that hangs', () => {
     await server.node.stop()
   })
 
-  it('applying resumes once a snapshot that hangs before its first chunk is abandoned', async () => {
+  it('a node resumes applying entries after it gives up on a state machine snapshot that hangs before producing its first chunk', async () => {
     const server = await new SingleNodeServer({ snapshot: POLICY }).start()
     server.machine.onSnapshot = () => new Promise(() => undefined)
     await server.propose(1, 2)
@@ -43,7 +43,7 @@ describe('a snapshot that hangs', () => {
     await server.node.stop()
   })
 
-  it('a slow snapshot succeeds, because the timeout is per chunk and doubles after each expiry', async () => {
+  it('a slow state machine snapshot eventually succeeds, because the timeout applies to each chunk and doubles after every timed-out attempt', async () => {
     const server = await new SingleNodeServer({ snapshot: POLICY }).start()
     const { clock, machine } = server
     let chunkMs = CHUNK_TIMEOUT_MS - 500

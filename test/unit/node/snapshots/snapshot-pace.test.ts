@@ -29,7 +29,7 @@ describe('SnapshotPace', () => {
     expect(new Set(pausesOf(0))).toEqual(new Set([0]))
   })
 
-  it('SnapshotPace does not throttle a snapshot while the log grows at least half as fast as the snapshot is written', () => {
+  it("SnapshotPace does not throttle writing a snapshot if the log is growing at half the snapshot's write rate or faster", () => {
     const entries = PIECE / 2 / (100 + 256)
     expect(new Set(pausesOf(Math.ceil(entries)))).toEqual(new Set([0]))
     expect(new Set(pausesOf(Math.floor(entries)))).toEqual(new Set([8]))

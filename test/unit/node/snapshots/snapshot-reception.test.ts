@@ -67,7 +67,7 @@ describe('SnapshotReception', () => {
     expect(receiver.offsets).toEqual([1, 2])
   })
 
-  it('a newer transfer resumes a partial snapshot if it is the same snapshot, and restarts otherwise', async () => {
+  it('a follower resumes a partly received snapshot if a new transfer sends the same snapshot, and starts over for a different snapshot', async () => {
     const receiver = new Receiver()
     await receiver.take(chunk(5, 1, 0), chunk(5, 2, 1), chunk(9, 3, 0))
     expect(receiver.offsets).toEqual([1, 2, 1])
@@ -87,7 +87,7 @@ describe('SnapshotReception', () => {
     }
   })
 
-  it('SnapshotReception holds a received snapshot if the core postpones the install, and asks again at the next chunk', async () => {
+  it('a follower keeps a fully received snapshot if the Raft core postpones installing it, and offers it to the core again when another chunk arrives', async () => {
     const receiver = new Receiver()
     await receiver.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
     receiver.reception.decide('keep')
@@ -97,7 +97,7 @@ describe('SnapshotReception', () => {
   })
 
   it.each([-1, 0, 1])(
-    'SnapshotReception queues up to MAX_WAITING_CHUNKS chunks and drops the rest (limit offset %i)',
+    'a follower queues up to MAX_WAITING_CHUNKS received snapshot chunks for the disk and drops any more (burst size relative to the limit: %i)',
     async (beyond) => {
       const receiver = new Receiver()
       // Processing of the first chunk starts immediately.

@@ -50,7 +50,7 @@ describe('a follower that needs compacted entries', () => {
     { distance: 'moderately far away', latencyMs: 13, window: 2 },
     { distance: 'far away', latencyMs: 40, window: WINDOW_CHUNKS },
   ])(
-    'with one-byte snapshot chunks, the leader keeps $window in flight to a follower that is $distance',
+    'the leader keeps $window one-byte snapshot chunks in flight when the receiving follower is $distance',
     async ({ latencyMs, window }) => {
       const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
       const id = await cluster.compactPastFollower()
@@ -269,7 +269,7 @@ describe('a corrupt snapshot in a transfer', () => {
 
 describe('a receiver that crashes', () => {
   it.each(['between commit and reset', 'between reset and restore'])(
-    'a follower that crashes %s restarts from the received snapshot',
+    'a follower that crashes while installing a received snapshot (%s) recovers from that snapshot on restart',
     async (when) => {
       const cluster = await new SnapshotTransferCluster().start()
       const id = await cluster.compactPastFollower()

@@ -105,7 +105,7 @@ describe('takeSnapshot', () => {
     await server.node.stop()
   })
 
-  it('takeSnapshot waits for a first applied entry, until its timeout or stop()', async () => {
+  it('takeSnapshot on a node that has applied no entry yet keeps waiting, and fails when it times out or the node stops', async () => {
     const server = new SingleNodeServer({ snapshot: NEVER, bootstrap: undefined })
     await server.start()
     const call = errorOf(server.node.takeSnapshot({ timeoutMs: 50 }))
@@ -201,7 +201,7 @@ describe('a snapshot in progress', () => {
     await server.node.stop()
   })
 
-  it('stop() abandons a snapshot in progress, closing its iterator and sink without waiting for the state machine', async () => {
+  it('stop() aborts a snapshot that is being written and discards the partial data, without waiting for a hung state machine', async () => {
     const store = new FailingStore()
     const server = await new SingleNodeServer({ snapshot: NEVER }, { snapshotStore: store }).start()
     await server.propose(1)
@@ -243,7 +243,7 @@ describe('the snapshot policy', () => {
     await server.node.stop()
   })
 
-  it('with everyEntries off, the default everyBytes triggers a snapshot, and a failed one is retried without new writes', async () => {
+  it('with snapshot.everyEntries disabled, the default byte threshold triggers a snapshot, which is retried after a failure even without new writes', async () => {
     const server = await new SingleNodeServer({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
     server.machine.onSnapshot = () => raise('broken')
     const megabytes = Array.from({ length: 5 }, () => new Uint8Array(1024 * 1024))

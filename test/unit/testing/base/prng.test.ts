@@ -22,7 +22,7 @@ describe('SimulationRandom', () => {
     expect(draw(new SimulationRandom(MAX_SEED), 2)).not.toEqual(draw(new SimulationRandom(0n), 2))
   })
 
-  it('a forked stream depends on its label, not on earlier draws', () => {
+  it("a random generator forked from SimulationRandom depends on the fork's label, not on how many numbers the parent has produced", () => {
     const fresh = new SimulationRandom(7n)
     const used = new SimulationRandom(7n)
     draw(used, 100)
@@ -31,7 +31,7 @@ describe('SimulationRandom', () => {
     expect(draw(fresh.fork('a').fork('b'), 5)).not.toEqual(draw(fresh.fork('b').fork('a'), 5))
   })
 
-  it('integer, between and chance stay within their ranges, and integer reaches both ends', () => {
+  it("SimulationRandom's integer() and between() stay within the given range, and chance() is false for 0 and true for 1", () => {
     const random = new SimulationRandom(3n)
     const integers = Array.from({ length: 1_000 }, () => random.integer(2, 5))
     expect([...new Set(integers)].sort()).toEqual([2, 3, 4, 5])
@@ -44,7 +44,7 @@ describe('SimulationRandom', () => {
     expect(random.chance(1)).toBe(true)
   })
 
-  it('shuffle keeps every element, and pick throws on an empty array', () => {
+  it('SimulationRandom.shuffle keeps every element, and SimulationRandom.pick throws on an empty array', () => {
     const random = new SimulationRandom(9n)
     expect(random.shuffle([1, 2, 3, 4, 5]).sort()).toEqual([1, 2, 3, 4, 5])
     expect(() => random.pick([])).toThrow(RangeError)

@@ -11,7 +11,7 @@ const result = (bug: string, seeds: number | null): SearchResult => {
 }
 
 describe('the table of seeded bugs', () => {
-  it('every seeded bug has a unique name, a description and a hazard', () => {
+  it('every bug that the simulator can inject has a unique name, a description and a reference to a documented hazard', () => {
     expect(new Set(bugNames()).size).toBe(bugNames().length)
     for (const [name, { description, hazard }] of Object.entries(BUGS)) {
       expect(name).toMatch(/^[a-z0-9]+(-[a-z0-9]+)*$/)
@@ -20,7 +20,7 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it('BUGS includes the bugs of every file, with no name collisions', async () => {
+  it("the simulator's registry of injectable bugs includes the bugs from every file in the bugs folder, with no duplicate names", async () => {
     const folder = new URL('../../../../src/testing/bugs/', import.meta.url)
     const files = readdirSync(folder).filter((file) => file.endsWith('.ts'))
     const modules: object[] = await Promise.all(files.map((file) => import(fileURLToPath(new URL(file, folder)))))
@@ -28,7 +28,7 @@ describe('the table of seeded bugs', () => {
     expect(tables.flatMap(([, table]) => Object.keys(table)).sort()).toEqual(bugNames().toSorted())
   })
 
-  it('markdownTable has a row for each bug, including one that was not found', () => {
+  it('the Markdown report of the search for injected bugs has a row for every bug, including a bug that the simulator did not find', () => {
     const table = markdownTable(
       rowsOf(
         bugNames(),
@@ -40,7 +40,7 @@ describe('the table of seeded bugs', () => {
     expect(table).toContain(`Found ${bugNames().length - 1} of ${bugNames().length} bugs.`)
   })
 
-  it('seeded-bugs.md lists exactly the bugs in BUGS, with the same descriptions and hazards', () => {
+  it('the docs page seeded-bugs.md lists exactly the bugs that the simulator can inject, with the same descriptions and hazard ids as the code', () => {
     const page = readFileSync(
       fileURLToPath(new URL('../../../../docs/internals/seeded-bugs.md', import.meta.url)),
       'utf8',
@@ -52,7 +52,7 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it("a seeded bug's table row shows the median and worst number of seeds needed to find it, and the checks that caught it", () => {
+  it('the report on an injected bug shows the median and maximum number of simulator seeds needed to find it, and the checks that caught it', () => {
     const [bug = ''] = bugNames()
     const results = [result(bug, 9), { ...result(bug, 1), check: 'step' as const }, result(bug, 4)]
     const [row] = rowsOf([bug], results)
@@ -61,7 +61,7 @@ describe('the table of seeded bugs', () => {
     expect(markdownTable(row === undefined ? [] : [row], 'Here.')).toContain('| 4 | 9 | liveness, step |')
   })
 
-  it('a bug counts as found only if every repeated search found it', () => {
+  it('the report on injected bugs counts a bug as found only if the simulator found it in every repetition of the search', () => {
     const [one = '', other = ''] = bugNames()
     const rows = rowsOf([one, other], [result(one, 3), result(one, null), result(other, 7)])
     expect(rows.map(({ isFound }) => isFound)).toEqual([false, true])
@@ -69,7 +69,7 @@ describe('the table of seeded bugs', () => {
     expect(markdownTable(rows, 'Here.')).toContain('| not found | not found |')
   })
 
-  it('withTable replaces only the text between the markers, and returns null without them', () => {
+  it('updating the table of injected bugs in a docs page replaces only the text between the marker comments, and returns null if a marker is missing', () => {
     const page = 'before\n<!-- begin: npm run bugs -->\nold\n<!-- end: npm run bugs -->\nafter\n'
     expect(withTable(page, 'new')).toBe(page.replace('old', 'new'))
     expect(withTable('before\n<!-- end: npm run bugs -->\n', 'new')).toBeNull()

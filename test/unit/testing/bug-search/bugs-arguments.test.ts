@@ -4,7 +4,7 @@ import { bugNames } from '../../../../src/testing/bugs/index.js'
 import { UsageError } from '../../../tools/src/base/command-line.js'
 
 describe('parseBugsArguments', () => {
-  it('parseBugsArguments defaults to all bugs, seed 1, one repeat and at most 2000 seeds', () => {
+  it('npm run bugs, the search for injected bugs, defaults to all bugs, first seed 1, one repetition and at most 2000 seeds', () => {
     const all = { bugs: bugNames(), firstSeed: 1n, maxSeeds: 2000, repeats: 1, markdownFile: undefined }
     expect(parseBugsArguments([])).toEqual({ ...all, wantsHelp: false })
     expect(parseBugsArguments(['--bug', 'commit-old-term', '--bug', 'truncate-always', '--seed', '9'])).toMatchObject({
@@ -28,7 +28,7 @@ describe('parseBugsArguments', () => {
     [['--bug', 'commit-old-term', '--markdown', 'f'], /table of all bugs/],
     [['--speed', '9'], /--speed/],
     [['everything'], /everything/],
-  ])('parseBugsArguments rejects %j with an explanation', (argv, message) => {
+  ])('npm run bugs, the search for injected bugs, rejects the arguments %j with an explanation', (argv, message) => {
     expect(() => parseBugsArguments(argv)).toThrow(UsageError)
     expect(() => parseBugsArguments(argv)).toThrow(message)
   })

@@ -41,7 +41,7 @@ const orders = { first: () => 0, last: (open: number) => open - 1, middle: (open
 
 describe('SearchPlan', () => {
   it.each(Object.keys(orders))(
-    "SearchPlan reports each bug's lowest failing seed, whichever thread finishes first: %s",
+    'the parallel search for injected bugs reports the lowest seed that exposes each bug, whichever thread finishes first: %s',
     (order) => {
       const pick = orders[order as keyof typeof orders]
       for (let threads = 1; threads <= 4; threads++) {
@@ -56,18 +56,18 @@ describe('SearchPlan', () => {
     },
   )
 
-  it("with one thread, SearchPlan runs no seed after a bug's first violation", () => {
+  it('with one thread, the search for injected bugs runs no more seeds for a bug once a seed has exposed it', () => {
     expect(run({ 0: [3], 1: [0], 2: [] }, { maxSeeds: 7, threads: 1, pick: orders.first }).taskCount).toBe(4 + 1 + 7)
   })
 
-  it('SearchPlan gives an idle thread the next seed of a bug search that another thread is still running', () => {
+  it('the parallel search for injected bugs gives an idle thread the next seed for a bug that another thread is already working on', () => {
     const plan = new SearchPlan([{ bug: 'slow', firstSeed: 5n }], 10, () => {})
     const [one, other] = [plan.take(0), plan.take(1)]
     expect([one?.attempt, other?.attempt]).toEqual([0, 1])
     expect(plan.seedOf(other ?? { search: 0, attempt: 0 })).toBe(6n)
   })
 
-  it('SearchPlan waits for all earlier seeds before it reports a violation as the first', () => {
+  it('the parallel search for injected bugs waits for all lower seeds to finish before it reports a seed as the first to expose a bug', () => {
     const results: SearchResult[] = []
     const plan = new SearchPlan([{ bug: 'one', firstSeed: 1n }], 10, (result) => results.push(result))
     const [early, late] = [plan.take(0) as SearchTask, plan.take(1) as SearchTask]
