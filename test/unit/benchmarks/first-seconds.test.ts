@@ -21,7 +21,7 @@ function firstLoad(length: number): FirstLoad {
 describe('warm-up load of a fresh cluster', () => {
   const [steps, totals] = firstLoadTables([firstLoad(BENCHMARKS.cost.defaults.warmUpSeconds)])
 
-  it("firstLoadTables has the rows that the README's figures come from", () => {
+  it("the benchmark of a freshly started cluster reports proposals per second for each time span that the README's figures come from", () => {
     const rates = steps?.rows.map((row) => [row[0], row[1], row[steps.columns.indexOf('proposals/s')]])
     expect(rates).toEqual([
       ['wal', '0 to 5', 300],
@@ -32,7 +32,7 @@ describe('warm-up load of a fresh cluster', () => {
     ])
   })
 
-  it('firstLoadTables sums proposals and CPU time over the first 3, 10 and 30 seconds', () => {
+  it('the benchmark of a freshly started cluster totals proposals and CPU time over the first 3, 10 and 30 seconds', () => {
     expect(totals?.rows).toEqual([
       ['wal', 3, 300, 3, 10_000, 0.1],
       ['wal', 10, 6_500, 10, 1e7 / 6_500, 0.65],
@@ -40,14 +40,14 @@ describe('warm-up load of a fresh cluster', () => {
     ])
   })
 
-  it('earlySpeed measures throughput from 3 to 5 s and ignores the first 3 s', () => {
+  it('the warm-up benchmark compares the speed from 3 to 5 s after startup with the speed when warm, ignoring the first 3 s', () => {
     expect(earlySpeed(firstLoad(30))).toEqual({
       ratio: 0.6,
       why: 'from 3 to 5 s a proposal takes 1,667 µs of processor time, and 1,000 µs when warm',
     })
   })
 
-  it('firstLoadTables omits time spans that a shorter run did not reach', () => {
+  it('the benchmark tables for a freshly started cluster omit time spans that lie beyond the end of a short run', () => {
     const labels = (length: number) => firstLoadTables([firstLoad(length)]).map(({ rows }) => rows.map((row) => row[1]))
     expect(labels(7)).toEqual([['0 to 5', '5 to 7'], [3]])
     expect(labels(0)).toEqual([[], []])

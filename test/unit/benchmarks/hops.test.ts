@@ -12,7 +12,7 @@ const moments = (...lines: string[]): IoEvent[] =>
 const slower = moments('received 20 300', 'writing 21 300', 'written 500 300', 'sent 501 60')
 const faster = moments('received 5 40', 'received 30 300', 'writing 60 300', 'written 100 300', 'sent 150 60')
 
-it('hopsOf traces a command through the follower that responds first, and skips heartbeats', () => {
+it('the write latency breakdown traces a write through the follower that responds first, and ignores heartbeat messages', () => {
   const leader = moments('call 0', 'sent 2 40', 'sent 10 300', 'received 90 40', 'received 210 60', 'answer 280')
   expect(hopsOf(leader, [slower, faster], 256)).toEqual([[10, 20, 30, 40, 50, 60, 70]])
 })

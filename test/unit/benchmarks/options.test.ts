@@ -20,7 +20,7 @@ describe('benchmark command line', () => {
     })
   })
 
-  it('parseCommandLine selects the short set of targets by default, and the long set with --long', () => {
+  it('the benchmark command line selects the short set of performance checks by default, and the long set with --long', () => {
     const options = {
       idleSeconds: 20,
       only: [],
@@ -34,7 +34,7 @@ describe('benchmark command line', () => {
     expect(parseCommandLine(['--strict'])).toEqual({ benchmark: 'targets', options: strict })
   })
 
-  it('--only selects the targets of the named benchmarks, and rejects a benchmark without targets', () => {
+  it('the --only flag limits the performance checks to the named benchmarks, and rejects a benchmark that has no performance target', () => {
     const parts = (long: boolean, ...only: readonly string[]) =>
       chosen({ long, only }).map(({ benchmark }) => benchmark)
     expect(parts(false, 'soak', 'core')).toEqual(['core', 'soak'])
@@ -65,7 +65,7 @@ describe('benchmark command line', () => {
     expect(parseCommandLine(['core', '--directory', '/d']).options).toMatchObject({ json: '/d/core.json' })
   })
 
-  it('the catch-up benchmark takes one value per option, and rejects a list for --proposers', () => {
+  it('the command line of the follower catch-up benchmark takes one value per option, and rejects a list for --proposers', () => {
     const given = [
       '--store',
       'memory',

@@ -16,7 +16,7 @@ const nodes = [
 ]
 
 describe('CPU profiles', () => {
-  it('profileTables attributes Node built-ins to the calling component, and excludes idle and profiler time', () => {
+  it('the CPU profile report attributes time in Node built-ins to the calling component, and excludes idle and profiler time', () => {
     const [parts, functions] = profileTables({ nodes, samples: [2, 4, 5, 7, 8], timeDeltas: [10, 50, 999, 999, 40] })
     expect(parts?.rows).toEqual([
       ['transports/tcp', 60],
@@ -34,7 +34,7 @@ describe('CPU profiles', () => {
     const shares = 'messages between nodes 60 %, garbage collection 40 %'
     expect(said).toBe(`the leader's thread is busy 25 % of the time, of which ${shares}`)
   })
-  it('profileSummary separates snapshot writes from log writes, and names what the thread waits for if known', () => {
+  it('the CPU profile summary separates snapshot writes from log writes, and names what the idle thread waits for, if known', () => {
     const own = (id: number, file: string) => ({ id, callFrame: frame('write', `file:///x/dist/stores/${file}.js`) })
     const writers = [own(1, 'files/write-behind'), own(2, 'files/snapshot-sink'), own(3, 'wal/segment')]
     const idle = { id: 4, callFrame: frame('(idle)') }

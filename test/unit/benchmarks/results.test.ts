@@ -56,11 +56,11 @@ describe('benchmark statistics', () => {
     expect(medianRatio([1], [])).toBeNaN()
   })
 
-  it('orderForRound changes the measurement order in each round', () => {
+  it('the benchmark measures its variants in a different order from one round to the next', () => {
     expect([1, 2, 3].map((round) => orderForRound(['a', 'b'], round).join(''))).toEqual(['ab', 'ba', 'ab'])
   })
 
-  it('the Loads table has one row per benchmark variant, in the order in which the variants were first measured', () => {
+  it('a benchmark results table has one row per variant, in the order in which the variants were first measured', () => {
     const loads = new Loads('Title', ['store', 'callers'])
     const taken = [
       { cells: ['b', 1], rates: load(5) },
@@ -77,7 +77,7 @@ describe('benchmark statistics', () => {
     expect(loads.of('c', 1)).toEqual([])
   })
 
-  it('soakFigures reports only the figures that the run was long enough to measure', () => {
+  it('the soak benchmark reports heap growth and CPU cost growth only if the run was long enough to measure them', () => {
     const look = (entries: number, cpuUs: number, heapBytes: number) => ({ entries, cpuUs, heapBytes })
     const looks = [look(0.05e6, 99, 1), look(0.3e6, 10, 1), look(1.1e6, 10, 100), look(2.7e6, 11, 105)]
     expect(soakFigures(looks.slice(0, 3))).toEqual({})
@@ -86,7 +86,7 @@ describe('benchmark statistics', () => {
     expect(all).toEqual({ 'heap-after-soak-in-that-after-1M': 1.1, 'cost-at-3M-entries-in-that-at-0.1M': 1.1 })
   })
 
-  it('libraryTarget looks up a target by a name that has no spaces and includes the unit', () => {
+  it("libraryTarget returns a benchmark's hard limit and goal, given the name of the performance target", () => {
     expect(libraryTarget('core-alone-µs-a-proposal')).toEqual({
       name: 'core-alone-µs-a-proposal',
       floor: 7.5,
@@ -97,7 +97,7 @@ describe('benchmark statistics', () => {
 })
 
 describe('benchmark reports', () => {
-  it('cellText shows three significant digits, and a dash for a missing value', () => {
+  it('a cell in a benchmark table rounds a number to three significant digits, and shows a dash for a missing value', () => {
     expect([1234.5, 99.96, 0.012345, 3, 'text', Number.NaN, null as never].map(cellText)).toEqual([
       '1,235',
       '100',
@@ -109,7 +109,7 @@ describe('benchmark reports', () => {
     ])
   })
 
-  it('markdown renders a report as its conditions followed by a Markdown table', () => {
+  it('a benchmark report in Markdown starts with the machine, Node version, commit and date, followed by the results table', () => {
     expect(markdown(report).split('\n')).toEqual([
       '2 × cpu; Node v20; commit abc; 2026-01-02; others took 50 % of the processors at the beginning  ',
       'a note  ',
@@ -124,7 +124,7 @@ describe('benchmark reports', () => {
     ])
   })
 
-  it('chartOf draws one line per series that has numeric values', () => {
+  it('a benchmark chart draws one line per data series, and omits series without numeric values', () => {
     const svg = chartOf(table) ?? ''
     expect(svg.match(/<polyline/g)).toHaveLength(1)
     expect(svg.match(/<circle/g)).toHaveLength(2)
@@ -135,7 +135,7 @@ describe('benchmark reports', () => {
     expect(chartOf({ ...table, rows: table.rows.slice(0, 1) })).toBeNull()
   })
 
-  it("replaceResults inserts a report and its chart link between the page's markers, idempotently", () => {
+  it('inserting a benchmark report and its chart link into the docs page replaces the text between the marker comments, and is idempotent', () => {
     const charts = new Map<string, string>()
     const text = reportLines(report, 'benchmarks', charts).join('\n')
     expect([...charts.keys()]).toEqual(['benchmarks/propose.svg'])
@@ -148,7 +148,7 @@ describe('benchmark reports', () => {
     expect(() => replaceResults('nothing', text)).toThrow(/the page has no/)
   })
 
-  it('targetLines lists targets in a separate table, with the reason for a missed goal', () => {
+  it('the benchmark docs page lists performance targets in a separate table, with the reason for each missed goal', () => {
     const target = { name: 'rate', figure: 5, floor: 4, goal: 6, verdict: 'FLOOR' as const, reason: 'a busy disk' }
     const [, ...lines] = targetLines([{ ...report, targets: [target] }, report])
     const rows = lines.filter((line) => line.startsWith('| FLOOR'))

@@ -6,7 +6,7 @@ function reached(firstLine: number, loaded: number, opened: number, answered: nu
   return { firstLine, loaded, opened, answered, cpuMs: answered / 10, leader: 'a' }
 }
 
-it('startTable reports the duration of each startup phase for the slowest process', () => {
+it('the startup benchmark reports how long each startup phase took in the slowest process', () => {
   const processes = [
     reached(1_090, 1_400, 1_410, 1_500),
     reached(1_040, 1_240, 1_300, 1_700),
@@ -26,7 +26,7 @@ it('startTable reports the duration of each startup phase for the slowest proces
   })
 })
 
-it('startTable reports the median, shortest and longest round', () => {
+it('the startup benchmark reports the median, shortest and longest startup time across its rounds', () => {
   const rounds = [900, 100, 200].map((answered) => ({ spawned: 0, processes: [reached(10, 30, 60, answered)] }))
   expect(startTable(new Map([['one', rounds]])).rows).toEqual([['one', 200, 100, 900, 10, 20, 30, 140, 20]])
 })

@@ -23,11 +23,14 @@ describe('benchmark targets', () => {
     { target: stall, figure: 20.1, verdict: 'MISS' },
     { target: stall, figure: Number.NaN, verdict: 'MISS' },
     { target: rate, figure: Number.NaN, verdict: 'MISS' },
-  ])('the verdict is $verdict for a value of $figure against $target.name', ({ target, figure, verdict }) => {
-    expect(verdictOf(target, figure)).toBe(verdict)
-  })
+  ])(
+    'a benchmark gets the verdict $verdict when it measures $figure for the performance target $target.name',
+    ({ target, figure, verdict }) => {
+      expect(verdictOf(target, figure)).toBe(verdict)
+    },
+  )
 
-  it('targetLine prints verdict, name, value, floor and goal on one line', () => {
+  it('a benchmark result is printed on one line: verdict, target name, measured value, hard limit and goal', () => {
     expect(targetLine(evaluateTarget(rate, 412.345))).toBe('GOAL rate-MB/s 412 150 300')
     expect(targetLine(evaluateTarget(stall, 12.3456))).toBe('FLOOR stall-ms 12.3 20 10')
     expect(targetLine(evaluateTarget(stall, 1234.5))).toBe('MISS stall-ms 1230 20 10')
@@ -44,7 +47,7 @@ describe('benchmark targets', () => {
     expect(targetLine(evaluateTarget(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
   })
 
-  it('a missed benchmark goal cites its known cause only if the result meets the hard limit and is near the known value', () => {
+  it('a missed benchmark goal is attributed to its documented cause only if the result is within the hard limit and close to the documented result', () => {
     const explained: Target = { ...stall, known: { at: 15, why: 'a shared disk' } }
     const reasonAt = (figure: number) => evaluateTarget(explained, figure, 'a busy thread').reason
     const both = 'a shared disk; a busy thread'
@@ -63,7 +66,7 @@ describe('benchmark targets', () => {
     )
   })
 
-  it('a missed target gives a non-zero exit code only in strict mode, because the machine may be slow', () => {
+  it('a missed benchmark target gives a non-zero exit code only with --strict, because the machine may be slow', () => {
     const [missed, floor] = [evaluateTarget(stall, 21), evaluateTarget(stall, 20)]
     expect([exitCodeOf([floor, missed], false), exitCodeOf([floor, missed], true), exitCodeOf([floor], true)]).toEqual([
       0, 1, 0,

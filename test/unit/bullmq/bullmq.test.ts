@@ -55,7 +55,7 @@ describe('BullMQ jobs', () => {
     expect(new Set([a, b, c].map(({ state }) => state.parts.bullmq.digest)).size).toBe(1)
   })
 
-  it('a job costs two log entries, regardless of its duration and the number of idle workers', async () => {
+  it('a BullMQ job writes exactly two Raft log entries, regardless of its duration and the number of idle workers', async () => {
     for (const process of [a, b, c]) {
       for (const concurrency of [1, 10])
         work(process, () => sleep(600), { concurrency, lockDuration: 400, stalledInterval: 300, drainDelay: 1 })
@@ -70,7 +70,7 @@ describe('BullMQ jobs', () => {
     expect(types).toEqual(Array.from({ length: 7 }, () => ['add', 'finish']).flat())
   })
 
-  it('a delayed job costs three log entries and starts on time', async () => {
+  it('a delayed BullMQ job writes exactly three Raft log entries and starts on time', async () => {
     const began: number[] = []
     for (const process of [a, b, c]) work(process, async () => void began.push(Date.now()))
     await sim.run(1_000)
@@ -128,7 +128,7 @@ describe('BullMQ jobs', () => {
     expect(await sim.settled(queue.getFailed())).toMatchObject([{ failedReason: 'no', stacktrace: { length: 2 } }])
   })
 
-  it('a job fails if its result or error is too large for a command', async () => {
+  it('a BullMQ job fails if its result or error is too large to fit in a Raft log entry', async () => {
     const large = 'x'.repeat(2 ** 21)
     work(b, async ({ data }) => (data === 'result' ? large : Promise.reject(new Error(large))))
     const jobs = [await add('result'), await add('error')]
@@ -138,7 +138,7 @@ describe('BullMQ jobs', () => {
     await expect(add(large)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
   })
 
-  it('addBulk splits many jobs over several log entries, and drain removes them all', async () => {
+  it("BullMQ's addBulk splits a large batch of jobs over several Raft log entries, and queue.drain() removes all of the jobs", async () => {
     const jobs = await sim.settled(
       queue.addBulk(Array.from({ length: 1_200 }, () => ({ name: 'n', data: 'x'.repeat(900) }))),
     )
@@ -193,7 +193,7 @@ describe('BullMQ jobs', () => {
     expect(dates.map((at) => at - dates[0]!)).toEqual([0, 1_000, 2_000, 3_000])
   })
 
-  it('a manually promoted scheduler job keeps running when the scheduler is upserted again', async () => {
+  it("a BullMQ scheduler's job that was started early with promote() keeps running when the scheduler is upserted again", async () => {
     const upsert = () => queue.upsertJobScheduler('report', { pattern: '0 0 1 1 *' })
     work(b, async () => (await sleep(500), 'ran'))
     const early = await sim.settled(upsert())
@@ -226,7 +226,7 @@ describe('BullMQ jobs', () => {
 })
 
 describe('versions', () => {
-  it('the state version is raised only when BullMQ is used, and a worker waits until all members support version 3', async () => {
+  it('the state machine version is raised only once BullMQ is used, and a BullMQ worker waits until all members support version 3', async () => {
     factoryOf(a)
     await sim.run(2_000)
     expect([a.state.wantedVersion, a.state.parts.bullmq.digest]).toEqual([1, ''])
@@ -257,7 +257,7 @@ describe('versions', () => {
     expect(SUPPORTED_BULLMQ_VERSION).toBe(devDependencies.bullmq)
   })
 
-  it('bullmqBackend rejects options, which belong on a Queue or Worker', () => {
+  it('bullmqBackend throws if given an options argument, because options must be passed to the BullMQ Queue or Worker', () => {
     expect(() => Reflect.apply(bullmqBackend, null, [a.cluster, { prefix: 'app' }])).toThrow('takes no options')
     expect([a.cluster].map(bullmqBackend)).toHaveLength(1)
   })

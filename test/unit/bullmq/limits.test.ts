@@ -34,7 +34,7 @@ function take(): void {
 }
 
 describe('full queues', () => {
-  it('full queues reject every command that would grow them, and add no part of a flow', () => {
+  it('at the BullMQ storage limit, every command that would store more data is rejected, and a multi-job add stores none of its jobs', () => {
     replica.add({ id: 'a' })
     fill()
     const digest = replica.state.digest()
@@ -50,7 +50,7 @@ describe('full queues', () => {
     expect(replica.ask({ type: 'data', id: 'a', value: '22' })).toBe(1)
   })
 
-  it('full queues drop the error of a retried job, but still let a child job complete', () => {
+  it("at the BullMQ storage limit, a retried job's error message is not stored, but a child job can still complete", () => {
     replica.add({ id: 'p', hasChildren: true })
     replica.add({ id: 'c', parent: { queue: 'q', id: 'p', onFailure: 'waits' } })
     fill()
@@ -65,7 +65,7 @@ describe('full queues', () => {
     })
   })
 
-  it("a child's result is rejected once the queues reach twice their size limit", () => {
+  it("a BullMQ child job's result is rejected once the stored queue data reaches twice the normal size limit", () => {
     replica.add({ id: 'p', hasChildren: true })
     let answer: unknown = 0
     for (let child = 0; answer === 0; child++) {
@@ -98,7 +98,7 @@ describe('count limits', () => {
     expect(more()).toEqual([['1'], 1, 0])
   })
 
-  it('new schedulers and clients are rejected at their limits', () => {
+  it('a new BullMQ job scheduler or client is rejected once the maximum number of schedulers or clients is reached', () => {
     for (let at = 0; at < BULL_LIMITS.schedulers; at++) replica.ask({ ...SCHEDULE, id: `s${at}`, everyMs: 5 })
     expect(replica.ask({ ...SCHEDULE, id: 'more', everyMs: 5 })).toEqual({ refused: 'schedulers' })
     expect(replica.ask({ ...SCHEDULE, id: 's9999', everyMs: 6 })).toHaveLength(2)
@@ -106,7 +106,7 @@ describe('count limits', () => {
     expect([0, 1e6].map((client) => replica.ask({ ...OPEN_CLIENT, client }))).toEqual([1, { refused: 'clients' }])
   })
 
-  it('one log entry promotes or obliterates only a bounded number of jobs', () => {
+  it('applying one Raft log entry promotes only a bounded number of delayed BullMQ jobs, and obliterate likewise deletes jobs in batches', () => {
     replica.ask({ type: 'add', jobs: Array.from({ length: BULL_LIMITS.atOnce + 1 }, () => jobOf({ delay: 1 })) })
     replica.ask({ type: 'pause', isPaused: true })
     replica.now += 1
@@ -117,7 +117,7 @@ describe('count limits', () => {
 })
 
 describe('eviction', () => {
-  it('the oldest finished jobs are evicted, from the state (completed or failed) that uses more space', () => {
+  it('when finished BullMQ jobs exceed their size limit, the oldest are evicted from the completed or failed set, whichever is larger', () => {
     for (let at = 1; at <= 70; at++) {
       replica.add()
       take()
@@ -145,7 +145,7 @@ describe('eviction', () => {
     expect(log('x'.repeat(BULL_LIMITS.logSize - 20))).toBe(2)
   })
 
-  it('the oldest events are evicted at the per-queue limit and at the global limit', () => {
+  it("the oldest BullMQ events are evicted when a queue's event count or the total size of all events exceeds its limit", () => {
     replica.ask({ type: 'meta', set: [['opts.maxLenEvents', '200']], unset: [] })
     for (let at = 0; at < 300; at++) replica.ask({ type: 'publish', fields: [['at', String(at)]] })
     expect(replica.store.events.after('q', 0, 1)[0]?.fields).toEqual(['at', '100'])
@@ -154,14 +154,14 @@ describe('eviction', () => {
   })
 })
 
-it('queue metadata is limited to metaSize, and a queue at that limit can still be paused', () => {
+it('BullMQ queue metadata above the size limit is rejected, but a queue at that limit can still be paused', () => {
   const set = (size: number) => replica.ask({ type: 'meta', set: [['', 'x'.repeat(size - 8)]], unset: [] })
   expect([set(BULL_LIMITS.metaSize + 1), set(BULL_LIMITS.metaSize)]).toEqual([{ refused: 'metaSize' }, 1])
   replica.ask({ type: 'pause', isPaused: true })
   expect(replica.store.tables.get('q')?.isPaused).toBe(true)
 })
 
-it('remove handles a flow that is nested deeper than the call stack allows', () => {
+it('removing a BullMQ job with its descendants does not overflow the call stack, even if they are nested 15,000 deep', () => {
   const parentOf = (at: number) =>
     at === 0 ? undefined : ({ queue: 'q', id: `j${at - 1}`, onFailure: 'waits' } as const)
   const jobs = Array.from({ length: 15_000 }, (_, at) =>
@@ -194,7 +194,7 @@ describe('command validation', () => {
     expect(propose(replica.state, asked)).toThrow('is not a command of the cluster')
   })
 
-  it('a BullMQ command is rejected below state version 3', () => {
+  it('a BullMQ command is rejected while the state machine version is below 3', () => {
     const [older, pause] = [new ClusterState(), { type: 'pause', isPaused: true }]
     older.apply(['tick'], { index: 1, term: 1, timestamp: 1, version: 2 })
     expect(propose(older, pause)).toThrow('is not a command of the cluster')

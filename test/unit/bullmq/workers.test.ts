@@ -9,7 +9,7 @@ useCluster()
 describe('jobs of a BullMQ worker', () => {
   beforeEach(() => produceIn(a))
 
-  it("a killed worker's job stalls and moves to another worker, and fails on the second stall", async () => {
+  it('a BullMQ job moves to another worker when its worker is killed, and fails as stalled when the second worker is killed too', async () => {
     work(b, never)
     const job = await add(1)
     await sim.run(500)
@@ -25,7 +25,7 @@ describe('jobs of a BullMQ worker', () => {
     expect((await jobOf(job)).failedReason).toBe('job stalled more than allowable limit')
   })
 
-  it('active jobs stall once when all processes are killed together', async () => {
+  it('when all processes are killed together, each active BullMQ job counts as stalled exactly once and reruns after the restart', async () => {
     for (const process of [a, b, c]) work(process, never, { concurrency: 3 })
     await sim.run(1_000)
     const jobs = [await add(1), await add(2), await add(3)]
@@ -39,18 +39,21 @@ describe('jobs of a BullMQ worker', () => {
       expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
   })
 
-  it.each([0, 1])('a job dispatched to an already dead worker still runs, with maxStalledCount %i', async (allowed) => {
-    const [dead, other] = sim.followers as [Process, Process]
-    produceIn(sim.leader)
-    work(dead, never, { maxStalledCount: allowed })
-    await sim.run(500)
-    work(other, async () => 'ran', { maxStalledCount: allowed })
-    await sim.run(500)
-    await sim.kill(dead)
-    const job = await add(1)
-    await sim.run(4_000)
-    expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
-  })
+  it.each([0, 1])(
+    'a BullMQ job dispatched to a worker that is already dead runs on another worker, with maxStalledCount %i',
+    async (allowed) => {
+      const [dead, other] = sim.followers as [Process, Process]
+      produceIn(sim.leader)
+      work(dead, never, { maxStalledCount: allowed })
+      await sim.run(500)
+      work(other, async () => 'ran', { maxStalledCount: allowed })
+      await sim.run(500)
+      await sim.kill(dead)
+      const job = await add(1)
+      await sim.run(4_000)
+      expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
+    },
+  )
 
   it("a partitioned worker's job runs elsewhere, its late result is ignored, and the worker resumes after healing", async () => {
     const [cut, other] = sim.followers as [Process, Process]
@@ -81,7 +84,7 @@ describe('jobs of a BullMQ worker', () => {
     expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1 })
   })
 
-  it('on cluster.close() an active job either finishes or moves to another worker without counting as stalled', async () => {
+  it('on cluster.close(), an active BullMQ job either finishes or moves to another worker without counting as stalled', async () => {
     const closing = work(b, async ({ data }) => (await sleep(data), 'b'), { concurrency: 3 })
     const jobs = [await add(2_000), await add(60_000)]
     await sim.run(300)
@@ -100,7 +103,7 @@ describe('jobs of a BullMQ worker', () => {
     expect(errors).toEqual([])
   })
 
-  it("jobs beyond a worker's reduced concurrency return to the queue without counting as an attempt", async () => {
+  it("after a BullMQ worker's concurrency is lowered, surplus jobs dispatched to it return to the queue without using up an attempt", async () => {
     const worker = work(b, never, { concurrency: 3 })
     await sim.run(1_000)
     worker.concurrency = 1
@@ -109,7 +112,7 @@ describe('jobs of a BullMQ worker', () => {
     expect(await sim.settled(queue.getWaiting())).toMatchObject([2, 3].map((data) => ({ data, attemptsStarted: 0 })))
   })
 
-  it('a job stays waiting if the only worker paused after its previous job', async () => {
+  it('a new BullMQ job stays in the waiting state if the only worker was paused right after completing a job', async () => {
     const worker = work(a, async () => {})
     await sim.run(1_000)
     const added = new Promise((resolve) =>
@@ -120,7 +123,7 @@ describe('jobs of a BullMQ worker', () => {
     expect(await sim.settled(job.getState())).toBe('waiting')
   })
 
-  it('a job can leave the active state even if given values that a command cannot encode', async () => {
+  it('an active BullMQ job can be retried even with unencodable input, such as a lone surrogate in its stack trace or a fractional timestamp', async () => {
     await add(1)
     const worker = work(b, null)
     const job = await sim.settled(worker.getNextJob('mine'))
@@ -159,7 +162,7 @@ describe('closing a busy worker without a majority', () => {
     return { cut, job, closed: worker.close() }
   }
 
-  it('close() of a busy, partitioned worker resolves once enough time has passed for the cluster to declare it dead', async () => {
+  it('closing a busy BullMQ worker during a network partition resolves once the cluster has had time to declare the worker dead', async () => {
     const { closed } = await closeAlone()
     await expect(sim.settled(closed, 6_000)).resolves.toBeUndefined()
     expect(errors).toEqual([])

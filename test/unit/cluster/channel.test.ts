@@ -84,7 +84,7 @@ describe('channels', () => {
     expect(heard).toEqual([fromA(1)])
   })
 
-  it('a channel sends nothing while idle, batches the messages of one event loop turn, and goes quiet once they are acked', async () => {
+  it('a pub/sub channel batches the messages of one event loop turn, and causes no network traffic while idle', async () => {
     const { stage: sim, news } = await three()
     await sim.run(1_000)
     expect(batchesTo(sim, 'b')).toEqual([])
@@ -109,7 +109,7 @@ describe('channels', () => {
     [[undefined], /can't carry undefined/],
     [[1, { to: 2 }], /to is 2/],
     [[1, { too: 'b' }], /too/],
-  ])('send rejects the arguments %j', async (values, why) => {
+  ])('channel.send throws an explanatory error for the invalid arguments %j', async (values, why) => {
     const { news } = await three()
     expect(() => news.send(...(values as [number]))).toThrow(why)
   })
@@ -158,7 +158,7 @@ describe('lost messages', () => {
     expect(other).toStrictEqual([{ from: 'a', missed: 1 }])
   })
 
-  it('the missed count is exact when batches are lost, duplicated and reordered', async () => {
+  it('a channel listener is told exactly how many messages it missed, even if the network drops, duplicates and reorders packets', async () => {
     const { stage: sim, a, b } = await three()
     let round = 0
     const delays = fc.array(fc.array(fc.nat(300), { maxLength: 2 }), { minLength: 1, maxLength: 30 })
@@ -201,7 +201,7 @@ describe('lost messages', () => {
     expect(heard).toEqual([fromA(1), fromA(2)])
   })
 
-  it('a restarted process is notified of exactly the messages that it missed while down', async () => {
+  it('a channel listener in a restarted process is told exactly how many messages it missed while the process was down', async () => {
     const { stage: sim, b, news } = await three()
     news.send(1)
     await sim.run(300)
@@ -215,7 +215,7 @@ describe('lost messages', () => {
 })
 
 describe('flow control per peer', () => {
-  it('a peer that never acks gets one flow-control window of messages, then only probes, and does not block other peers', async () => {
+  it('a channel sends only empty probes to a peer that has not acknowledged a full flow-control window, and keeps delivering to other peers', async () => {
     const { stage: sim, a, b, c, news } = await three()
     const [atB, atC] = [receivedBy(b), receivedBy(c)]
     sim.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
@@ -264,7 +264,7 @@ describe('flow control per peer', () => {
     expect(heard).toEqual([fromA('new', 1)])
   })
 
-  it('a peer on an older release receives no channel messages until it is upgraded', async () => {
+  it('a peer running an older release without channel support is sent no channel messages until it is upgraded', async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     news.send(1)
@@ -282,7 +282,7 @@ describe('flow control per peer', () => {
 })
 
 describe('channel listeners', () => {
-  it('a slow listener loses the oldest messages, gets a missed count per sender, and does not block others', async () => {
+  it('a slow channel listener loses the oldest messages, is told how many it missed per sender, and does not block other listeners', async () => {
     const { stage: sim, a, c, news } = await three()
     const [slow, quick] = [news.listen(), receivedBy(a)]
     c.cluster.channel('news').send('of c')

@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => sim.stop())
 
 describe('close', () => {
-  it('close warns and names the affected voters if it makes the cluster lose quorum', async () => {
+  it('cluster.close() logs a warning that names the voters to restart if closing this process costs the cluster its quorum', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.close('b')
     expect(sim.warnings).toEqual([])
@@ -22,7 +22,7 @@ describe('close', () => {
   })
 
   it.each(['an earlier write', 'the bye command'])(
-    'a closing voter is promptly replaced by a spare non-voter even if %s was lost in transit',
+    'a voter that is shutting down is promptly replaced by a spare non-voter, even if the network lost %s',
     async (lost) => {
       await sim.bootstrap(['a', 'b', 'c'])
       await sim.add('spare')
@@ -41,7 +41,7 @@ describe('close', () => {
     },
   )
 
-  it('close deregisters the process from the cluster even if its registration is still unacknowledged', async () => {
+  it("cluster.close() deregisters the process even if the leader has not yet acknowledged the process's registration", async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const opens = vi.spyOn(RaftNode.prototype, 'openSession')
     opens.mockImplementationOnce(async function (this: RaftNode, options) {
@@ -72,7 +72,7 @@ describe('close', () => {
     expect(sim.voters).toEqual(['a'])
   })
 
-  it('close on a follower warns about quorum loss even before it has noticed that a voter was killed', async () => {
+  it('cluster.close() on a follower warns about quorum loss even if another voter was killed only a moment earlier', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [killed = '', closed = ''] = sim.followers
     await sim.kill(killed)
@@ -97,7 +97,7 @@ describe('close', () => {
     await expect(sim.close('c', { leave: true })).rejects.toThrow("'c' can't leave: it is the last voter")
   })
 
-  it('close({ leave: true }) is rejected and closes nothing if the remaining voters would have no quorum', async () => {
+  it('cluster.close({ leave: true }) is rejected, and the process keeps running, if the remaining voters would have no quorum', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.close('b')
     await sim.run(100)
@@ -107,7 +107,7 @@ describe('close', () => {
 })
 
 describe('health', () => {
-  it('health() returns the same text on every process', async () => {
+  it('cluster.health() returns the same status text in every process, before and after a voter is killed', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('pod', DISKLESS)
     const texts = (): readonly string[] => [...new Set([...sim.running.values()].map((each) => each.health().text))]
@@ -148,7 +148,7 @@ describe('health', () => {
     expect([...seen]).toEqual([true])
   })
 
-  it('a process becomes ready only once the cluster can tolerate a failure, and then stays ready', async () => {
+  it('a starting process reports health().ready only once the cluster can tolerate a failure, while an already ready process stays ready', async () => {
     await sim.bootstrap([...'abcde'])
     for (const id of ['c', 'd']) await sim.close(id)
     await sim.close('e')

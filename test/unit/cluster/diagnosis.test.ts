@@ -122,7 +122,7 @@ describe('a voter that is down', () => {
     ])
   })
 
-  it('diagnose does not promise the same spare to two failed voters', async () => {
+  it('when two voters have failed and there is one spare non-voter, diagnose() reports that the spare cannot replace both', async () => {
     await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
     await sim.add('f')
     await kill(2)
@@ -141,7 +141,7 @@ describe('a voter that is down', () => {
   })
 })
 
-it('health, errors and diagnose name the missing voters when only non-voters are left', async () => {
+it('when all voters are down, health(), diagnose() and error messages on a non-voter name the missing voters', async () => {
   await sim.bootstrap(['a', 'b', 'c'])
   const pod = await sim.add('pod', DISKLESS)
   for (const id of ['a', 'b', 'c']) await sim.kill(id)

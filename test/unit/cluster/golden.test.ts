@@ -121,13 +121,13 @@ describe.each([
   const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
     JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))
 
-  test('the encoded commands, their results and the snapshot match the golden file', async () => {
+  test("the cluster state machine's encoded commands, their results and its snapshot match the golden file", async () => {
     const state = new ClusterState()
     const lines = commands.map((command, at) => `${hex(msgpackCodec.encode(command))} ${apply(state, command, at)}`)
     await expect(`${lines.join('\n')}\n${await contentOf(state)}\n`).toMatchFileSnapshot(golden.pathname)
   })
 
-  test('the commands and the snapshot in the golden file still produce the same results and digest', async () => {
+  test('the cluster state machine still produces the recorded results and state hash from the commands and snapshot in the golden file', async () => {
     const lines = (await readFile(golden, 'utf8')).trim().split('\n')
     const [snapshot = '', ...digest] = (lines.pop() ?? '').split(' ')
     const state = new ClusterState()

@@ -16,7 +16,7 @@ function fingerprintOf(...fields: readonly (string | number)[]): string {
   return fingerprint.text
 }
 
-test('idOf returns the job number in base 36', () => {
+test("a generated job id is the job's number written in base 36", () => {
   const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), nearMultipleOf(36 ** 5))
   fc.assert(
     fc.property(numbers, (number) => void expect(idOf(number)).toBe(number.toString(36))),
@@ -24,7 +24,7 @@ test('idOf returns the job number in base 36', () => {
   )
 })
 
-test('Fingerprint hashes numeric fields exactly like their string form', () => {
+test('the state checksum hashes a numeric field to the same value as that number written as a string', () => {
   const field = fc.oneof(fc.string(), fc.nat(), fc.maxSafeInteger(), fc.double(), nearMultipleOf(1e8))
   fc.assert(
     fc.property(

@@ -61,7 +61,7 @@ async function worstOf(tried: Scenario, isEnough: (overlapMs: number) => boolean
 const isLate = async (tried: Scenario): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
 describe('a lock holder whose messages are dropped', () => {
-  it('an isolated holder stops before the next holder starts, however delayed its heartbeat acks are', async () => {
+  it('a partitioned lock holder stops before the next holder starts, even if acknowledgements of its heartbeats were delayed', async () => {
     expect(await worstOf({ delayMs: 450 })).toBeLessThan(0)
   })
 
@@ -73,7 +73,7 @@ describe('a lock holder whose messages are dropped', () => {
     expect(await worstOf({ speeds: [0.81, 1, 1] })).toBeLessThan(0)
   })
 
-  it("two processes would hold a lock at once if the lease lasted the full aliveMs and the holder's clock ran slow", async () => {
+  it("two processes would hold a lock at once if the lease were as long as the failure detection timeout (aliveMs) and the holder's clock ran slow", async () => {
     expect(await isLate({ speeds: [0.81, 1, 1], rules: { leaseMs: (aliveMs) => aliveMs } })).toBe(true)
   })
 
@@ -109,7 +109,7 @@ describe('a holder with a blocked event loop', () => {
   }
 
   it.each(Object.entries({ lock, role, job }))(
-    'signal.aborted checks the clock, so a blocked holder sees that it lost its %s',
+    'after the event loop was blocked past the lease, reading signal.aborted immediately shows that the process lost its %s',
     async (_, take) => {
       const signal = await signalOf(take)
       let events = 0
@@ -131,7 +131,7 @@ describe('a holder with a blocked event loop', () => {
     await expect((async () => ask(signal))()).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
-  it("a once() job's signal aborts if the event loop was blocked past forMs, even though the process's lease is still valid", async () => {
+  it("a cluster.once() job's signal aborts if the event loop was blocked past the job's time limit (forMs), while the process keeps its locks", async () => {
     const signal = await signalOf((task) => holder.cluster.once('report', { forMs: 200 }, task))
     const other = await signalOf(lock)
     await computeFor(300)
@@ -141,7 +141,7 @@ describe('a holder with a blocked event loop', () => {
     ])
   })
 
-  it("on close, all of a process's lock and job signals read as aborted with RAFT_STOPPED in the first abort listener", async () => {
+  it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", async () => {
     const [first, second] = [await signalOf(lock), await signalOf(job)]
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))

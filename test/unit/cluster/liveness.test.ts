@@ -50,7 +50,7 @@ describe('Liveness', () => {
     expect(await sim.settled(codeOf(cluster.lock('gate').tryAcquire()))).toBe('RAFT_STOPPED')
   })
 
-  it('a call that times out before the process is registered explains what it was waiting for', async () => {
+  it('a map write that times out before the process has registered with the cluster explains in its error that no leader is known', async () => {
     const alone = new EngineCluster()
     const { cluster } = await alone.start('a')
     const failed = cluster.map('settings').set('key', 1).then(String, String)

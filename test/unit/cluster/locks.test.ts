@@ -160,7 +160,7 @@ describe('failing to acquire a lock', () => {
   )
 
   it.each(['before', 'after'])(
-    'lock.run does not report RAFT_BUSY if the quorum was lost %s the request',
+    'lock.run reports a timeout rather than a busy lock (RAFT_BUSY) if the caller was partitioned %s requesting the lock',
     async (when) => {
       await hold(a!)
       if (when === 'before') sim.cutOff(b!)
@@ -174,7 +174,7 @@ describe('failing to acquire a lock', () => {
     },
   )
 
-  it('a nested run on the same lock reports the self-deadlock in its error, and logs it once', async () => {
+  it('calling lock.run while already holding the same lock times out with an error that explains the self-deadlock, and logs one warning', async () => {
     const warn = vi.spyOn(a!.engine.logger, 'warn')
     const lock = a!.cluster.lock('door')
     const nested = (): Promise<RaftError> => failureOf(lock.run(() => lock.run({ waitMs: 6_000 }, () => {})))
@@ -184,7 +184,7 @@ describe('failing to acquire a lock', () => {
     warn.mockRestore()
   })
 
-  it('a nested lock.run on the same lock that is not awaited acquires the lock after the outer task ends', async () => {
+  it('a lock.run call made inside a task that holds the same lock, but not awaited there, acquires the lock after that task ends', async () => {
     const lock = a!.cluster.lock('door')
     const { later } = await sim.settled(lock.run(() => ({ later: lock.run(() => 7) })))
     expect(await sim.settled(later)).toBe(7)

@@ -47,7 +47,7 @@ describe('watch', () => {
     expect(await next(changes, 1)).toEqual([['set', 'a', undefined, 1]])
   })
 
-  it('watch yields every change since the call, including those made before iteration starts', async () => {
+  it('map.watch yields every change made after it was called, including changes made before iteration starts', async () => {
     const { map } = await one()
     await map.set('early', 1)
     const changes = map.watch()
@@ -67,7 +67,7 @@ describe('watch', () => {
     expect(await waiting).not.toEqual(['end'])
   })
 
-  it('watch resumes after a version, filters by prefix, and ends on abort, return or close', async () => {
+  it('map.watch can start after a given version and filter by key prefix, and ends on abort, iterator return or cluster close', async () => {
     const { map, engine } = await one()
     const first = (await map.set('a/1', 1)) ?? 0
     await map.set('b/1', 2)
@@ -114,7 +114,7 @@ describe('watch', () => {
     }
   })
 
-  it('a prefix watcher is not reset by any number of changes to other keys', async () => {
+  it("a map watcher with a key prefix gets no 'reset' event even when changes to other keys overflow the map's change history", async () => {
     const { map } = await one()
     const waiting = next(map.watch({ prefix: 'small' }), 1)
     const large = 'x'.repeat(900_000)
@@ -177,7 +177,7 @@ describe('watch', () => {
     ])
   })
 
-  it("map.watch yields a 'reset' event after a backup is restored if its `from` version was written after the backup", async () => {
+  it("after a restore from backup, map.watch yields a 'reset' event with the whole map if asked to resume from a version that the backup lacks", async () => {
     const { process, map } = await one()
     await map.set('in the backup', 1)
     const backup: Uint8Array[] = []
@@ -198,7 +198,7 @@ describe('watch', () => {
     ])
   })
 
-  it("watch yields a reset if from is higher than the cluster's current version", async () => {
+  it("map.watch yields a 'reset' event with the whole map if asked to resume from a version higher than the map's current version", async () => {
     const { map } = await one()
     await map.set('key', 1)
     expect(await next(map.watch({ from: 1_000 }), 1)).toEqual([['reset', ['key', 1]]])

@@ -33,7 +33,7 @@ describe('a replicated map', () => {
     expect([c.size, c.has('theme')]).toEqual([1, false])
   })
 
-  it('set and delete with ifVersion succeed only if the version matches', async () => {
+  it("map.set and map.delete with the ifVersion option succeed only if the key's current version matches", async () => {
     const { a, b } = await three<number>()
     const first = await a.set('count', 1, { ifVersion: 0 })
     expect(first).not.toBeNull()

@@ -148,7 +148,7 @@ function changesOf(maps: Maps, map: string, from: number): readonly string[] {
   }
 }
 
-test('Maps matches the reference model in results, changes and expirations, also after a snapshot restore', () => {
+test('replicated maps behave like a simple reference model under random commands, including after a snapshot restore', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(steps, fc.nat({ max: 20 })), { maxLength: 40 }),
@@ -239,7 +239,7 @@ test('a malformed map command changes nothing and does not throw', () => {
   expect(maps.digest).toBe(new Maps(() => {}).digest)
 })
 
-test('a cluster restored from a backup skips map versions ahead, so that versions of the old cluster are not reused', () => {
+test('after a restore from backup, map version numbers jump ahead so that versions issued by the old cluster are not reused', () => {
   const state = new ClusterState()
   let index = 0
   const apply = (command: ClusterCommand) =>

@@ -31,7 +31,7 @@ describe('joining processes with a disk', () => {
     expect(sim.warnings).toEqual([])
   })
 
-  it('no process is promoted beyond the voters option, or if it has votes: false', async () => {
+  it('a process is not promoted to voter if the cluster already has the configured number of voters, or if the process sets votes: false', async () => {
     await sim.bootstrap(['a'], () => ({ voters: 3 }))
     await sim.add('never', { voters: 3, votes: false })
     for (const id of ['b', 'c', 'd', 'e']) await sim.add(id, { voters: 3 })
@@ -61,7 +61,7 @@ describe('joining processes with a disk', () => {
     expect([sim.voters.length, changes()]).toEqual([3, 0])
   })
 
-  it('a member tag is removed when the process restarts without the option, with no further changes', async () => {
+  it('restarting a process without its `zone` option removes the zone from its member metadata, and causes no further membership change', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => ({ zone: 'north' }))
     const [id = ''] = sim.followers
     await sim.close(id)
@@ -96,7 +96,7 @@ describe('voters', () => {
   })
 
   it.each(['leads', 'follows'])(
-    'a closing voter that %s is replaced by a spare non-voter before close resolves',
+    'when a voter that %s shuts down, a spare non-voter is promoted in its place before cluster.close() resolves',
     async (role) => {
       await sim.bootstrap(['a', 'b', 'c'])
       await sim.add('spare')
@@ -130,7 +130,7 @@ describe('voters', () => {
     await sim.settled(closed)
   })
 
-  it('a closing voter is replaced by another spare non-voter if the preferred spare has just become unreachable', async () => {
+  it('a voter that is shutting down is replaced by a second spare non-voter if the preferred spare has just become unreachable', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => ({ voters: 3 }))
     for (const id of ['next', 'first']) await sim.add(id, { voters: 3 })
     const [id = ''] = sim.followers
@@ -150,7 +150,7 @@ describe('voters', () => {
     expect(sim.voters).toEqual(['a', 'b', 'd'])
   })
 
-  it('a killed voter is replaced after the restart grace period, and removed much later', async () => {
+  it('a killed voter is replaced by a spare non-voter after a grace period for restarts, and is removed from the cluster much later', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('spare')
     const [id = ''] = sim.followers
@@ -194,7 +194,7 @@ describe('voters', () => {
     expect(sim.leader.health()).toMatchObject({ voters: 5, faultTolerance: 2 })
   })
 
-  it('five voters shrink to three sooner if two were closed gracefully', async () => {
+  it('a cluster of five voters shrinks to three sooner when two voters shut down gracefully than when they are killed', async () => {
     await sim.bootstrap([...'abcde'])
     for (const id of ['d', 'e']) await sim.close(id)
     await sim.run(GONE_MS - ALIVE_MS)
@@ -214,7 +214,7 @@ describe('voters', () => {
     expect(rejoined.map('arrivals').has('spare')).toBe(true)
   })
 
-  it('a wiped initial member rejoins even if it was removed before any leader contacted it', async () => {
+  it('a founding member with a wiped disk rejoins the cluster even if it was removed before any leader had contacted it', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.kill('a')
     await sim.run(2 * ALIVE_MS)
@@ -233,7 +233,7 @@ describe('voters', () => {
     await sim.until(() => sim.voters.join() === 'a,b')
   })
 
-  it("leadership moves to a voter with leadership 'prefer', and away from one with 'avoid'", async () => {
+  it("leadership moves to a voter whose `leadership` option is 'prefer', and away from a voter whose option is 'avoid'", async () => {
     await sim.bootstrap(
       ['a', 'b', 'c'],
       (id) => ({ a: { leadership: 'avoid' }, c: { leadership: 'prefer' } })[id] as object,
@@ -294,7 +294,7 @@ describe('rolling deployments with new process ids', () => {
 })
 
 describe('diskless processes', () => {
-  it('a diskless process uses locks and maps, never votes, and leaves the membership on close', async () => {
+  it('a process without a data directory can use locks, never becomes a voter, and is removed from the cluster when it closes', async () => {
     await sim.bootstrap(['a'])
     const pod = await sim.add('pod', DISKLESS)
     const holder = await sim.settled(pod.lock('one').run({}, () => pod.lock('one').holder?.id))
@@ -327,7 +327,7 @@ describe('diskless processes', () => {
     expect([sim.members, sim.warnings]).toEqual([['a', 'b', 'c'], []])
   })
 
-  it('a diskless process is removed while partitioned, and rejoins automatically with its metadata', async () => {
+  it('a diskless process that was removed from the cluster during a partition rejoins automatically and keeps its metadata', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const pod = await sim.add('pod', DISKLESS)
     await sim.settled(pod.node.updateMember('pod', { metadata: { rack: '7' } }))
@@ -340,7 +340,7 @@ describe('diskless processes', () => {
     expect(pod.node.status().configuration.members[3]?.metadata).toEqual({ 'helios.votes': 'diskless', rack: '7' })
   })
 
-  it('a diskless process also rejoins if it learned of its removal during a one-way partition', async () => {
+  it('a diskless process rejoins automatically even if it was told of its removal while it could receive messages but not send them', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const pod = await sim.add('pod', DISKLESS)
     for (const id of ['a', 'b', 'c']) sim.network.cut('pod', id)

@@ -102,7 +102,7 @@ describe('node-cron runs', () => {
     expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
   })
 
-  it('a cron run is not granted again to a process whose clock lags by more than the lease', async () => {
+  it("a cron run that already ran is not repeated by a process that asks for it late, after the run's lease has expired", async () => {
     const [one, late] = servers()
     await one.run(1)
     await evictOnceJobs()
@@ -121,7 +121,7 @@ describe('node-cron runs', () => {
     ])
   })
 
-  it('a cron run starts even if the replicated maps are too full to record it, unless the task has noOverlap', async () => {
+  it("a cron run starts even if the replicated map that records runs is full, unless the task has node-cron's noOverlap option", async () => {
     const update = () => Promise.reject(new RaftError('RAFT_OVERLOADED', 'full'))
     const full = changed(all[0], { map: () => ({ get: () => undefined, update }) as never })
     expect(await new Server(full).run(1)).toBe(true)
@@ -140,7 +140,7 @@ describe('node-cron runs', () => {
     expect(await sim.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
-  it("runCoordinator needs only the cluster's once, runOf and map methods", async () => {
+  it("the node-cron coordinator works with any object that provides the cluster's once(), runOf() and map() methods", async () => {
     const [one, other] = all.map((process) => {
       const { once, runOf, map } = changed(process, {})
       return new Server({ once, runOf, map })
@@ -151,12 +151,12 @@ describe('node-cron runs', () => {
     expect([await other.run(3), lost]).toEqual([true, ['broken 2']])
   })
 
-  it('a run key without a date suffix is also granted to exactly one process', async () => {
+  it('the node-cron coordinator lets exactly one process start a run, even if the key that identifies the run contains no date', async () => {
     const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
     expect((await sim.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
   })
 
-  it('shouldRun rejects a lease of 0 ms', async () => {
+  it("the node-cron coordinator's shouldRun() rejects a lease duration of 0 ms", async () => {
     await expect(servers()[0].ask(1, 0)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 })
@@ -231,7 +231,7 @@ describe('noOverlap', () => {
     expect([await one.run(4), lost]).toEqual([true, []])
   })
 
-  it("when a task's child process dies, noOverlap is released and the run is reported as broken", async () => {
+  it("when the child process of a noOverlap cron task dies, the run is reported as interrupted ('broken') and the next run can start", async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:failed')
@@ -254,7 +254,7 @@ describe('lost runs', () => {
     ['before it was granted', false],
     ['right after it was granted', true],
   ])(
-    "a cron run is reported as 'broken' if its process died %s, even if it was the task's first run",
+    "a cron run is reported as interrupted ('broken') if its process died %s, even if it was the task's first run",
     async (_, isGranted) => {
       const never = (): Promise<never> => new Promise(() => {})
       const { cluster } = all[0]
@@ -282,20 +282,20 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1', 'missed 2'])
   })
 
-  it('a run that was reported as missed is not started later', async () => {
+  it('a cron run that was reported as missed is not started later by a lagging process', async () => {
     const [one, late] = servers()
     await one.run(1)
     await one.run(3)
     expect([await late.run(2), lost]).toEqual([false, ['missed 2']])
   })
 
-  it('a cron run is not reported as missed while this process is still waiting for permission to start it', async () => {
+  it("a cron run is not reported as missed while a process is still waiting for the cluster's permission to start that run", async () => {
     const [one] = servers()
     await one.run(1)
     expect([await sim.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
   })
 
-  it('a run that outlasts the lease is not reported as lost until its process dies', async () => {
+  it('a cron run that takes longer than its lease is not reported as interrupted until its process dies', async () => {
     const [slow, other] = servers()
     await slow.begin(1)
     await evictOnceJobs()
@@ -307,7 +307,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('a run that completed while there was no quorum is not reported as lost', async () => {
+  it('a cron run that completed while the cluster had no quorum is not reported as interrupted or missed', async () => {
     const [one, other] = servers()
     await one.begin(1)
     for (const process of all) sim.cutOff(process)
@@ -324,7 +324,7 @@ describe('lost runs', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('a run that completed just before its process closed is not reported as lost', async () => {
+  it('a cron run that completed just before its process closed is not reported as interrupted or missed', async () => {
     const [one, other] = servers()
     await one.begin(1)
     one.coordinator.onComplete(keyOf(1))
@@ -347,7 +347,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('if onLost throws, a warning is emitted and the next run still starts', async () => {
+  it('if the onLost callback for an interrupted cron run throws, a warning is emitted and the next run still starts', async () => {
     await servers()[0].begin(1)
     await sim.settled(all[0].cluster.close())
     const onLost = (): never => {

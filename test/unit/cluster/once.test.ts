@@ -126,7 +126,7 @@ describe('once, when log time jumps', () => {
     expect(await asked(restarted)).toBe(true)
   })
 
-  it("cluster.once() does not rerun a job whose new claim was granted only because the leader's clock jumped ahead", async () => {
+  it("cluster.once() does not rerun a job early when a forward jump of the leader's clock makes the job look due again", async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(survivor)).toBe(false)
@@ -147,7 +147,7 @@ describe('once, when log time jumps', () => {
     return { survivor: leader, answer }
   }
 
-  it('once runs a job whose claim is committed only after an outage', async () => {
+  it('cluster.once() runs the job even if the request to run it is committed only after the cluster regains its quorum', async () => {
     const { survivor, answer } = await claimAtOutage(5_000)
     expect([await sim.settled(answer), await asked(survivor)]).toEqual([true, false])
   })
@@ -165,7 +165,7 @@ describe('once, when log time jumps', () => {
     expect(await asked(survivor)).toBe(true)
   })
 
-  it('cluster.once() counts downtime by the wall clock after a full cluster restart, even if one process stays down', async () => {
+  it("cluster.once() counts the time that the whole cluster was down toward a job's rerun interval, even if one process does not restart", async () => {
     await asked(all[0]!)
     for (const process of all) await sim.kill(process)
     sim.clock.wallOffset += HOUR_MS

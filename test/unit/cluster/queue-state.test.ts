@@ -87,7 +87,7 @@ describe('queue limits', () => {
     expect(left).toEqual(['done,failed', 'failed', 'failed', ''])
   })
 
-  it('the oldest finished jobs are evicted beyond 64 MiB, but done jobs never displace a failed one', () => {
+  it('the oldest finished jobs are evicted once they exceed 64 MiB in total, but successful jobs never push out a failed job', () => {
     const log = new Log()
     log.ask({ type: 'room', worker: 1, room: 1 })
     log.run('failed', { how: 'failed', isFinal: true })
@@ -106,7 +106,7 @@ it('job runs still get unique tokens after a wrong clock has moved log entry tim
   expect(new Set(tokens.filter(Number.isSafeInteger)).size).toBe(2)
 })
 
-it('at state version 1, queue commands are rejected and snapshots contain no queue data', async () => {
+it('at state machine version 1, job queue commands are rejected and snapshots contain no queue data', async () => {
   const state = new ClusterState()
   expect(() => state.beforePropose(['queues', 1, { type: 'add', queue: 'q', data }])).toThrow('not a command')
   for await (const chunk of state.snapshot()) expect(Buffer.from(chunk).toString()).not.toMatch(/queues|writes/)

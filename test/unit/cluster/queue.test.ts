@@ -41,7 +41,7 @@ describe('jobs', () => {
     ])
   })
 
-  it('a job costs two log entries, regardless of the number of idle workers', async () => {
+  it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', async () => {
     for (const queue of [a, b, c, a, b, c]) queue.work(() => {})
     await sim.run(1_000)
     const commands: string[] = []
@@ -53,7 +53,7 @@ describe('jobs', () => {
     expect(commands).toEqual(['add', 'finish'])
   })
 
-  it('a job id is deduplicated, and can be reused only after the job has failed', async () => {
+  it('queue.add ignores a job whose id already exists, unless the existing job has failed', async () => {
     const added = await sim.settled(Promise.all([a, b, c].map((queue) => queue.add('first', { id: 'x' }))))
     expect(added.filter((job) => job.added)).toHaveLength(1)
     a.work(({ data }) => (data === 'bad' ? Promise.reject(new JobError('no', { retry: false })) : data))
@@ -177,7 +177,7 @@ describe('workers', () => {
     await sim.runUntil(() => data().length === 1)
   })
 
-  it('a stopping worker finishes its running jobs, and returns those that were still being dispatched to it', async () => {
+  it('stopping a queue worker lets its running jobs finish, and requeues jobs that were dispatched to it but not yet started', async () => {
     const { runs, run, data } = manualHandler()
     const [follower] = sim.followers
     const queue = follower!.cluster.queue<string, unknown>('mails')
@@ -211,7 +211,7 @@ describe('workers', () => {
 })
 
 describe('when a worker process stops', () => {
-  it('close waits closeMs for running jobs, then requeues them without counting a stall', async () => {
+  it("cluster.close() waits up to the worker's closeMs timeout for running jobs, and requeues unfinished jobs without counting them as stalled", async () => {
     const { runs, run } = manualHandler()
     b.work(run, { closeMs: 2_000 })
     await sim.settled(Promise.all([a.add(1, { id: 'quick' }), a.add(2, { id: 'slow' })]))
@@ -279,7 +279,7 @@ describe('when a worker process stops', () => {
 })
 
 describe('schedules', () => {
-  it('a schedule set by every process runs once per interval, and setting it again does not delay it', async () => {
+  it('a queue schedule that every process sets adds one job per interval, and setting the schedule again does not delay the next job', async () => {
     const ran: string[] = []
     a.work(({ id }) => void ran.push(id))
     const everywhere = () =>
@@ -295,13 +295,13 @@ describe('schedules', () => {
     expect(ran).toHaveLength(3)
   })
 
-  it('a schedule does not accumulate jobs while there is no worker', async () => {
+  it('a recurring queue schedule keeps at most one job waiting while the queue has no worker', async () => {
     await sim.settled(a.schedule('digest', { everyMs: 500 }, 1))
     await sim.run(5_000)
     expect(a.counts.waiting).toBe(1)
   })
 
-  it("a schedule's next-date function runs in the process that set it last, fails over, and adds one job for all missed dates", async () => {
+  it("a queue schedule's custom next-date function runs in the process that set the schedule last, and in another process if that process dies", async () => {
     const asked: string[] = []
     const ruleOf = (id: string) => ({ next: (after: Date) => (asked.push(id), new Date(after.getTime() + 1_000)) })
     a.work(() => {})
@@ -324,7 +324,7 @@ describe('schedules', () => {
   })
 })
 
-it('the state version is raised only on first use of a queue, so applications without queues can downgrade', async () => {
+it('the state machine version is raised only when a queue is first used, so that applications without queues can downgrade the library', async () => {
   const versions = (): unknown[] => all.map(({ node }) => node.status().configuration.stateVersion ?? 1)
   await sim.settled(all[0]!.cluster.map('m').set('k', 1))
   await sim.run(5_000)
@@ -342,7 +342,7 @@ it('the state version is raised only on first use of a queue, so applications wi
 })
 
 describe('cluster.write', () => {
-  it('cluster.write changes a map and adds jobs atomically, or does neither', async () => {
+  it('cluster.write either applies both a map change and a job insertion, or applies neither', async () => {
     const { cluster } = all[0]!
     const order = () =>
       cluster.write((writes) => {

@@ -38,7 +38,7 @@ describe('rate limit counters', () => {
     expect(replica.draw('api', 'ada')).toMatchObject({ first: 1, leftMs: 1_000 })
   })
 
-  it('expired counters are evicted 1,000 at a time, and one that awaits eviction is treated as absent', () => {
+  it('expired rate limit counters are evicted 1,000 at a time, and an expired counter that is not yet evicted is ignored', () => {
     const replica = new Replica()
     for (let key = 0; key < 2 * RATE_LIMITS.endsAtOnce + 2; key++) replica.draw('api', `${key}`)
     replica.timestamp += 1_000
@@ -48,7 +48,7 @@ describe('rate limit counters', () => {
     expect(replica.state.parts.rates.digest).toBe('')
   })
 
-  it('at the counter limit, a counter is evicted from the limiter with the most keys', () => {
+  it('at the maximum number of rate limit counters, a new counter evicts a counter of the rate limiter that has the most keys', () => {
     const replica = new Replica()
     replica.draw('logins', 'ada', 10)
     for (let key = 2; key < RATE_LIMITS.counters; key++) replica.draw('api', `${key}`)
@@ -61,7 +61,7 @@ describe('rate limit counters', () => {
     ])
   })
 
-  it("a new limiter name is rejected at the limit until another limiter's counters expire", () => {
+  it("at the maximum number of rate limiters, a new limiter is rejected until another limiter's counters expire", () => {
     const replica = new Replica()
     for (let name = 1; name < RATE_LIMITS.names; name++) replica.draw(`${name}`, 'ada')
     const answers = [replica.draw('last', 'ada'), replica.draw('one more', 'ada'), replica.draw('last', 'bob')]

@@ -71,7 +71,7 @@ describe('during close()', () => {
     },
   )
 
-  it('during close, release() resolves only after the lock is free, even if called from an abort listener', async () => {
+  it("while the cluster is closing, a lock's release() resolves only after the lock is free, even if called from an abort listener", async () => {
     const held = await sim.settled(closing!.cluster.lock('door').tryAcquire())
     const released = new Promise((resolve) => held!.signal.addEventListener('abort', () => resolve(held!.release())))
     void closing!.cluster.close()
@@ -79,7 +79,7 @@ describe('during close()', () => {
     await expectFreeSoon('door')
   })
 
-  it('during close, stop() of a role resolves only after the role is released', async () => {
+  it('while the cluster is closing, stopping a cluster.lead() role resolves only after the role is released', async () => {
     const standing = closing!.cluster.lead('mailer', passesSignalOn)
     await sim.run(100)
     other!.cluster.lead('mailer', () => {})
@@ -122,7 +122,7 @@ describe('during close()', () => {
 })
 
 describe('stop() while waiting for a role', () => {
-  it('stop() of a waiting role candidate resolves only after it has left the wait queue', async () => {
+  it("stopping a cluster.lead() call that is still waiting for its role resolves only after the process has left the role's wait queue", async () => {
     const first = other!.cluster.lead('mailer', () => {})
     await sim.run(100)
     const standing = closing!.cluster.lead('mailer', () => {})

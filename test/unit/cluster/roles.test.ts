@@ -35,7 +35,7 @@ describe('lead', () => {
     expect(began).toHaveLength(6)
   })
 
-  it('roles are spread over processes that start together', async () => {
+  it('cluster.lead() roles are distributed across all processes when the processes request them at the same time', async () => {
     for (const { cluster } of all) for (const role of ROLES) cluster.lead(role, () => {})
     await sim.run(3_000)
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
@@ -58,7 +58,7 @@ describe('lead', () => {
     expect(began.at(-1)).toBe('fails')
   })
 
-  it('stopping the node directly closes the engine, so lock and role calls stop retrying', async () => {
+  it('stopping the underlying Raft node also closes the cluster API, so that lock and cluster.lead() calls stop retrying', async () => {
     const [first] = all
     await sim.settled(first!.node.stop({ transferMs: 0 }))
     await expect(sim.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })

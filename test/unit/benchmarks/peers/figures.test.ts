@@ -40,13 +40,13 @@ function costing(cpuUs: number, of: WorkloadResults): WorkloadResults {
 }
 
 describe('compare', () => {
-  it('compare takes the median of the per-round ratios, because machine speed drifts', () => {
+  it('a benchmark comparison of two systems uses the median of the per-round throughput ratios, because machine speed drifts', () => {
     // The ratio of the medians would be 200 / 100.
     const [compared] = compare([comparison], [taken('atlas', 100, 200, 900), taken('etcd', 100, 40, 300)])
     expect(compared?.throughput).toEqual({ median: 3, lowest: 1, highest: 5 })
   })
 
-  it('a comparison prints a line for its CPU time target, with a reason when the goal is missed', () => {
+  it('a benchmark comparison of two systems prints whether the CPU time goal was met, and explains a missed goal', () => {
     const lines = (cpuUs: number) =>
       verdicts(compare([comparison], [costing(cpuUs, taken('atlas', 10)), taken('etcd', 10)])).map(targetLine)
     expect(lines(24)).toEqual(['GOAL processor-time-atlas-in-etcd-set-at-64 1.2 1.5 1.2'])
@@ -58,29 +58,29 @@ describe('compare', () => {
     ])
   })
 
-  it('a comparison without bounds is reported but gets no verdict', () => {
+  it('a benchmark comparison that has no performance target is reported without a pass or fail verdict', () => {
     const told = compare([{ ours: 'atlas', theirs: 'etcd', workload }], [taken('atlas', 1), taken('etcd', 10)])
     expect(told).toHaveLength(1)
     expect(verdicts(told)).toEqual([])
   })
 
-  it('a comparison with a missing measurement gets the verdict MISS', () => {
+  it('a benchmark comparison gets the failing verdict MISS if one of its two systems was not measured', () => {
     expect(verdicts(compare([comparison], [taken('atlas', 1)]))).toMatchObject([{ verdict: 'MISS' }])
   })
 })
 
 describe('COMPARISONS', () => {
-  it('every comparison has a unique name', () => {
+  it('every benchmark comparison between two systems has a unique name', () => {
     expect(new Set(COMPARISONS.map(comparisonName)).size).toBe(COMPARISONS.length)
   })
 
-  it('naming a system selects the comparisons that have it on either side', () => {
+  it('selecting a system by name selects every benchmark comparison that involves that system', () => {
     expect(systemsOf(selected(['redis'], []))).toEqual(['atlas', 'redis'])
     expect(systemsOf(selected(['atlas'], []))).toEqual(['etcd', 'atlas', 'bare-server', 'redis'])
     expect(selected([], [])).toEqual(COMPARISONS)
   })
 
-  it('comparisons with an unavailable system are skipped', () => {
+  it('benchmark comparisons that involve an unavailable system are skipped', () => {
     expect(systemsOf(selected(['etcd', 'redis'], ['etcd']))).toEqual(['atlas', 'redis'])
     expect(systemsOf(selected(['helios-wal'], ['hashicorp-boltdb', 'hashicorp-wal']))).toEqual([
       'bare-node',
@@ -88,12 +88,12 @@ describe('COMPARISONS', () => {
     ])
   })
 
-  it('every helios workload is also compared with a bare baseline program', () => {
+  it('every benchmarked workload is also compared against a minimal baseline program', () => {
     const bare = COMPARISONS.map((each) => comparisonName({ ...each, theirs: bareFor(each.workload) }))
     expect(COMPARISONS.map(comparisonName)).toEqual(expect.arrayContaining(bare))
   })
 
-  it('only the comparisons with the bare baseline programs have targets', () => {
+  it('only benchmark comparisons against the minimal baseline programs have performance targets', () => {
     expect(COMPARISONS.flatMap((each) => targetOf(each) ?? []).map(({ name, goal }) => [name, goal])).toEqual([
       ['processor-time-helios-wal-in-bare-node-propose-at-64', 1.2],
       ['processor-time-helios-wal-in-bare-node-propose-at-256', 1.2],
@@ -101,14 +101,14 @@ describe('COMPARISONS', () => {
     ])
   })
 
-  it('workloadsOf lists each workload once, however many comparisons use it', () => {
+  it("a system's list of benchmark workloads contains each workload once, even if several comparisons use that workload", () => {
     const names = workloadsOf('atlas', COMPARISONS).map(workloadName)
     expect(names.toSorted()).toEqual(['get-at-64', 'set-at-64', 'set-at-64x16'])
   })
 })
 
 describe('peersReport', () => {
-  it('the peers report shows conditions, versions, every system and every ratio', () => {
+  it('the benchmark report that compares helios-raft with other systems shows the test conditions, versions, every system and every ratio', () => {
     const conditions = { machine: 'm', node: 'v20', commit: 'abc', date: '2026-01-02', busyRatio: 0 }
     const options = {
       rounds: 3,

@@ -8,7 +8,7 @@ import { parseCsv } from '../../../../benchmarks/src/peers/redis-benchmark.js'
 describe('redis-benchmark output', () => {
   const names = '"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms"'
 
-  it('parseCsv returns the rate, and the latencies in µs', () => {
+  it("the parser for redis-benchmark's CSV output returns the requests per second, and converts the latencies to µs", () => {
     const measured = parseCsv(`${names}\n"SET","68728.52","0.668","0.184","0.5","2.175","4.25"\n`)
     expect(measured).toEqual({ perSecond: 68_728.52, p50Us: 500, p99Us: 4_250, failed: 0, failure: null })
   })
@@ -37,7 +37,7 @@ describe('per-process kernel counters', () => {
     })
   })
 
-  it('readUsage returns null counters if one of the processes no longer exists', () => {
+  it("the benchmark's CPU time and system call counters are null if one of the measured processes no longer exists", () => {
     expect(readUsage([process.pid, 2 ** 30])).toEqual({ cpuUs: null, readsAndWrites: null })
   })
 })
@@ -54,7 +54,7 @@ describe('`perf` system call counts', () => {
 })
 
 describe('go.mod parsing', () => {
-  it('directModules omits the indirect dependencies of a go.mod', () => {
+  it("the benchmark's go.mod parser lists direct dependencies and omits indirect dependencies", () => {
     const text = 'module x\n\nrequire (\n\tgithub.com/a/b/v2 v2.3.0\n\tgithub.com/c/d v0.4.1 // indirect\n)\n'
     expect(directModules(text)).toEqual(['a/b/v2 v2.3.0'])
   })

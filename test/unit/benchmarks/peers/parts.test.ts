@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { partsTable } from '../../../../benchmarks/src/peers/parts.js'
 
-it('partsTable totals the cost of a leader and two followers per component, sorts by it, and merges small components', () => {
+it("the benchmark's cost table sums each component over a leader and two followers, sorts by that total, and merges small components into one row", () => {
   const leader = new Map(Object.entries({ clients: 10, log: 4, metrics: 0.25 }))
   const follower = new Map(Object.entries({ log: 4, metrics: 0.25, timers: 0.125 }))
   expect(partsTable('', leader, follower).rows).toEqual([

@@ -9,7 +9,7 @@ beforeEach(() => {
   directory = tempDirectory('helios-programs-')
 })
 
-it("the error of a failed measurement includes the servers' last lines of output", async () => {
+it('when a benchmark measurement fails, the error includes the last lines that the server processes printed', async () => {
   const text =
     "console.log('ready'); for (const n of [1, 2, 3, 4, 5, 6, 7]) console.error('line', n); setInterval(() => {}, 1e3)"
   await using system = await startPrograms({ directory }, async (group) => {

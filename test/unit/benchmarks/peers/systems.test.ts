@@ -41,7 +41,7 @@ describe.runIf(CAN_PAUSE)('Systems', () => {
     return { started, systems, running }
   }
 
-  it('only one benchmarked system runs at a time, including during startup', async () => {
+  it('the benchmark runner lets only one system under test run at a time, even while a system is starting', async () => {
     const { systems, running } = fakes()
     const seen: (readonly SystemName[])[] = []
     const look = () => Promise.resolve(void seen.push(running()))
@@ -53,7 +53,7 @@ describe.runIf(CAN_PAUSE)('Systems', () => {
     expect(running()).toEqual([])
   })
 
-  it('a benchmarked system is also paused after a failure', async () => {
+  it('the benchmark runner pauses a system under test after using it, even if the benchmark step threw an error', async () => {
     const { systems, running } = fakes()
     const fail = () => Promise.reject(new Error('no leader'))
     await expect(systems.start('etcd', place, fail)).rejects.toThrow('no leader')
@@ -61,7 +61,7 @@ describe.runIf(CAN_PAUSE)('Systems', () => {
     expect(running()).toEqual([])
   })
 
-  it('a paused system is resumed before it is stopped, so that it can handle the signal', async () => {
+  it('the benchmark runner resumes a paused system before stopping it, so that the system can handle the termination signal', async () => {
     const { started, systems } = fakes()
     await systems.start('etcd', place, () => Promise.resolve())
     await systems[Symbol.asyncDispose]()

@@ -5,7 +5,7 @@ import { TimeLeft } from '../../../../benchmarks/src/peers/time-left.js'
 describe('TimeLeft', () => {
   const plan = { start: { parts: 3, seconds: 10 }, round: { parts: 5, seconds: 60 }, last: { parts: 1, seconds: 20 } }
 
-  it('TimeLeft starts from the planned duration, and a slow startup does not raise its estimate for the benchmark rounds', () => {
+  it("the benchmark's estimate of remaining time starts at the planned duration, and a slow startup does not raise the estimate for measurement rounds", () => {
     const left = new TimeLeft(plan, 0)
     expect(left.text()).toBe('6 minutes left')
     left.completeStep('start', 40_000)

@@ -21,7 +21,7 @@ async function* inPieces(whole: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let at = 0; at < whole.length; at += size) yield whole.subarray(at, at + size)
 }
 
-it("ClusterState.wantedVersion rises only when a process requests it, and 'raised' is emitted once per version upgrade", () => {
+it("ClusterState asks for a higher state machine version only when a process requests it, and emits 'raised' once per completed upgrade", () => {
   const state = new ClusterState()
   let rises = 0
   state.events.on('raised', () => void rises++)
@@ -55,7 +55,7 @@ it('ClusterState.nextDue returns the earliest deadline across delayed jobs and e
   expect(replica.state.nextDue()).toBe(STARTED + 20)
 })
 
-it('ClusterState emits its process events when a process registers, sends a heartbeat, dies or closes', () => {
+it('ClusterState emits an event when a process registers, sends a heartbeat, dies or closes', () => {
   const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
     replica.listen(name),
   )
@@ -87,7 +87,7 @@ it('the 4,097th process cannot register, but an already registered process can r
   expect(answers.map(({ type }) => type)).toEqual(['alive', 'full', 'alive'])
 })
 
-it("restore takes log time and state version from the snapshot, then emits 'restored'", async () => {
+it("ClusterState.restore takes the last entry's timestamp and the state machine version from the snapshot before emitting 'restored'", async () => {
   const state = new ClusterState()
   const seen: number[][] = []
   state.events.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
@@ -112,7 +112,7 @@ it.each([
   expect([error.code, error.message, replica.state.digest()]).toEqual([code, expect.stringMatching(message), before])
 })
 
-it('encodeRecords ends a chunk with the record that reaches 64 KiB', async () => {
+it('the snapshot encoder starts a new chunk once the records in the current chunk reach 64 KiB', async () => {
   // Each record takes 32 KiB, including its length prefix and header.
   const half = bytes(32_768 - 7)
   const sizesOf = async (count: number) =>

@@ -10,7 +10,7 @@ beforeEach(() => void (replica = new StateReplica()))
 const ask = (part: 'locks' | 'roles', lock: string, ticket: number, process: number) =>
   replica.send(part, { type: 'ask', lock, ticket, waits: true }, process)
 
-it("a 'granted' event is emitted when a waiting ticket acquires the lock", () => {
+it("the lock state machine emits 'granted' when a waiting request acquires the lock", () => {
   const granted = replica.listen('granted')
   const tokens = () => [1, 2, 3].map((process) => replica.state.parts.locks.tokenOf(process, 7))
   for (const process of [1, 2]) ask('locks', 'x', 7, process)
@@ -19,7 +19,7 @@ it("a 'granted' event is emitted when a waiting ticket acquires the lock", () =>
   expect([tokens(), granted]).toEqual([[null, STARTED + 1, null], [[2, 7]]])
 })
 
-it("a dead process's locks are released in request order, and none is granted to another request of that process", () => {
+it("a dead process's locks are released in request order, and are never granted to that process's own waiting requests", () => {
   const granted = replica.listen('granted')
   ask('locks', 'y', 2, 1)
   ask('locks', 'x', 1, 1)
@@ -33,7 +33,7 @@ it("a dead process's locks are released in request order, and none is granted to
   ])
 })
 
-it('a role goes to the earliest waiter among the processes that hold the fewest roles', () => {
+it('a released cluster.lead() role goes to the waiting process that holds the fewest roles, with ties going to the earliest request', () => {
   replica.hello('c')
   const holders = ['x', 'y', 'z'].map((lock, ticket) => {
     for (const process of [1, 2, 3]) ask('roles', lock, ticket, process)
@@ -47,7 +47,7 @@ it('a role goes to the earliest waiter among the processes that hold the fewest 
   expect(replica.state.parts.roles.holderOf('w')?.process).toBe(2)
 })
 
-it('the 100,001st lock ticket is rejected', () => {
+it('a lock request is rejected once 100,000 requests are already holding or waiting for locks', () => {
   const locks = new Locks(() => {}, 'first')
   const context = { index: 1, term: 1, timestamp: 1, nextToken: () => 1 }
   const answerTo = (ticket: number) => locks.apply({ type: 'ask', lock: 'x', ticket, waits: true }, 1, context).type

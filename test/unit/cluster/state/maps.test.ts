@@ -61,7 +61,7 @@ it('the number of ephemeral (whileAlive) map keys per process is limited', () =>
   })
 })
 
-it('a write command applies all of its changes and jobs, or none', () => {
+it('the command behind cluster.write applies all of its map changes and job insertions, or none of them', () => {
   const job = { type: 'add', queue: 'q', id: 'j', data: bytes(1) }
   expect(write([change('a'), change('b', { ifVersion: 4 })], [job])).toEqual({ type: 'other' })
   withLimits(MAP_LIMITS, { keys: 1 }, () => {
@@ -72,7 +72,7 @@ it('a write command applies all of its changes and jobs, or none', () => {
   expect([...table().entries.keys()]).toEqual(['a', 'b'])
 })
 
-it("a dead process's keys expire map by map, oldest first, each with a 'changed' event", () => {
+it("when a process dies, its ephemeral keys expire one map at a time, oldest key first, and each emits a 'changed' event", () => {
   const changed = replica.listen('changed')
   set('first')
   for (const [map, key] of [
@@ -91,7 +91,7 @@ it("a dead process's keys expire map by map, oldest first, each with a 'changed'
   ])
 })
 
-it('the map history records each change together with the previous entry', () => {
+it("a map's change history records each set, delete and expiry together with the key's previous entry", () => {
   set('a')
   set('a', { ttlMs: 5 })
   replica.advance(5)
@@ -107,7 +107,7 @@ it('the map history records each change together with the previous entry', () =>
   ])
 })
 
-it('the map history is reset after a snapshot restore and when the cluster is recreated', async () => {
+it("a map's change history is cleared after a snapshot restore and when the cluster is recreated", async () => {
   set('a')
   await replica.restart()
   expect([table().history.base, table().history.after(1)]).toEqual([1, undefined])
@@ -121,7 +121,7 @@ it('the map history is reset after a snapshot restore and when the cluster is re
   expect(table().history.base).toBe(STARTED * 1_000 + 1)
 })
 
-it('the memory budget for histories is divided equally among the maps', () => {
+it('the memory limit for the change histories that map watchers read is divided equally among all replicated maps', () => {
   set('large', { value: bytes(HISTORY_BYTES / 256) })
   for (let at = 2; at < 256; at++) set('a', { map: `${at}` })
   expect(table().history.base).toBe(0)
@@ -155,7 +155,7 @@ it.each([0, 1, 256, 257])('MapEntry keeps its own copy of a %i-byte value', (siz
   expect([entry.bytes, entry.size]).toEqual([bytes(size), 3 + size])
 })
 
-it("an unsupported value is rejected with the map's name and a suggested fix", () => {
+it('storing undefined or a Set in a replicated map fails with an error that names the map and suggests a fix', () => {
   const refusal = (message: RegExp) =>
     expect.objectContaining({ code: 'RAFT_INVALID_OPTION', message: expect.stringMatching(message) })
   expect(() => entryOf(undefined)).toThrow(refusal(/map 'm'.*delete the key/))

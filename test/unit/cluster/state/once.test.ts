@@ -12,13 +12,13 @@ const finish = (key: string, ticket: number, process = 1, isDone = true) =>
   replica.send('orders', { type: 'finish', key, ticket, isDone }, process)
 const outcomeOf = (key: string) => replica.state.parts.orders.get(key)?.outcome
 
-it('a repeated claim gets the same token, and all other claims of the key are rejected', () => {
+it('resending the same request to run a cluster.once() job returns the same token, while any other request for that job is refused', () => {
   const claimed = { type: 'claimed', token: STARTED }
   const taken = { type: 'taken' }
   expect([claim('k', 1), claim('k', 1), claim('k', 2), claim('k', 1, 2)]).toEqual([claimed, claimed, taken, taken])
 })
 
-it('a once key can be claimed again only when forMs has elapsed and its task has ended', () => {
+it('a cluster.once() job can run again only after its rerun interval (forMs) has elapsed and its previous run has ended', () => {
   for (const key of ['a', 'b', 'c', 'd', 'e', 'f', 'runs', 'ended']) claim(key, 1)
   finish('ended', 1)
   replica.advance(99)
@@ -27,7 +27,7 @@ it('a once key can be claimed again only when forMs has elapsed and its task has
   expect([claim('ended', 2).type, claim('runs', 2).type]).toEqual(['claimed', 'taken'])
 })
 
-it("a once() job's `finish` command is ignored unless it comes from the process and claim that started the job", () => {
+it("a cluster.once() job's outcome is recorded only if it is reported by the same process and request that started the job", () => {
   for (const key of ['good', 'bad']) claim(key, 1)
   const noted = { type: 'noted' }
   expect([finish('good', 2), finish('good', 1, 2), finish('none', 1)]).toEqual([noted, noted, noted])
@@ -37,7 +37,7 @@ it("a once() job's `finish` command is ignored unless it comes from the process 
   expect(['good', 'bad'].map(outcomeOf)).toEqual(['done', 'failed'])
 })
 
-it("the `withdraw` command immediately frees a key claimed by once(), and emits 'withdrawn'", () => {
+it("withdrawing a granted request to run a cluster.once() job immediately lets another process run the job, and emits 'withdrawn'", () => {
   const withdrawn = replica.listen('withdrawn')
   claim('k', 1)
   replica.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })

@@ -52,7 +52,7 @@ it("jobsOf lists a process's jobs in dispatch order, across all queues", () => {
   expect(q.room(1, { worker: 2 })).toEqual(NO)
 })
 
-it('dispatch respects the global and group concurrency set by the most recent worker', () => {
+it('a queue dispatches jobs within the global and per-group concurrency limits that a worker set most recently', () => {
   for (const id of ['g1', 'g2', 'g3', 'h1', 'h2']) q.put(id, { group: id[0] })
   for (const id of ['x', 'y']) q.put(id)
   q.room(9, { atOnceInAll: 3, atOncePerGroup: 1 })
@@ -74,7 +74,7 @@ it('group concurrency counts a running job even when no other job of its group i
   expect([q.running(), drain()]).toEqual(['a', 'a,b'])
 })
 
-it('an empty paused queue is kept, and dispatches nothing until it is resumed', () => {
+it('a paused queue stays paused even while it is empty, and dispatches no jobs until it is resumed', () => {
   expect(q.do('pause', { isPaused: true })).toEqual(YES)
   q.room(1)
   q.put('a')
@@ -83,7 +83,7 @@ it('an empty paused queue is kept, and dispatches nothing until it is resumed', 
   expect(q.running()).toBe('a')
 })
 
-it('a duplicate id is ignored unless its job has failed, and a generated id never collides with an existing one', () => {
+it('adding a job with an existing id is ignored unless the existing job has failed, and generated job ids skip ids already in use', () => {
   const first = q.put(idOf(STARTED * 1_000 + 1))
   expect([q.put(first.id), q.put(undefined).id]).toEqual([{ ...first, isNew: false }, idOf(STARTED * 1_000 + 2)])
   q.room(1)
@@ -91,7 +91,7 @@ it('a duplicate id is ignored unless its job has failed, and a generated id neve
   expect(q.put(first.id).isNew).toBe(true)
 })
 
-it('retry backoff grows fourfold up to one hour, until the attempts are exhausted', () => {
+it("a failing job's retry delay quadruples after each attempt, up to one hour, until the job has no attempts left", () => {
   q.room(1)
   q.put('a', { attempts: 5, retryMs: 100_000 })
   const pauses = [1, 2, 3, 4].map(() => {
@@ -114,7 +114,7 @@ it('a retryMs of more than one hour is not capped', () => {
   expect(q.get('a')?.at).toBe(q.now + 4_000_000)
 })
 
-it('retry gives a failed job one more attempt, and is rejected for any other job', () => {
+it('manually retrying a failed job gives it one more attempt, and retrying a running or unknown job is refused', () => {
   q.room(1)
   q.put('a')
   expect([
@@ -143,7 +143,7 @@ it("a job's `progress` and `finish` commands are accepted only with the token of
   expect([q.end('a', 'done', { result: bytes(3) }), q.get('a')?.result, progress('a', token)]).toEqual([YES, 'aaa', NO])
 })
 
-it('cancel removes a waiting job immediately, and a running job when its run ends', () => {
+it('cancelling a waiting job removes it immediately, while a cancelled running job is removed when its run ends', () => {
   const cancelled = q.listen('cancelled')
   q.room(1)
   for (const id of ['done', 'runs', 'waits']) q.put(id)
@@ -159,18 +159,21 @@ it.each([
   [0, 'running'],
   [5, 'running'],
   [6, 'delayed'],
-])('a job added with a delay of %i ms waits for the cancelled run with the same id to end', (inMs, state) => {
-  q.room(2)
-  q.put('a')
-  const { token } = q.get('a')!.run!
-  q.do('cancel', { id: 'a' })
-  expect([q.put('a', { inMs }).isNew, q.get('a')]).toMatchObject([true, { state: 'running', run: { token } }])
-  q.advance(5)
-  q.end('a', 'done')
-  expect([q.get('a')?.state, q.get('a')?.run?.token === token]).toEqual([state, false])
-})
+])(
+  'a job added with a delay of %i ms does not start while a cancelled job with the same id is still running',
+  (inMs, state) => {
+    q.room(2)
+    q.put('a')
+    const { token } = q.get('a')!.run!
+    q.do('cancel', { id: 'a' })
+    expect([q.put('a', { inMs }).isNew, q.get('a')]).toMatchObject([true, { state: 'running', run: { token } }])
+    q.advance(5)
+    q.end('a', 'done')
+    expect([q.get('a')?.state, q.get('a')?.run?.token === token]).toEqual([state, false])
+  },
+)
 
-it('a job fails on its third stall, and jobs with two stalls run one at a time', () => {
+it('a job fails when it stalls for the third time, and jobs that have stalled twice run one at a time', () => {
   q.room(9)
   for (const id of ['a', 'b']) q.put(id)
   for (const id of ['a', 'b', 'a', 'b']) q.end(id, 'stalled')
@@ -181,7 +184,7 @@ it('a job fails on its third stall, and jobs with two stalls run one at a time',
   expect([q.running(), q.get('a')]).toMatchObject(['plain,b', { state: 'failed', stalls: 3, error }])
 })
 
-it('a worker crash counts as a stall of its job, but a graceful close or another crash before the job restarts does not', () => {
+it("a job's stall count rises when its worker crashes, but not on a graceful shutdown or on a second crash before the job has restarted", () => {
   q.put('a')
   const stallsAfter = (end: (process: number) => unknown): number | undefined => {
     const { process } = q.hello('worker')
@@ -195,7 +198,7 @@ it('a worker crash counts as a stall of its job, but a graceful close or another
   expect([q.get('a')?.state, q.table.workers.size]).toEqual(['waiting', 0])
 })
 
-it('a stopped worker is removed after its last job, and an empty queue is removed', () => {
+it('a stopped worker is deregistered once its last job ends, and a queue with no jobs or workers is deleted', () => {
   q.room(1)
   q.put('a')
   q.room(0)
@@ -208,7 +211,7 @@ it('a stopped worker is removed after its last job, and an empty queue is remove
   expect(q.table).toBeUndefined()
 })
 
-it('at the queue limit, only commands that would create another queue are rejected', () => {
+it('at the maximum number of cluster.queue queues, commands that would create another queue are rejected, and other commands still work', () => {
   withLimits(QUEUE_LIMITS, { queues: 1, jobsOfProcess: 2 }, () => {
     const hasRoom = (queue: string) => q.state.parts.queues.hasCapacityFor(1, queue)
     expect([hasRoom('r'), q.room(1).room, hasRoom('r'), hasRoom('q')]).toEqual([true, 1, false, true])
@@ -236,7 +239,7 @@ it('jobs still running on a stopped worker count towards the per-process job lim
   })
 })
 
-it('the openJobs limit applies to both add and retry', () => {
+it('at the maximum number of unfinished jobs, both adding a job and retrying a failed job are rejected', () => {
   withLimits(QUEUE_LIMITS, { openJobs: 1 }, () => {
     q.room(1)
     expect([q.put('a').isNew, q.put('a').isNew, q.put('b')]).toEqual([true, false, full('openJobs')])
@@ -249,7 +252,7 @@ it('the openJobs limit applies to both add and retry', () => {
   })
 })
 
-it('the openBytes limit covers ids, data, groups and schedules together', () => {
+it('job ids, job data, group names and schedules all count towards one shared byte limit for queues', () => {
   withLimits(QUEUE_LIMITS, { openBytes: 20, schedules: 1 }, () => {
     const schedule = (size: number, name = 's') => q.do('schedule', { name, data: bytes(size) })
     expect([schedule(21), schedule(20), schedule(20), schedule(3)]).toEqual([full('openBytes'), YES, YES, YES])
@@ -286,7 +289,7 @@ it.each([
   [2, 'd2,f1'],
   [1, 'f1'],
 ])(
-  'with space for %i finished jobs, eviction takes from the done or the failed jobs, whichever use more space',
+  'when only %i finished jobs fit in the size limit, jobs are evicted from the successful or the failed set, whichever is larger',
   (count, left) => {
     q.room(3)
     for (const id of ['d1', 'd2', 'f1']) q.put(id)

@@ -10,7 +10,7 @@ const draw = (name: string, key: string, windowMs = 100) =>
   replica.send('rates', { type: 'draw', name, key, want: 1, windowMs })
 const drawn = (name: string, key: string) => replica.state.parts.rates.get(name, key)?.drawn
 
-it("a refund applies only within the request's window, and never takes the counter below zero", () => {
+it("refunding a rate-limited request lowers the counter only within the request's time window, and never below zero", () => {
   const { window } = draw('api', 'ada')
   const after = [window + 1, window, window].map((of) => {
     expect(replica.send('rates', { type: 'refund', name: 'api', key: 'ada', window: of })).toEqual({ type: 'noted' })
@@ -20,7 +20,7 @@ it("a refund applies only within the request's window, and never takes the count
   expect(replica.send('rates', { type: 'reset', name: 'none', key: 'ada' })).toEqual({ type: 'noted' })
 })
 
-it('each counter is evicted at the end of its own window', () => {
+it('each rate limit counter is evicted at the end of its own time window', () => {
   for (const windowMs of [30, 10, 20]) draw('api', `${windowMs}`, windowMs)
   const left = [9, 1, 10, 10].map((ms) => {
     replica.advance(ms)
@@ -35,7 +35,7 @@ it.each([
   [['b', 'b', 'a'], 'b'],
   [['a', 'b', 'b'], 'b'],
 ])(
-  'with rate limit counters for %j, eviction picks the limiter with the most counters, and breaks ties by name',
+  'when the rate limiters %j fill all counter slots, a counter is evicted from the limiter with the most counters, with ties broken by name',
   (names, crowded) => {
     withLimits(RATE_LIMITS, { counters: 3 }, () => {
       for (const [at, name] of names.entries()) expect(draw(name, `${at}`, 100 + at).crowded).toBeUndefined()

@@ -24,7 +24,7 @@ it('an interval schedule adds one job per interval, and a single job for several
   expect([ids(), dueIn(), q.get(ids()[0]!)?.priority]).toEqual([[`s@${STARTED + 100}`, `s@${STARTED + 200}`], 500, 3])
 })
 
-it('a schedule skips a run while its last job is waiting or awaiting a retry, even if redeclared', () => {
+it('a queue schedule adds no new job while its previous job is waiting or awaiting a retry, even if the schedule is set again', () => {
   declare({ everyMs: 100 })
   q.advance(100)
   declare({ everyMs: 100 })
@@ -42,7 +42,7 @@ it('redeclaring an interval schedule does not postpone its next run', () => {
   expect([dueIn(), schedule().knownTo]).toEqual([80, []])
 })
 
-it('due schedules run by due time, then in declaration order', () => {
+it('queue schedules that are due add their jobs in order of due time, with ties broken by the order of declaration', () => {
   for (const [name, everyMs] of [
     ['c', 20],
     ['b', 10],
@@ -55,7 +55,7 @@ it('due schedules run by due time, then in declaration order', () => {
   expect(ids().map((id) => id[0])).toEqual(['j', 'b', 'a', 'c'])
 })
 
-it('a custom schedule asks a process for each next due date, and accepts only the first answer to its latest request', () => {
+it('a queue schedule with a custom next-date function asks a process for each due date, and ignores outdated and duplicate answers', () => {
   const undated = q.listen('undated')
   declare()
   expect([q.state.nextDue(), answer(STARTED + 9, 1), answer(STARTED + 50), answer(STARTED + 9)]).toEqual([
@@ -70,7 +70,7 @@ it('a custom schedule asks a process for each next due date, and accepts only th
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 50}`], 71])
 })
 
-it('setting a custom schedule again recomputes its next due date from now, unless that date is still being computed', () => {
+it('setting a schedule with a custom next-date function again recomputes the due date from now, unless a computation is already pending', () => {
   declare()
   q.advance(10)
   declare()
@@ -80,7 +80,7 @@ it('setting a custom schedule again recomputes its next due date from now, unles
   expect(schedule()).toMatchObject({ after: STARTED + 10, dueAt: 0 })
 })
 
-it("a schedule's knownTo lists the live processes that can compute its dates, starting with the last one to set it", () => {
+it('a queue schedule tracks the live processes that have its custom next-date function, listing first the process that set the schedule last', () => {
   const knows = (process: number) => q.do('knows', { name: 's' }, process)
   q.hello('c')
   for (const process of [1, 2, 1]) declare({}, process)
@@ -93,7 +93,7 @@ it("a schedule's knownTo lists the live processes that can compute its dates, st
   expect(knows(2)).toEqual(NO)
 })
 
-it("'unruled' is emitted when a custom schedule is replaced by a fixed interval, has no next date, or is removed", () => {
+it("the 'unruled' event signals that a schedule's next-date function is obsolete: the schedule was removed, ran out of dates or got a fixed interval", () => {
   const unruled = q.listen('unruled')
   for (const everyMs of [5, 6, undefined, undefined]) declare({ everyMs })
   expect(unruled).toHaveLength(0)

@@ -25,7 +25,7 @@ it('a job is not added while an unfinished job holds its deduplication key', () 
   expect([put('d'), q.ids('wait')]).toEqual([null, 'd'])
 })
 
-it('a deduplication key with a TTL lasts until it expires, even if its job is gone', () => {
+it('a BullMQ deduplication key with a TTL blocks duplicates until it expires, even after its job was removed', () => {
   put('a', { ttlMs: 10 })
   q.take()
   q.complete('a', { keepMs: 0 })
@@ -51,13 +51,13 @@ it('one log entry evicts a bounded number of expired deduplication keys, and an 
   })
 })
 
-it("a duplicate with the extend option extends the key's TTL", () => {
+it('adding a duplicate BullMQ job with the `extend` option extends the TTL of the deduplication key', () => {
   put('a', { ttlMs: 10 })
   q.advance(4)
   expect([put('b', { ttlMs: 10, extends: true }), untilOf(), put('c')]).toEqual(['a', 14, 'a'])
 })
 
-it("the replace option replaces a delayed job, and keeps the key's TTL unless extend is also set", () => {
+it('a duplicate BullMQ job with the `replace` option replaces the delayed original, and extends the deduplication TTL only with `extend`', () => {
   const rule = { ttlMs: 10, replaces: true }
   put('a', rule, 50)
   q.advance(4)
@@ -82,7 +82,7 @@ it('adding a duplicate job with the `reschedules` option applies the new delay t
   expect([put('c', { id: 'other', reschedules: true }, 20), q.ids('wait')]).toEqual(['waits', 'waits'])
 })
 
-it('with `keepsLast`, the last duplicate added while a job is active is stored, and queued when that job finishes', () => {
+it('with the `keepsLast` deduplication option, the last duplicate added while a BullMQ job is active is queued when that job finishes', () => {
   const rule = { keepsLast: true, ttlMs: 1 }
   put('a', rule)
   put('early', rule)
@@ -97,7 +97,7 @@ it('with `keepsLast`, the last duplicate added while a job is active is stored, 
   expect(q.store.open.size).toBe('cn{}{}k'.length + RECORD_SIZE + 'kc'.length)
 })
 
-it('a stored duplicate does not overwrite a job that has taken its id in the meantime', () => {
+it('a duplicate BullMQ job that was held back until the original finished does not overwrite a job added with the same id in the meantime', () => {
   put('a')
   q.take()
   put('b', { keepsLast: true })
@@ -112,7 +112,7 @@ it('the `free` command releases a deduplication key, unless it is given the id o
   expect([free('b'), free('a'), free(), put('b'), free(), put('c')]).toEqual([0, 1, 0, null, 1, null])
 })
 
-it('removing a job frees its deduplication key, unless another job holds the key by then', () => {
+it('removing a BullMQ job frees its deduplication key, unless another job has taken over the key', () => {
   put('a', { ttlMs: 10 })
   q.do('remove', { id: 'a', withChildren: false })
   expect(put('b', { ttlMs: 10 })).toBeNull()

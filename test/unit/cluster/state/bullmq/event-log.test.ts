@@ -36,7 +36,7 @@ it('a queue keeps at least 100 events, unless it is trimmed explicitly', () => {
   expect([q.do('trim', { keep: 2 }), q.events()]).toEqual([0, ['at=99', 'at=100']])
 })
 
-it('rebuildFinishEvents rebuilds the completed and failed events after a given event from a snapshot', async () => {
+it("after a snapshot restore, BullMQ 'completed' and 'failed' events are rebuilt for jobs that finished after a given event", async () => {
   for (const id of ['known', 'a', 'b', 'c']) q.begin(id)
   q.complete('known')
   q.complete('a')

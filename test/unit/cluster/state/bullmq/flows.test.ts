@@ -45,7 +45,7 @@ it.each([
   ['ignores', 'waiting-children', 'wait', ['ignored a=why', 'ignored b=why'], ''],
   ['forgets', 'waiting-children', 'wait', [], ''],
 ] as const)(
-  "with onFailure '%s', the parent is in %s after one child fails and in %s after both",
+  "with the child failure policy '%s', a BullMQ parent job is in state %s after one of its two children fails, and in state %s after both fail",
   (onFailure, first, second, family, doom) => {
     flow(onFailure)
     const stages = ['a', 'b'].map((id) => q.fail(id) || stageOf('p'))
@@ -63,7 +63,7 @@ it.each([
   ['runs', () => q.begin('p'), 'active', true],
   ['has failed', () => [q.begin('p'), q.fail('p')], 'failed', false],
 ])(
-  "a failing child with onFailure 'fails' leaves its parent job in the expected state when the parent %s",
+  'a BullMQ child job that is set to fail its parent marks the parent for failure unless the parent has already failed (case: the parent %s)',
   (_, prepare, stage, isDoomed) => {
     prepare()
     q.begin('a', childOf('p', 'fails'))
@@ -108,7 +108,7 @@ it('at the queue size limit, a child job cannot complete with a result, but can 
   expect(q.family('p')).toEqual(['processed a=22', 'ignored b='])
 })
 
-it('re-adding a job attaches it to a parent, unless it has another parent that still exists', () => {
+it('adding an existing BullMQ job again with a parent attaches the job to that parent, unless the job already has a different parent', () => {
   for (const id of ['p', 'other']) q.put(id, { hasChildren: true })
   q.put('a')
   expect([q.put('a', childOf('none')), q.put('a', childOf('p')), q.put('a', childOf('p'))]).toEqual([
@@ -126,7 +126,7 @@ it.each([
   ['an open child after it', ['new'], 'waiting-children'],
   ['a child that is refused', ['a'], 'waiting-children'],
 ])(
-  'a new parent job that adopts an already completed child, together with %s (%j), ends up in the %s state',
+  'a new BullMQ parent job whose children are an already completed job and %s (%j) ends up in the %s state',
   (_, others, stage) => {
     flow()
     q.begin('done')
@@ -150,7 +150,7 @@ it('a parent job waits again for a finished child that is retried, unless the ch
   expect(q.family('p')).toEqual(['unprocessed c=', 'unprocessed a='])
 })
 
-it('detach removes a child from its parent, which becomes ready if that was its last unfinished child', () => {
+it('detaching the last unfinished child from a BullMQ parent job makes the parent ready to run', () => {
   const detach = (id: string) => q.do('detach', { id })
   flow()
   q.put('other')
@@ -160,7 +160,7 @@ it('detach removes a child from its parent, which becomes ready if that was its 
   expect([q.job('b')?.parent, q.ids('wait')]).toEqual([null, 'p,other'])
 })
 
-it('remove deletes a job and its descendants, children first, unless one of them is locked', () => {
+it('removing a BullMQ job with its descendants deletes the children first, and is refused if a worker holds the lock on any of the jobs', () => {
   flow()
   q.complete('a')
   expect([remove('none'), remove('b'), remove('p', true), left()]).toEqual([1, 0, 0, 'p,a,b'])
@@ -188,14 +188,14 @@ it("the `prune` command removes a job's pending descendants, but keeps active, c
   expect([q.do('prune', { id: 'none' }), q.do('prune', { id: 'p' }), left()]).toEqual([0, 2, 'p,a,b,done,kept'])
 })
 
-it('drop removes the listed jobs that have not moved since, and reports those that it kept', () => {
+it('BullMQ bulk removal deletes only the listed jobs that have not moved since they were listed, and reports which jobs it skipped', () => {
   q.begin('runs')
   for (const id of ['moved', 'a']) q.put(id)
   const places = ['runs', 'a', 'a', 'a'].map((id) => q.job(id)?.place)
   expect([q.do('drop', { ids: ['runs', 'moved', 'a', 'none'], places }), left()]).toEqual([[0, 1, 3], 'runs,moved'])
 })
 
-it("removing a parent's last unfinished child also removes the parent, or makes it ready if it is in another queue", () => {
+it("removing a BullMQ parent job's last unfinished child also removes the parent, but makes a parent in another queue ready to run instead", () => {
   q.put('waits', { queue: 'r' })
   q.put('top', { queue: 'r', hasChildren: true })
   q.put('p', { hasChildren: true, ...childOf('top', 'waits', 'r') })
@@ -204,7 +204,7 @@ it("removing a parent's last unfinished child also removes the parent, or makes 
   expect(q.store.tables.get('r')?.next?.id).toBe('top')
 })
 
-it('obliterate requires a paused queue, and requires force if jobs are active', () => {
+it('obliterating a BullMQ queue requires the queue to be paused, and requires the force option if jobs are active', () => {
   const obliterate = (isForced: boolean) => q.do('obliterate', { isForced })
   q.begin('a')
   q.do('rest', { client: 1, runs: [], closes: true })
@@ -213,7 +213,7 @@ it('obliterate requires a paused queue, and requires force if jobs are active', 
   expect([obliterate(false), obliterate(true), q.table, q.events()]).toEqual([refused('hasActive'), 0, undefined, []])
 })
 
-it('obliterate removes jobs, then schedulers, then deduplication keys, in bounded batches', () => {
+it('obliterating a BullMQ queue removes its jobs, schedulers and deduplication keys in that order, in bounded batches', () => {
   const deduplication = { ttlMs: 99, extends: false, replaces: false, reschedules: false, keepsLast: false }
   for (const id of ['a', 'b']) {
     q.begin(id, { deduplication: { ...deduplication, id } })

@@ -13,7 +13,7 @@ beforeEach(() => void (q = new BullReplica()))
 const revive = (id: string, stage: string, more: object = {}) =>
   q.do('revive', { id, stage, resetsMade: false, resetsStarted: false, ...more })
 
-it('add assigns sequential ids to jobs without one, and ignores a duplicate id', () => {
+it('BullMQ jobs added without an id get sequential ids, and a job with a duplicate id is ignored', () => {
   expect([q.put(undefined), q.put('own'), q.put('own', { data: '2' }), q.put(undefined)]).toEqual([
     '1',
     null,
@@ -24,7 +24,7 @@ it('add assigns sequential ids to jobs without one, and ignores a duplicate id',
   expect(q.job('own')).toMatchObject({ data: '{}', isLifo: false, isOrphan: false, attemptsMade: 0, logs: [] })
 })
 
-it("a new job's state and position follow from its lifo, priority, delay and children options", () => {
+it("a new BullMQ job's state and queue position depend on its lifo, priority and delay options and on whether it has children", () => {
   q.put('a')
   q.put('b')
   q.put('front', { isLifo: true })
@@ -39,7 +39,7 @@ it("a new job's state and position follow from its lifo, priority, delay and chi
   expect([q.ids('wait'), q.ids('prioritized'), q.ids('delayed')]).toEqual(['front,a,b', 'high,next,low', 'late'])
 })
 
-it("all of a job's strings count towards the size limit", () => {
+it("a BullMQ job's id, name, data, options, parent and deduplication key all count towards the storage limit for queues", () => {
   q.put('pa')
   const before = q.store.open.size
   const job = { name: 'name', data: 'data!', opts: 'option', ...childOf('pa'), deduplication: RULE }
@@ -50,7 +50,7 @@ it("all of a job's strings count towards the size limit", () => {
   expect(q.store.open.size).toBe(before + size)
 })
 
-it("a job's worker name, progress, logs and error also count towards the size limit", () => {
+it("a BullMQ job's worker name, progress, logs and error count towards the storage limit for queues", () => {
   q.open(2, { workerName: 'worker' })
   q.put('a')
   const before = q.store.open.size
@@ -61,7 +61,7 @@ it("a job's worker name, progress, logs and error also count towards the size li
   expect(q.store.open.size - before).toBe('worker50rowwhy?stack'.length + 8)
 })
 
-it('at the queue limit, only commands that would create another queue are rejected', () => {
+it('at the maximum number of BullMQ queues, commands that would create another queue are rejected, and other commands still work', () => {
   withLimits(BULL_LIMITS, { queues: 2 }, () => {
     expect(q.do('add', { jobs: [jobOf({ queue: 'r' }), jobOf({ queue: 's' })] })).toEqual(refused('queues'))
     expect([q.put('a', { queue: 'r' }), q.put('a'), q.open(2)]).toEqual([null, null, 1])
@@ -69,7 +69,7 @@ it('at the queue limit, only commands that would create another queue are reject
   })
 })
 
-it('data and progress commands update the job, and only progress emits an event', () => {
+it("updating a BullMQ job's progress stores the value and emits an event, while updating its data emits no event", () => {
   q.put('a')
   const change = (type: string) => expect(q.do(type, { id: 'a', value: type })).toBe(1)
   expect(q.eventsOf(() => ['data', 'progress'].map(change))).toEqual(['progress a data=progress'])
@@ -79,7 +79,7 @@ it('data and progress commands update the job, and only progress emits an event'
   ])
 })
 
-it("a job's log keeps its newest rows, and always keeps the last one", () => {
+it("a BullMQ job's log drops its oldest rows when full, but keeps the newest row even if that row alone exceeds the size limit", () => {
   q.put('a')
   const log = (row: string | undefined, keep = 9) => [q.do('log', { id: 'a', row, keep }), q.job('a')?.logs.join()]
   expect([log('x'), log('y'), log('z', 2), log(undefined, 1)]).toEqual([
@@ -144,7 +144,7 @@ it('the `revive` command requeues a finished job, clears its result or error, an
   ])
 })
 
-it('a manually retried job is queued behind jobs of equal priority, and the retry is rejected at the job limit', () => {
+it('manually retrying a failed BullMQ job queues it behind jobs of equal priority, and is rejected at the maximum number of unfinished jobs', () => {
   q.begin('a', { priority: 1 })
   q.fail('a')
   q.put('b', { priority: 1 })
@@ -164,7 +164,7 @@ it('the `reviveAll` command requeues all delayed jobs that are due by a given ti
   })
 })
 
-it('the `meta` command returns how many fields it added or removed, and only the pause flag may exceed the metaSize limit', () => {
+it('updating BullMQ queue metadata returns the number of fields added or removed, and only the pause flag may exceed the metadata size limit', () => {
   const meta = (set: string[][], unset: string[] = []) => q.do('meta', { set, unset })
   expect([
     meta([
@@ -197,7 +197,7 @@ it('no job is dispatched while the queue is paused', () => {
   expect(q.events()).toEqual(['paused', 'added a name=n', 'waiting a', 'resumed', 'active a prev=waiting'])
 })
 
-it('a queue is stored only while it has data to keep, such as a rate limit window or a job counter', () => {
+it('a BullMQ queue without jobs is stored only if it has other state to keep, such as a rate limit window or a job id counter', () => {
   q.do('pause', { queue: 'resumed', isPaused: false })
   q.do('limit', { queue: 'limited', forMs: 5 })
   q.put('a', { queue: 'counted' })
@@ -205,7 +205,7 @@ it('a queue is stored only while it has data to keep, such as a rate limit windo
   expect([...q.store.tables.keys()]).toEqual(['q', 'limited', 'counted'])
 })
 
-it("a job's data can shrink even if the queue is over its size limit", () => {
+it("a BullMQ job's data can be replaced by a smaller value even when the queues are over their storage limit", () => {
   q.put('a')
   withLimits(BULL_LIMITS, { openSize: 1 }, () => expect(q.do('data', { id: 'a', value: '1' })).toBe(1))
 })

@@ -30,7 +30,7 @@ it.each([
   expect([q.job(idAt(ms)), q.put(undefined)]).toMatchObject([{ name: 'n', scheduler: ['s', ms - 30] }, '2'])
 })
 
-it('an interval scheduler stays aligned to its first due time and skips missed runs', () => {
+it('a fixed-interval BullMQ job scheduler stays aligned to its first due time and skips missed runs', () => {
   q.advance(30)
   every(100)
   expect(repeat()).toBe(idAt(130))
@@ -40,7 +40,7 @@ it('an interval scheduler stays aligned to its first due time and skips missed r
   expect([repeat(), scheduler().count]).toEqual([idAt(530), 4])
 })
 
-it('a pattern scheduler repeats at the time that the worker supplies, once per job', () => {
+it('a cron-pattern BullMQ job scheduler adds its next job at the time that the worker computed, and ignores outdated or duplicate requests', () => {
   at(5)
   expect([repeat({ id: 'none' }), repeat({ after: 'earlier' }), repeat({ dueAt: STARTED + 9 })]).toEqual([
     null,
@@ -51,7 +51,7 @@ it('a pattern scheduler repeats at the time that the worker supplies, once per j
   expect([scheduler().offsetMs, at(-5)]).toEqual([0, [idAt(-5), 0]])
 })
 
-it('upserting a scheduler replaces its pending job without postponing it', () => {
+it("upserting a BullMQ job scheduler replaces its pending job without postponing the job's due time", () => {
   every(100, { startAt: STARTED + 70 })
   q.advance(20)
   expect([every(100, { data: 'new' }), ids(), q.job(idAt(70))?.data]).toEqual([[idAt(70), 50], [idAt(70)], 'new'])
@@ -76,7 +76,7 @@ it.each([
   [{}, true, 2],
   [{ priority: 1 }, true, 1],
 ])(
-  'upserting a scheduler whose waiting job has the options %j (queue paused: %j) leaves %i jobs',
+  'when a BullMQ scheduler has a waiting job with the options %j (queue paused: %j), upserting the scheduler leaves %i jobs in the queue',
   (options, isPaused, count) => {
     at(0, options)
     q.do('pause', { isPaused })
@@ -85,21 +85,21 @@ it.each([
   },
 )
 
-it('an interval scheduler whose next job id is taken tries up to 32 later due times before it gives up', () => {
+it("if the id for a fixed-interval BullMQ scheduler's next job is already in use, the scheduler tries up to 32 later due times before giving up", () => {
   for (let step = 0; step <= 32; step++) q.put(idAt(10 * step))
   expect(every(10)).toEqual(refused('slotsTaken'))
   q.do('remove', { id: idAt(320), withChildren: false })
   expect(every(10)).toEqual([idAt(320), 320])
 })
 
-it('a pattern scheduler never overwrites an existing job with the same id', () => {
+it('a cron-pattern BullMQ job scheduler never overwrites an existing job with the same id', () => {
   q.put(idAt(5), { data: 'other' })
   expect(at(5)).toEqual(refused('idTaken'))
   at(9)
   expect([at(5), q.job(idAt(5))?.data]).toEqual([[expect.stringMatching(`^${idAt(5)}-\\d+$`), 5], 'other'])
 })
 
-it("unschedule removes the scheduler's delayed job, but leaves a job that is already due", () => {
+it('removing a BullMQ job scheduler also removes its delayed job, but leaves a job that is already due', () => {
   const unschedule = () => q.do('unschedule', { id: 's' })
   at(5)
   expect(q.eventsOf(() => expect([unschedule(), unschedule()]).toEqual([1, 0]))).toEqual([
@@ -113,7 +113,7 @@ it("unschedule removes the scheduler's delayed job, but leaves a job that is alr
   expect([unschedule(), q.store.open]).toEqual([1, { jobs: 0, size: 0, schedulers: 0 }])
 })
 
-it("a scheduler's latest job cannot be removed, and none of its jobs fails from stalling", () => {
+it("a BullMQ job scheduler's latest job cannot be removed directly, and the scheduler's jobs never fail for stalling too often", () => {
   const remove = (ms: number) => q.do('remove', { id: idAt(ms), withChildren: false })
   every(100)
   q.take()
@@ -138,7 +138,7 @@ it('schedulers are listed by due time, then by id', () => {
   expect(q.table.schedulersByDate.slice(0, 9).map(({ id }) => id)).toEqual(['z', 'a', 'b', 'c', 'y'])
 })
 
-it('schedulers are limited in number, and their strings count towards the size limit', () => {
+it('BullMQ job schedulers are limited in number, and their names, data and options count towards the storage limit for queues', () => {
   const text = 2 * 'n{}'.length + '{}{}'.length
   withLimits(BULL_LIMITS, { openSize: text - 1 }, () => expect(at(5)).toEqual(refused('openSize')))
   withLimits(BULL_LIMITS, { openSize: text }, () => expect(at(5)).toEqual([idAt(5), 5]))

@@ -14,7 +14,7 @@ const roomOf = (client: number, process = 1) => q.store.clients.get(process, cli
 const rest = (runs: number[] = [], closes = false) => q.do('rest', { client: 1, runs, closes })
 const unlock = (id: string, run = q.runOf(id)) => q.do('unlock', { id, run })
 
-it('take is rejected unless the client is open and belongs to that queue', () => {
+it("a BullMQ worker's request for a job is rejected unless the worker is currently registered with that queue", () => {
   q.begin('a')
   const none = refused('noClient')
   expect([
@@ -38,7 +38,7 @@ it('the number of registered BullMQ workers and the number of active jobs per wo
   })
 })
 
-it('the `take` command dispatches one job, and new jobs then go to the longest-waiting worker that has free capacity', () => {
+it("a BullMQ worker's request for work gets one job, and jobs added later go to the longest-waiting worker that has free capacity", () => {
   const told = q.listen('bullmq')
   q.open(2, { workerName: 'second' })
   putAll('a', 'b')
@@ -58,14 +58,14 @@ it('the `take` command dispatches one job, and new jobs then go to the longest-w
   expect(q.job('d')).toMatchObject({ processedBy: 'second', processedOn: STARTED, attemptsStarted: 1 })
 })
 
-it("dispatch respects the queue's global concurrency", () => {
+it("no more BullMQ jobs are active at a time than the queue's global concurrency allows", () => {
   q.do('meta', { set: [['concurrency', '2']], unset: [] })
   putAll('a', 'b', 'c')
   q.take({ room: 9 })
   expect(q.ids('active')).toBe('a,b')
 })
 
-it("take promotes delayed jobs according to the worker's clock, in bounded batches", () => {
+it("a BullMQ worker's request for a job promotes delayed jobs that are due by the worker's clock, in bounded batches", () => {
   for (const delay of [3, 4, 5, 6]) q.put(`${delay}`, { delay })
   withLimits(BULL_LIMITS, { atOnce: 2 }, () => q.take({ now: STARTED + 5 }))
   expect(q.ids('delayed')).toBe('5,6')
@@ -73,7 +73,7 @@ it("take promotes delayed jobs according to the worker's clock, in bounded batch
   expect(q.job('5')?.delay).toBe(0)
 })
 
-it("the `rest` command requeues a worker's dispatched but unstarted jobs in order, with their attempt counters restored", () => {
+it('jobs that a BullMQ worker hands back without starting them are requeued in order, with their attempt counters restored', () => {
   q.begin('again')
   q.do('retry', { id: 'again', isLifo: false })
   putAll('a', 'b', 'c')
@@ -90,7 +90,7 @@ it("the `rest` command requeues a worker's dispatched but unstarted jobs in orde
   ])
 })
 
-it("only the holder of a job's lock can finish the run", () => {
+it("an active BullMQ job cannot be completed with a lock token other than the job's current token", () => {
   q.begin('a')
   q.put('waits')
   const run = q.runOf('a')
@@ -104,7 +104,7 @@ it("only the holder of a job's lock can finish the run", () => {
   ])
 })
 
-it('finish emits completed, failed, retries-exhausted and drained events', () => {
+it("finishing BullMQ jobs emits the 'completed', 'failed', 'retries-exhausted' and 'drained' events as appropriate", () => {
   for (const id of ['a', 'b', 'c']) q.begin(id)
   expect(q.eventsOf(() => q.complete('a', { run: q.runOf('a') }))).toEqual([
     'completed a returnvalue=result prev=active',
@@ -142,7 +142,7 @@ it.each<[string, () => unknown, boolean, boolean]>([
   expect([isDrained(undefined), isDrained(1)]).toEqual([without, withNext])
 })
 
-it('the entry that finishes a job also dispatches the next one, unless the worker has paused', () => {
+it('the Raft log entry that finishes a BullMQ job also gives the worker its next job, unless the worker has paused', () => {
   putAll('a', 'b', 'c', 'd')
   q.take()
   q.complete('a', { next: 1 })
@@ -153,7 +153,7 @@ it('the entry that finishes a job also dispatches the next one, unless the worke
   expect([q.ids('completed'), q.ids('wait')]).toEqual(['a,b,c', 'd'])
 })
 
-it('delay moves an active job to delayed, optionally counting an attempt', () => {
+it('an active BullMQ job can be moved to the delayed state, with or without using up an attempt', () => {
   for (const id of ['a', 'b']) q.begin(id)
   q.do('delay', { id: 'a', delay: 7, isAttempt: true, failedReason: 'why' })
   expect(q.eventsOf(() => q.do('delay', { id: 'b', delay: 5, isAttempt: false }))).toEqual([
@@ -165,7 +165,7 @@ it('delay moves an active job to delayed, optionally counting an attempt', () =>
   ])
 })
 
-it('`retry` requeues a job at the back, or at the front with lifo, and `return` always requeues it at the front', () => {
+it('a retried BullMQ job goes to the back of the queue (the front with lifo), and a job that its worker hands back goes to the front', () => {
   q.begin('ranked', { priority: 1 })
   for (const id of ['back', 'front', 'returned']) q.begin(id)
   q.put('due', { delay: 1 })
@@ -177,7 +177,7 @@ it('`retry` requeues a job at the back, or at the front with lifo, and `return` 
   expect([q.ids('wait'), q.ids('prioritized')]).toEqual(['returned,front,due,back', 'equal,ranked'])
 })
 
-it("in a full queue, a retried job's stored error cannot grow, but the error of a job's final failure is always stored", () => {
+it("at the BullMQ storage limit, a retry cannot replace a job's stored error with a longer error, but the final failure's error is always stored", () => {
   q.begin('a')
   const retry = (failedReason: string, stacktrace: string) => {
     q.do('retry', { id: 'a', isLifo: false, failedReason, stacktrace, next: 1 })
@@ -191,7 +191,7 @@ it("in a full queue, a retried job's stored error cannot grow, but the error of 
   expect(q.job('a')?.stacktrace).toBe('the last')
 })
 
-it("a worker's rate limit caps job starts per window, and take returns the time remaining", () => {
+it("a BullMQ worker's rate limit caps job starts per time window, and a rate-limited request for a job returns the time left to wait", () => {
   q.open(2, { max: 2, durationMs: 100 })
   putAll('a', 'b', 'c', 'd', 'e')
   expect([q.take({ client: 2, room: 9 }), q.ids('active'), roomOf(2)]).toEqual([0, 'a,b', 0])
@@ -204,7 +204,7 @@ it("a worker's rate limit caps job starts per window, and take returns the time 
   expect([q.take({ client: 2, room: 9 }), q.ids('active')]).toEqual([0, 'b,c'])
 })
 
-it("the queue's rate limit takes precedence, and the limit command sets or clears its window", () => {
+it("a BullMQ queue's own rate limit applies to its workers, and the rate limit window can be set or cleared manually", () => {
   q.do('meta', {
     set: [
       ['max', '1'],
@@ -226,7 +226,7 @@ it('manually rate limiting a queue has no effect if no rate limit is configured'
   expect(q.ids('active')).toBe('a,b')
 })
 
-it('the `recover` command requeues active jobs that lost their lock, and marks a job to fail if it has stalled too often', () => {
+it('the BullMQ stalled job check requeues active jobs that lost their lock, and marks a job for failure if it has stalled too often', () => {
   for (const id of ['a', 'locked', 'b']) q.begin(id)
   q.put('waits')
   for (const id of ['b', 'a']) unlock(id)
@@ -248,19 +248,22 @@ it('the `recover` command requeues active jobs that lost their lock, and marks a
 it.each([
   ['close', 0, false],
   ['kill', 1, true],
-] as const)("after a %s, a process's active jobs are requeued in their original order", (end, stalls, isOrphan) => {
-  q.open(1, {}, 2)
-  putAll('a', 'b', 'c', 'waits')
-  q.take({ room: 3 }, 2)
-  unlock('c')
-  expect(q.eventsOf(() => q[end](2))).toContain('waiting a prev=active')
-  expect([q.ids('wait'), q.job('a'), q.job('c')]).toMatchObject(['a,b,c,waits', { stalls, isOrphan }, { stalls: 1 }])
-  q.take()
-  q.complete('a')
-  expect([q.job('a')?.isOrphan, q.store.clients.size]).toEqual([false, 1])
-})
+] as const)(
+  'when a process ends (%s), its active BullMQ jobs are requeued in their original order',
+  (end, stalls, isOrphan) => {
+    q.open(1, {}, 2)
+    putAll('a', 'b', 'c', 'waits')
+    q.take({ room: 3 }, 2)
+    unlock('c')
+    expect(q.eventsOf(() => q[end](2))).toContain('waiting a prev=active')
+    expect([q.ids('wait'), q.job('a'), q.job('c')]).toMatchObject(['a,b,c,waits', { stalls, isOrphan }, { stalls: 1 }])
+    q.take()
+    q.complete('a')
+    expect([q.job('a')?.isOrphan, q.store.clients.size]).toEqual([false, 1])
+  },
+)
 
-it('when a process closes, its clients are closed in numeric order and their jobs go to other workers', () => {
+it('when a process closes, its BullMQ workers are deregistered in order of their ids, and their jobs go to other workers', () => {
   putAll('a', 'b')
   for (const client of [9, 8]) q.open(client, {}, 2)
   for (const client of [9, 8]) q.take({ client }, 2)
@@ -269,7 +272,7 @@ it('when a process closes, its clients are closed in numeric order and their job
   expect([q.ids('active'), q.ids('wait')]).toEqual(['a', 'b'])
 })
 
-it('a job that would fail on its next stall is dispatched to a remote worker only when that worker asks for a job', () => {
+it('a BullMQ job that would fail if it stalled again is not pushed to a worker in another process until that worker asks for a job', () => {
   q.open(1, { maxStalls: 0 }, 2)
   q.take({ room: 1 }, 2)
   q.put('a')
@@ -282,7 +285,7 @@ it('a job that would fail on its next stall is dispatched to a remote worker onl
   expect([q.ids('wait'), roomOf(1)]).toEqual(['a,b', 0])
 })
 
-it('finished jobs are retained by count and by age, and removed in bounded batches', () => {
+it('completed BullMQ jobs beyond the configured count or age are removed, in bounded batches', () => {
   const finish = (id: string, keep: object = {}): string => {
     q.begin(id)
     q.complete(id, keep)
@@ -296,7 +299,7 @@ it('finished jobs are retained by count and by age, and removed in bounded batch
   expect(finish('i', { keepMs: 0 })).toBe('')
 })
 
-it('metrics count finished jobs per minute and keep the configured number of data points', () => {
+it('BullMQ queue metrics count finished jobs per minute and keep the configured number of data points', () => {
   const finish = (afterMs: number, points = 4) => {
     q.advance(afterMs)
     q.begin('a')
@@ -318,7 +321,7 @@ it('metrics count finished jobs per minute and keep the configured number of dat
   ])
 })
 
-it('the oldest finished jobs are evicted in bounded batches, from the completed or failed set, whichever is larger', () => {
+it('finished BullMQ jobs over the size limit are evicted oldest first, in bounded batches, from the larger of the completed and failed sets', () => {
   for (const id of ['a', 'b', 'c', 'd']) q.begin(id)
   for (const id of ['c', 'b', 'd']) q.fail(id)
   q.complete('a', { value: 'yes' })
