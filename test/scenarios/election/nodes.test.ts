@@ -88,7 +88,7 @@ describe('delayed vote messages', () => {
   ]
 
   test.each(rows)(
-    'the cluster elects leaders and loses no write across repeated failovers, even when vote $what are delayed',
+    'the cluster elects leaders and loses no write across repeated failovers, despite delayed vote $what',
     async ({ isSlow }) => {
       cluster = new TestCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
       const { network, clock, ids } = cluster
