@@ -25,7 +25,7 @@ it('systemClock uses real timers if performance.now() is not faked, even when se
 
 // With fractional times, `now + delay - now` can be slightly more than `delay`, so a wait could outlast a test that
 // advances by exactly `delay`.
-it('systemClock returns whole milliseconds under fake timers, whatever the real clock returned before', async () => {
+it('systemClock.now() returns whole milliseconds under fake timers, even if the last real reading was fractional', async () => {
   const real = vi.spyOn(performance, 'now').mockReturnValue(Math.ceil(performance.now()) + 0.1)
   const beforeMs = systemClock.now()
   real.mockRestore()

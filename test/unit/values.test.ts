@@ -17,20 +17,23 @@ describe('cross-realm type checks', () => {
     ['isPromise', '(async () => {})()'],
     ['isPlainObject', '({ a: 1 })'],
     ['isPlainObject', 'Object.create(null)'],
-  ] as const)('%s accepts %s from another realm, and rejects other types', (name, code) => {
-    const is = values[name] as (value: unknown) => boolean
-    expect(made(code).map(is)).toEqual([true, true])
-    const others = [
-      'new Float64Array(1)',
-      '[]',
-      'new (class Map {})()',
-      'new WeakMap()',
-      'new DataView(new ArrayBuffer(1))',
-    ]
-    expect(others.flatMap(made).filter((other) => is(other))).toEqual([])
-  })
+  ] as const)(
+    'the type guard %s accepts %s even when created in another vm context, and rejects other types',
+    (name, code) => {
+      const is = values[name] as (value: unknown) => boolean
+      expect(made(code).map(is)).toEqual([true, true])
+      const others = [
+        'new Float64Array(1)',
+        '[]',
+        'new (class Map {})()',
+        'new WeakMap()',
+        'new DataView(new ArrayBuffer(1))',
+      ]
+      expect(others.flatMap(made).filter((other) => is(other))).toEqual([])
+    },
+  )
 
-  it('hasCode reads the code of a system error from another realm', () => {
+  it('hasCode matches the code of a system error, such as ENOENT, even if the error was created in another vm context', () => {
     for (const error of made("Object.assign(new Error('x'), { code: 'ENOENT' })")) {
       expect([values.hasCode(error, 'EEXIST', 'ENOENT'), values.hasCode(error, 'EEXIST')]).toEqual([true, false])
     }
@@ -45,11 +48,11 @@ describe('describing values in error messages', () => {
     [{}, 'an object'],
     [[], 'an array'],
     [Promise.resolve(), 'a promise'],
-  ])('kindOf(%s) is "%s"', (value, name) => {
+  ])('kindOf describes the type of %s in error messages as "%s"', (value, name) => {
     expect(values.kindOf(value)).toBe(name)
   })
 
-  it('withArticle chooses "a" or "an" by pronunciation', () => {
+  it('withArticle prefixes a type name with "a" or "an" according to its pronunciation, as in "a URL" and "an Error"', () => {
     const nouns = ['Uint8Array', 'URL', 'Order', 'undefined', 'Error', 'Map']
     expect(nouns.map(values.withArticle).join(', ')).toBe(
       'a Uint8Array, a URL, an Order, an undefined, an Error, a Map',

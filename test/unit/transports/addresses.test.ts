@@ -73,22 +73,25 @@ describe('TcpTransport.addressesOf', () => {
     expect(await transport.addressesOf('core:7100')).toEqual(['10.0.0.2:7100'])
   })
 
-  it.each([31, 32, 33])('addressesOf returns at most 32 of %i addresses, shuffled each time', async (length) => {
-    const transport = newTransport()
-    names = { core: Array.from({ length }, (_, at) => `10.0.0.${at}`) }
-    const [one, other] = [await transport.addressesOf('core:1'), await transport.addressesOf('core:1')]
-    expect(new Set(one).size).toBe(Math.min(length, 32))
-    expect(other).not.toEqual(one)
-  })
+  it.each([31, 32, 33])(
+    'resolving a host name with %i DNS records returns at most 32 addresses, in a different order each time',
+    async (length) => {
+      const transport = newTransport()
+      names = { core: Array.from({ length }, (_, at) => `10.0.0.${at}`) }
+      const [one, other] = [await transport.addressesOf('core:1'), await transport.addressesOf('core:1')]
+      expect(new Set(one).size).toBe(Math.min(length, 32))
+      expect(other).not.toEqual(one)
+    },
+  )
 
   it.each(['10.0.0.1:7100', '[fd00::1]:7100', 'unknown:7100', 'no port'])(
-    'addressesOf returns %s unchanged',
+    'addressesOf returns %s unchanged, because it contains no host name that can be resolved',
     async (address) => {
       expect(await newTransport().addressesOf(address)).toEqual([address])
     },
   )
 
-  it('addressesOf waits 500 ms for a hung lookup, starts no duplicate, and returns the cached addresses', async () => {
+  it('when a DNS lookup hangs, addressesOf returns the cached addresses after 500 ms, and starts no second lookup for the same name', async () => {
     const transport = newTransport()
     names = { known: ['10.0.0.1'] }
     await transport.addressesOf('known:1')
@@ -110,18 +113,21 @@ describe('ownAddressTowards', () => {
     [['unknown:7100', '192.0.2.1:7100', 'local:7100', '10.0.0.1:7100'], '10.0.0.9:0'],
     [['127.0.0.1:7100', 'localhost:7100', '[::1]:7100'], null],
     [['local:7100'], null],
-  ])("ownAddressTowards(%j) returns the route's source address: %s", async (members, own) => {
-    names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
-    expect(await ownAddressTowards(members, expect.unreachable)).toBe(own)
-    expect(openSockets).toBe(0)
-  })
+  ])(
+    'given the member addresses %j, a node detects its own address from the network route to those members as %s',
+    async (members, own) => {
+      names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
+      expect(await ownAddressTowards(members, expect.unreachable)).toBe(own)
+      expect(openSockets).toBe(0)
+    },
+  )
 
-  it("ownAddressTowards falls back to the machine's only usable address if the name does not resolve", async () => {
+  it("detecting a node's own address falls back to the machine's only usable IP address if the member's host name does not resolve", async () => {
     interfaces = ['fe80::1', '169.254.0.7', 'fd00::9', '10.1.2.3']
     expect(await ownAddressTowards(['core:7100'], expect.unreachable)).toBe('10.1.2.3:0')
   })
 
-  it('on a machine with several addresses, ownAddressTowards waits for the name to resolve and warns once', async () => {
+  it("on a machine with several IP addresses, detecting the node's own address warns once and waits for the member's host name to resolve", async () => {
     const warnings: string[] = []
     const found = ownAddressTowards(['core:7100'], (warning) => warnings.push(warning))
     await vi.advanceTimersByTimeAsync(29_900)
@@ -131,7 +137,7 @@ describe('ownAddressTowards', () => {
     expect(warnings).toEqual([expect.stringContaining('no route to core:7100')])
   })
 
-  it('ownAddressTowards fails after 30 s with an error that suggests a fix', async () => {
+  it("detecting a node's own address fails after 30 s if the member's host name never resolves, with an error that suggests a fix", async () => {
     const ended = ownAddressTowards(['core:7100'], () => {}).catch(String)
     await vi.advanceTimersByTimeAsync(30_000)
     expect(await ended).toContain('(it has 10.0.0.9, 172.17.0.1): check the name in join, or give listen')

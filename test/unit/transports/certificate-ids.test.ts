@@ -49,7 +49,7 @@ describe('matching a certificate to node n1 of cluster c', () => {
     )
   })
 
-  it('a certificate of any cluster is accepted for the node while the cluster id is unknown', () => {
+  it('until a node knows its cluster id, a certificate that names any cluster is accepted, provided that the node id matches', () => {
     const unknown = { nodeId: 'n1', clusterId: '' }
     expect(problemOfName(naming('URI:raft://d/n1'), unknown)).toBeNull()
     expect(problemOfName(naming('URI:raft://d/n2'), unknown)).toMatch(/not 'raft:\/\/CLUSTER_ID\/n1'/)

@@ -62,7 +62,7 @@ describe('Connection', () => {
     expect(each.queuedBytes).toBeLessThanOrEqual(MAX_QUEUED_BEFORE_PONG_BYTES + 12)
   })
 
-  it('Connection sends the deferred pongs as soon as its send queue has drained', async () => {
+  it('a TCP connection defers pong replies while its send queue is full, and sends them once the queue has drained', async () => {
     const { socket, connection: each } = connection()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
     socket.push(makeFrame('pong'))
@@ -78,7 +78,7 @@ describe('Connection', () => {
     expect(pongs).toHaveLength(3)
   })
 
-  it('Connection sends pings while a long frame arrives, and times out as usual when the frame stalls (H95)', async () => {
+  it('a TCP connection keeps sending pings while a large frame arrives slowly, and still times out if the frame stops arriving (H95)', async () => {
     const { socket, connection: each, endings } = connection()
     socket.release()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
@@ -97,7 +97,7 @@ describe('Connection', () => {
     expect(endings).toMatchObject([{ counter: 'silentPeers' }])
   })
 
-  it('queuedBytes includes both buffered bytes and bytes that the kernel has not accepted', async () => {
+  it("a TCP connection's queuedBytes counts both its own buffer and bytes written to the socket that the kernel has not yet accepted", async () => {
     const { connection: each } = connection()
     each.send(new Uint8Array(100))
     expect(each.queuedBytes).toBe(100)

@@ -17,7 +17,7 @@ describe('a shared secret', () => {
     expect(new Set(keys.map(({ id }) => id)).size).toBe(2)
   })
 
-  it('the key derived from a secret is pinned, so that nodes of different releases can authenticate', async () => {
+  it('the key derived from a shared secret matches a fixed test vector, so that nodes of different releases can authenticate each other', async () => {
     const [key] = await sharedKeysOf([FIRST])
     expect([key?.id, key?.key.toString('hex')]).toMatchInlineSnapshot(`
       [
@@ -28,7 +28,7 @@ describe('a shared secret', () => {
   })
 
   it.each([[''], ['\n \n'], ['fifteen letters'], [`${FIRST}\nshort`]])(
-    'the secret %j is rejected without being included in the error',
+    'the too-short shared secret %j is rejected, and the error message does not reveal it',
     async (text) => {
       const error = await sharedKeysOf([text]).catch((thrown: Error) => thrown)
       expect(error).toMatchObject({
@@ -63,7 +63,7 @@ describe('certificate expiry warnings', () => {
 })
 
 describe('ModeFallback', () => {
-  it('ModeFallback tries the most secure mode first, falls back on failure, and resets after a connection', () => {
+  it('connecting to a peer tries certificate, shared secret and plaintext in that order, and starts with the certificate again after a success', () => {
     const [ways, all] = [new ModeFallback(), ['certificate', 'secret', 'plain'] as const]
     expect(ways.next('a', all)).toBe('certificate')
     expect(ways.failed('a', 'certificate', all)).toBe(true)
@@ -84,7 +84,7 @@ describe('credentials of TcpTransport', () => {
   const tls = { key: 'k', cert: 'c', ca: 'a' }
 
   it.each([{ tls }, { secret: FIRST }, { insecure: true }])(
-    'TcpTransport may listen on a non-loopback address with %j',
+    'TcpTransport may listen on a non-loopback address when given the security option %j',
     (credentials) => {
       const transport = new TcpTransport({ listen: '0.0.0.0:0', ...credentials })
       expect(transport.isInsecure).toBe('insecure' in credentials)

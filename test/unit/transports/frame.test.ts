@@ -25,7 +25,7 @@ const kinds: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'pi
 const arbFrame = fc.record({ kind: fc.constantFrom(...kinds), payload: fc.uint8Array({ maxLength: 60 }) })
 
 describe('TCP frames', () => {
-  it('makeFrame produces the golden bytes', () => {
+  it('makeFrame encodes TCP message and ping frames to the exact bytes of the wire format', () => {
     expect(hex(makeFrame('message', Uint8Array.from([1, 2, 3])))).toBe('485201020000000357fbfaec010203')
     expect(hex(makeFrame('ping'))).toBe('4852010300000000a7ec57da')
   })
@@ -119,7 +119,7 @@ describe('TCP frames', () => {
     ['another protocol', Buffer.from('GET / HTTP/1.1\r\n'), /it begins with 0x4745, which is not ours/],
     ['another version', Uint8Array.from([0x48, 0x52, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0]), /its version is 2, not 1/],
     ['an unknown kind', Uint8Array.from([0x48, 0x52, 1, 9, 0, 0, 0, 0, 0, 0, 0, 0]), /its kind 9 is unknown/],
-  ])('FrameParser rejects a header of %s', (_, bytes, reason) => {
+  ])('FrameParser rejects a TCP frame header with %s', (_, bytes, reason) => {
     expect(() => parser().parser.push(bytes)).toThrow(reason)
   })
 

@@ -68,7 +68,7 @@ afterEach(() => {
 })
 
 describe('MemoryNetwork', () => {
-  it('MemoryNetwork delivers in the next turn, control messages first, and each lane in order', async () => {
+  it('MemoryNetwork delivers messages asynchronously, control messages before bulk messages, and each of the two kinds in send order', async () => {
     const [, a, b] = await threeNodes()
     a.sendBulk('b', 1)
     a.send('b', 2)
@@ -134,7 +134,7 @@ describe('MemoryNetwork', () => {
     expect(first.length).toBeLessThan(780)
   })
 
-  it('MemoryNetwork delays messages by latencyMs and preserves the order within a lane', async () => {
+  it('MemoryNetwork delays messages by a random latency within latencyMs, but keeps control messages to one peer in send order', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [, a, b] = await threeNodes({ latencyMs: [10, 50] })
     for (let number = 0; number < 100; number += 1) a.send('b', number)
@@ -171,7 +171,7 @@ describe('MemoryNetwork', () => {
     expect(b.numbers.at(-1)).toBe(22)
   })
 
-  it('MemoryNetwork retries a refused hello only after a delay', async () => {
+  it('after a peer refuses the handshake, MemoryNetwork waits before trying to connect to that peer again', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     const [, a, b] = await threeNodes()
     b.isRefusing = true
@@ -197,7 +197,7 @@ describe('MemoryNetwork', () => {
     expect(b.told).toEqual(['a up', 1, 2, 'a reset'])
   })
 
-  it('MemoryNetwork reports a reset for a peer that stopped during a partition once its restart connects', async () => {
+  it('if a peer stops during a partition, MemoryNetwork reports the old connection as reset only when the restarted peer reconnects', async () => {
     const [network, a, b] = await threeNodes()
     a.send('b', 1)
     await turn()

@@ -50,9 +50,12 @@ describe('options of TcpTransport', () => {
     ['fd00::2', '[fd00::2]:9'],
     ['::ffff:10.0.0.1', '10.0.0.1:9'],
     ['10.0.0.1', '10.0.0.1:9'],
-  ])('formatRemote formats %s as a dialable address', (remoteAddress, text) => {
-    expect(formatRemote({ remoteAddress, remotePort: 9 })).toBe(text)
-  })
+  ])(
+    "formatRemote formats a socket's remote IP address %s as a host:port that can be connected to",
+    (remoteAddress, text) => {
+      expect(formatRemote({ remoteAddress, remotePort: 9 })).toBe(text)
+    },
+  )
 
   it('TcpTransport validates the ranges of maxFrameBytes and maxQueuedBytes', () => {
     const listen = '127.0.0.1:0'
@@ -87,7 +90,7 @@ describe('options of TcpTransport', () => {
 })
 
 describe('Backoff', () => {
-  it('Backoff doubles from 50 ms up to one second, with jitter of up to half', () => {
+  it('the reconnect backoff doubles from 50 ms up to one second, and jitter shortens each delay by up to half', () => {
     for (const [random, share] of [
       [0, 0.5],
       [0.999, 1],
@@ -102,7 +105,7 @@ describe('Backoff', () => {
     }
   })
 
-  it('Backoff resets after a connection that lasted, but not after one that closed immediately', () => {
+  it('the reconnect backoff resets after a connection that stayed open for a second, but not after a shorter connection', () => {
     const backoff = new Backoff(() => 0)
     backoff.failed(0, 0)
     backoff.failed(0, 999)
@@ -113,7 +116,7 @@ describe('Backoff', () => {
 })
 
 describe('HalfOpen', () => {
-  it('HalfOpen limits pending handshakes per address and in total', () => {
+  it('the TCP listener limits the number of unfinished handshakes, both per remote address and in total', () => {
     const peerAddresses = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1)
       expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
@@ -127,7 +130,7 @@ describe('HalfOpen', () => {
     expect(peerAddresses.admit('10.0.2.2', 0)).toBe(false)
   })
 
-  it('HalfOpen holds the slot of a failed TLS handshake for REFUSED_COOLDOWN_MS before releasing it', () => {
+  it("a failed TLS handshake keeps counting toward its address's limit of unfinished handshakes for REFUSED_COOLDOWN_MS", () => {
     const peerAddresses = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
       expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
@@ -138,7 +141,7 @@ describe('HalfOpen', () => {
     expect(peerAddresses.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(false)
   })
 
-  it('HalfOpen admits known member addresses even when unknown addresses fill all slots', () => {
+  it("the TCP listener admits handshakes from known members' addresses even when unknown addresses have reached the limit of unfinished handshakes", () => {
     const peerAddresses = new HalfOpen()
     for (let count = 0; count <= MAX_HALF_OPEN; count += 1) {
       peerAddresses.admit(`10.0.0.${count}`, 0)
@@ -152,7 +155,7 @@ describe('HalfOpen', () => {
     expect([peerAddresses.admit('10.0.0.0', 0), peerAddresses.admit('10.0.1.64', 0)]).toEqual([false, false])
   })
 
-  it('HalfOpen throttles failed TLS handshakes to about 100 per second across all addresses', () => {
+  it('the TCP listener throttles failed TLS handshakes to about 100 per second across all remote addresses', () => {
     const peerAddresses = new HalfOpen()
     let failures = 0
     for (let now = 0; now < 10_000; now += 1) {
@@ -165,7 +168,7 @@ describe('HalfOpen', () => {
     expect(failures).toBeLessThan(1200)
   })
 
-  it('HalfOpen keeps no state for an address whose slots are all released', () => {
+  it('the limiter of unfinished handshakes admits the same address 1000 times if each handshake finishes before the next begins', () => {
     const peerAddresses = new HalfOpen()
     for (let round = 0; round < 1000; round += 1) {
       expect(peerAddresses.admit('__proto__', 0)).toBe(true)
@@ -175,7 +178,7 @@ describe('HalfOpen', () => {
 })
 
 describe('BulkFallback', () => {
-  it('BulkFallback is drained once the peer has received all bulk data sent over the fallback connection, or it has closed', () => {
+  it('bulk data sent over the fallback connection counts as drained once the peer confirms receipt or that connection closes', () => {
     const questions: (() => void)[] = []
     const connection = { isEstablished: true, whenReceived: (onReceived: () => void) => questions.push(onReceived) }
     const fallback = new BulkFallback(
@@ -194,7 +197,7 @@ describe('BulkFallback', () => {
 })
 
 describe('CounterSet', () => {
-  it('CounterSet warns at most once per kind every ten seconds, and reports how many warnings it suppressed', () => {
+  it('the TCP transport logs each type of warning at most once every ten seconds, and reports how many it suppressed', () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     try {
       const warnings: string[] = []
@@ -224,7 +227,7 @@ describe('CounterSet', () => {
 })
 
 describe('the platform of a TcpTransport', () => {
-  it('TcpTransport uses the TCP_PLATFORM from its options, as the simulator requires', async () => {
+  it('TcpTransport listens through a socket implementation injected with the TCP_PLATFORM option, which the simulator relies on', async () => {
     const peerAddresses: unknown[] = []
     const platform: TcpPlatform = {
       ...platformOf({}),

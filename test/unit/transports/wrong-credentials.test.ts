@@ -41,7 +41,7 @@ describe('unusable TLS credentials', () => {
   })
 })
 
-it("Certificates.doubt warns when the node's own certificate does not chain to a CA in tls.ca", async () => {
+it("loading TLS credentials produces a warning if the node's own certificate does not chain to a CA in tls.ca", async () => {
   const other = await makeAuthority()
   expect(new Certificates(OWN, OWN).warning).toBeNull()
   const foreign = { ...OWN, ca: other.cert }

@@ -44,7 +44,7 @@ function wrongMachine(bug: string, incarnation: number): { machine: Machine; see
 }
 
 describe('seeded driver bugs', () => {
-  it('each seeded bug that overrides a function in NODE_RULES makes it return a different result from the correct one', () => {
+  it("each seeded bug that overrides one of the node's decision functions (NODE_RULES) returns a different result than the correct function", () => {
     const work = { isApplying: false, isFetching: false, isHeld: false, queryCount: 1 }
     const bytes = Uint8Array.of(1)
     const raised = { members: [], votersOutgoing: [], stateVersion: 2 }
@@ -151,7 +151,7 @@ describe('StallChecker', () => {
     expect(watch.observe(state, tick(600))).toBeNull()
   })
 
-  it('StallChecker flags a leader that steps down on a late timer, but not on other events', () => {
+  it("the simulator's StallChecker flags a leader that steps down on the first timer after a process pause, but not on another kind of event", () => {
     for (const [event, problem] of [
       [tick(550), /gave its leadership up 50 ms after/],
       [{ type: 'applied', now: 550, index: 0 }, null],
@@ -180,7 +180,7 @@ describe('StallChecker', () => {
 })
 
 describe('ChainMachine', () => {
-  it('a slow ChainMachine exposes a half-updated state during apply, but returns the same result as a fast one', async () => {
+  it("the simulator's test state machine (ChainMachine) exposes a half-updated state during a slow apply, but still returns the correct result", async () => {
     const timeline = new Timeline()
     const host = new MachineHost(timeline, new ProcessGate(timeline), new SimulationRandom(1n), 1)
     const slow = new ChainMachine({ host, slowRatio: 1, slowMs: [1, 2] })
@@ -196,7 +196,7 @@ describe('ChainMachine', () => {
     expect(await torn).toMatchObject({ count: -1 })
   })
 
-  it('ChainMachine overwrites the command buffer that it was given', () => {
+  it("the simulator's test state machine (ChainMachine) deliberately overwrites the command buffer passed to apply", () => {
     const command = Uint8Array.of(1, 2)
     new ChainMachine().apply(command, at(1)) as unknown
     expect([...command]).toEqual([0xa5, 0xa5])

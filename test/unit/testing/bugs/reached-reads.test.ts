@@ -48,7 +48,7 @@ function messageSeenByCore(bug: string, message: Message, prepare: (state: CoreS
 
 describe('seeded read and forwarding bugs', () => {
   it.each(tampering)(
-    "the seeded bug %s changes the core's input or output within a short run",
+    'the seeded bug %s is triggered in a short simulation, where it changes an input or output of the Raft core',
     async (_name, { internals: { wrapCore } }) => {
       expect(await isReached({ wrapCore }, MOST_SEEDS)).toBe(true)
     },

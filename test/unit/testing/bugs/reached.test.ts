@@ -18,7 +18,7 @@ const LIKELY_SEEDS: Readonly<Record<string, readonly number[]>> = {
 
 describe('seeded bugs', () => {
   it.each(Object.entries({ ...ELECTION_BUGS, ...REPLICATION_BUGS }))(
-    'the seeded bug %s changes a decision within a short run',
+    'the seeded election or replication bug %s is triggered in a short simulation',
     async (name, { internals }) => {
       expect(await isReached(internals, MOST_SEEDS, LIKELY_SEEDS[name])).toBe(true)
     },

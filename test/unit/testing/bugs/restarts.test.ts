@@ -9,11 +9,11 @@ const [, section = ''] = /^## What a restart or a snapshot must bring back\n([^]
 const named = [...section.matchAll(/`([a-z-]+)`/g)].map(([, name]) => name)
 
 describe('state restored by a restart or a snapshot', () => {
-  it('the section of seeded-bugs.md on restored state names only bugs that exist', () => {
+  it('the docs section on bugs in restoring state (seeded-bugs.md) mentions only seeded bugs that exist in the code', () => {
     expect(named.filter((name) => !bugNames().includes(name ?? ''))).toEqual([])
   })
 
-  it('the section of seeded-bugs.md on restored state names every bug in RESTART_BUGS', () => {
+  it('the docs section on bugs in restoring state (seeded-bugs.md) mentions every seeded restart bug in the code', () => {
     expect(Object.keys(RESTART_BUGS).filter((name) => !named.includes(name))).toEqual([])
   })
 })

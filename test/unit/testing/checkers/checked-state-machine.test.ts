@@ -21,11 +21,11 @@ function applyOne(isDead: boolean): string | null {
 }
 
 describe('CheckedStateMachine', () => {
-  it('CheckedStateMachine reports each applied entry to the invariant checker', () => {
+  it("the simulator's state machine wrapper passes applied entries to the invariant checker, which flags an uncommitted entry", () => {
     expect(applyOne(false)).toMatch(/applied entry 1 of term 1, which is not committed/)
   })
 
-  it('CheckedStateMachine ignores entries applied in the event loop turn in which the process died', () => {
+  it('the simulator does not check entries that a state machine applies in the event loop turn in which its process crashed', () => {
     expect(applyOne(true)).toBeNull()
   })
 })

@@ -16,7 +16,7 @@ describe('CommitBroadcastChecker', () => {
     expect(verdictOn(5, 130, { type: 'heartbeat', prevLogIndex: 4, leaderCommit: 5 })).not.toBe(null)
   })
 
-  it('CommitBroadcastChecker passes if the commit index is sent, is due within 1 ms, or the peer is behind', () => {
+  it('CommitBroadcastChecker accepts a leader that sends its new commit index to a follower within 1 ms, and exempts lagging followers', () => {
     expect(verdictOn(5, 130, { type: 'heartbeat', prevLogIndex: 5, leaderCommit: 5 })).toBe(null)
     expect(verdictOn(5, 130, { type: 'appendRange', last: 5, leaderCommit: 5 })).toBe(null)
     expect(verdictOn(5, 101)).toBe(null)

@@ -34,7 +34,7 @@ describe('CompactionChecker', () => {
     expect(violationOf(900)).toBe(null)
   })
 
-  it('CompactionChecker lets a leader compact entries that a silent peer needs, even if that step resets the quorum check timer', () => {
+  it('CompactionChecker lets a leader compact entries that an unresponsive follower still needs', () => {
     expect(violationOf(700, 1_000)).toBe(null)
   })
 })

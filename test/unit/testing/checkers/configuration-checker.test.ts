@@ -38,7 +38,7 @@ describe('appending a configuration', () => {
     ['a b c', 'd e / a b', /does not begin at the voters there are/],
     ['a b c / a', 'a b', /does not leave the joint one/],
     ['a b c / a', 'a b c d / a', /does not leave the joint one/],
-  ])('ConfigurationChecker rejects a change from [%s] to [%s]', (before, next, problem) => {
+  ])('ConfigurationChecker rejects the illegal membership change from [%s] to [%s]', (before, next, problem) => {
     const invariants = checkerWith(before)
     invariants.configurations.appended('n', heldAt(2, next), { before: heldAt(1, before), term: 1 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -52,7 +52,7 @@ describe('appending a configuration', () => {
     expect(invariants.violation).toMatch(/at 3 was appended before the one at 2 was committed/)
   })
 
-  it('ConfigurationChecker rejects a configuration appended before an entry of its term is committed (H39)', () => {
+  it('ConfigurationChecker rejects a membership change that a leader appends before committing an entry of its own term (H39)', () => {
     const invariants = checkerWith('a b c')
     invariants.configurations.appended('n', heldAt(2, 'a b'), { before: heldAt(1, 'a b c'), term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -71,7 +71,7 @@ describe('the first configuration of a log', () => {
     ['with two voters', 1, 'a b', /with the voters a,b, founded by a/],
     ['by another node', 1, 'b', /with the voters b, founded by a/],
     ['after other entries', 2, 'a', /begins at 2/],
-  ])('ConfigurationChecker rejects a second bootstrap %s', (_, index, text, problem) => {
+  ])('ConfigurationChecker rejects a second attempt to bootstrap the cluster %s', (_, index, text, problem) => {
     const { invariants } = new CheckedDisks('a', 'b')
     invariants.configurations.appended('a', heldAt(1, 'a'), FIRST)
     invariants.configurations.appended('b', heldAt(index, text), FIRST)
@@ -79,7 +79,7 @@ describe('the first configuration of a log', () => {
     expect(invariants.violation).toMatch(problem)
   })
 
-  it('ConfigurationChecker rejects a bootstrap in another term once the first is committed', () => {
+  it('ConfigurationChecker rejects bootstrapping the cluster again in a later term after the initial configuration is committed', () => {
     const invariants = checkerWith('a')
     invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -118,7 +118,7 @@ describe('the configuration in force', () => {
 })
 
 describe('ConfigurationChecker queries', () => {
-  it('ConfigurationChecker.committedAt returns the configuration committed at an index, and changed() bumps its change counter', () => {
+  it('ConfigurationChecker returns the cluster configuration that was committed as of a given log index, and counts configuration changes', () => {
     const { configurations } = checkerWith('a', null, 'a b')
     expect([1, 2, 3].map((index) => configurations.committedAt(index)?.index)).toEqual([1, 1, 3])
     expect(configurations.newest?.index).toBe(3)
@@ -136,11 +136,14 @@ describe('ConfigurationChecker queries', () => {
     ['a b c / d e f', 'a b d e', true],
     ['a b c / d e f', 'a b c d', false],
     ['a b c / d e f', 'd e f a', false],
-  ])('isQuorumOf for configuration [%s] and nodes [%s] is %s', (text, nodes, expected) => {
-    expect(isQuorumOf(configuration(text), (id) => nodes.split(' ').includes(id))).toBe(expected)
-  })
+  ])(
+    "the simulator's quorum check, given the configuration [%s] and the nodes [%s], returns %s",
+    (text, nodes, expected) => {
+      expect(isQuorumOf(configuration(text), (id) => nodes.split(' ').includes(id))).toBe(expected)
+    },
+  )
 
-  it('textOf lists the voters, including both halves of a joint configuration', () => {
+  it('textOf formats a cluster configuration as its list of voters, or as two lists for a joint configuration', () => {
     expect(textOf(configuration('a b c?'))).toBe('a,b')
     expect(textOf(configuration('b c / a b'))).toBe('b,c and a,b')
   })

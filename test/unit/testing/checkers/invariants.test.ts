@@ -25,7 +25,7 @@ describe('CommittedLog', () => {
     expect(log.appended(other)).toMatch(/entry 2 of term 2/)
   })
 
-  it('CommittedLog returns the last index committed before a term, and by a given time', () => {
+  it("the simulator's record of committed entries returns the last index committed before a given term, or up to a given time", () => {
     const log = new CommittedLog()
     logOf(entry(1, 1), entry(2, 3), entry(3, 3)).forEach((judged, at) => {
       log.committed(judged, { currentTerm: judged.entry.term, nowMs: at * 10 })
@@ -97,7 +97,7 @@ describe('Invariants', () => {
     expect(fixture.invariants.violation).toMatch(/c: applied entry 1 of term 1 before it was durable there/)
   })
 
-  it('Invariants requires committed commands to be applied exactly once, in order, with equal results', async () => {
+  it('the invariant checker requires each committed command to be applied exactly once, in order, and with the same result on every node', async () => {
     const apply = async (steps: readonly [last: number, index: number, term: number][]): Promise<string | null> => {
       const fixture = new CheckedDisks('a')
       await fixture.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
@@ -129,7 +129,7 @@ describe('Invariants', () => {
     expect(invariants.violation).toMatch(/at 1 gave another result on c than on a/)
   })
 
-  it('Invariants keeps only the first violation', () => {
+  it('the invariant checker reports only the first of several violations', () => {
     const { invariants } = new CheckedDisks('a')
     invariants.fail('liveness', 'one')
     invariants.fail('stop', 'two')
@@ -151,7 +151,7 @@ describe('History', () => {
     return { index, term, result }
   }
 
-  it('History accepts calls whose outcomes match the log', async () => {
+  it('the client history checker accepts proposals whose reported outcomes match the committed log', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(one), [placed(1)], 1)
     fixture.history.failed(fixture.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
@@ -160,7 +160,7 @@ describe('History', () => {
     expect(fixture.invariants.violation).toBeNull()
   })
 
-  it('History flags a rejected command that is in the log (H36)', async () => {
+  it('the client history checker flags a command that is in the committed log although its proposal was rejected (H36)', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(one), [placed(1)], 1)
     fixture.history.failed(fixture.call(two), new RaftError('RAFT_NO_LEADER', 'none'), 2)
@@ -181,14 +181,14 @@ describe('History', () => {
     expect(fixture.invariants.violation).toMatch(/2 times in the committed log, where its calls allow 0 to 1/)
   })
 
-  it('History flags a committed command that was never proposed', async () => {
+  it('the client history checker flags a committed command that no client proposed', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(one), [placed(1)], 1)
     fixture.history.checkOutcomes()
     expect(fixture.invariants.violation).toMatch(/nobody proposed it/)
   })
 
-  it('History flags a proposal that resolved with the index of a different entry (H35)', async () => {
+  it('the client history checker flags a proposal that resolved with the log index of a different entry (H35)', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(one), [placed(2)], 1)
     fixture.history.failed(fixture.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
@@ -196,20 +196,20 @@ describe('History', () => {
     expect(fixture.invariants.violation).toMatch(/resolved at 2 of term 1, where the log holds something else/)
   })
 
-  it('History flags a result that the state machines did not produce', async () => {
+  it('the client history checker flags a proposal whose result differs from the result that the state machines produced', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(one), [placed(1, 99)], 1)
     expect(fixture.invariants.violation).toMatch(/its result at 1/)
   })
 
-  it('History flags a proposal ordered before an entry that was already acknowledged when it began', async () => {
+  it('the client history checker flags a proposal that is earlier in the log than an entry acknowledged before the proposal was made', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(two), [placed(2)], 1)
     fixture.history.proposed(fixture.call(one), [placed(1)], 2)
     expect(fixture.invariants.violation).toMatch(/stands at 1, but 2 was known before it began/)
   })
 
-  it('History flags a stale linearizable read, but not a stale local read', async () => {
+  it('the client history checker flags a stale linearizable read, but allows a non-linearizable read to be stale', async () => {
     const fixture = await committed()
     fixture.history.proposed(fixture.call(two), [placed(2)], 1)
     fixture.history.read(fixture.call(), { index: 1, value: 0, isLinearizable: false }, 2)
@@ -219,7 +219,7 @@ describe('History', () => {
     expect(fixture.invariants.violation).toMatch(/stale: it read 1, but 2 was known/)
   })
 
-  it('History flags calls on one node that take effect out of order, unless a call failed between them', async () => {
+  it('the client history checker flags two proposals from one node that commit out of order, unless a proposal between the two failed', async () => {
     const inOrder = async (failsBetween: boolean): Promise<string | null> => {
       const fixture = await committed()
       const first = fixture.call(two)
@@ -235,7 +235,7 @@ describe('History', () => {
     expect(await inOrder(false)).toMatch(/stands at 1, before an earlier call of its node at 2/)
   })
 
-  it('History flags a call that never settles, an error that is not a RaftError, and RAFT_INVARIANT', async () => {
+  it('the client history checker flags a call that never settles, or that fails with RAFT_INVARIANT or an error other than a RaftError', async () => {
     const open = await committed()
     open.call()
     open.history.checkOutcomes()
@@ -248,7 +248,7 @@ describe('History', () => {
     expect(damning.invariants.violation).toMatch(/RAFT_INVARIANT: broken/)
   })
 
-  it('History permanently marks the pending calls of a crashed process as unknown', async () => {
+  it("the client history checker marks a crashed process's pending calls as having an unknown outcome, even if a result arrives later", async () => {
     const fixture = await committed()
     const record = fixture.call(one)
     fixture.history.abandon('a', 1, 5)

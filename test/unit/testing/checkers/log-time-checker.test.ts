@@ -18,16 +18,16 @@ function verdictOn(...entries: readonly (readonly [now: number, timestamp: numbe
 }
 
 describe('LogTimeChecker', () => {
-  it('LogTimeChecker accepts log time that advances within 10 % of the clock', () => {
+  it("LogTimeChecker accepts log entry timestamps that advance at the rate of the leader's clock, within 10 %", () => {
     expect(verdictOn([10, HOUR], [1_010, HOUR + 1_000], [2_010, HOUR + 2_100], [12_010, HOUR + 11_000])).toBeNull()
   })
 
-  it('LogTimeChecker flags log time that jumps or stalls', () => {
+  it("LogTimeChecker flags log entry timestamps that jump ahead or stand still relative to the leader's clock", () => {
     expect(verdictOn([10, 0], [20, HOUR])).toMatch(/in 10 ms of its clock log time went on by 3600000 ms/)
     expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of its clock log time went on by 0 ms/)
   })
 
-  it("LogTimeChecker lets entry timestamps jump ahead to the leader's wall clock only after it has led for five minutes", () => {
+  it("LogTimeChecker lets entry timestamps jump ahead to the leader's wall clock only after five minutes of leadership", () => {
     expect(verdictOn([10, 0], [299_999, HOUR])).not.toBeNull()
     expect(verdictOn([10, 0], [300_000, HOUR])).toBeNull()
   })

@@ -21,7 +21,7 @@ describe('ForwardChecker', () => {
   }
   const refused: ProposeResponse = { ...accepted, refusal: 'notLeader' }
 
-  it('ForwardChecker flags a rejection only if the same forwarded proposal was accepted before', () => {
+  it('ForwardChecker flags a leader that rejects a forwarded proposal after having accepted that same proposal', () => {
     const watch = new ForwardChecker()
     expect([watch.onSend('b', accepted), watch.onSend('b', accepted), watch.onSend('c', refused)]).toEqual([
       null,
@@ -42,7 +42,7 @@ describe('StaleResponseChecker', () => {
     { term: 2, addedAt: 7, problem: 'an appendEntriesResponse of term 2 counted in term 3' },
     { term: 3, addedAt: 0, problem: 'an appendEntriesResponse of session 0, and b is in session 7 counted' },
   ])(
-    'StaleResponseChecker reports $problem when a leader in term 3, session 7 accepts an ack of term $term, session $addedAt',
+    'the check for stale acks returns $problem if a leader in term 3 and replication session 7 counts an ack from term $term, session $addedAt',
     ({ problem, ...answer }) => {
       const watch = new StaleResponseChecker()
       watch.observe(leader(0), null)
@@ -54,14 +54,14 @@ describe('StaleResponseChecker', () => {
 describe('LeaderClaims', () => {
   const follower = (currentTerm: number, votedFor: string | null) => ({ currentTerm, votedFor }) as CoreView
 
-  it('LeaderClaims flags a vote in a term whose leader is already known, but not one in the next term', () => {
+  it('the simulator flags a follower that votes in a term whose leader it already knows, but allows a vote in the next term', () => {
     const watch = new LeaderClaims()
     watch.observe(follower(2, null), from('b', heartbeat({ term: 2 })))
     expect(watch.observe(follower(2, 'c'), from('c', requestVote({ term: 2 })))).toMatch(/voted for c in term 2/)
     expect(watch.observe(follower(3, 'd'), from('d', requestVote({ term: 3 })))).toBeNull()
   })
 
-  it('LeaderClaims.isAheadOf is true for a log that lacks entries that the current leader has reported as committed', () => {
+  it("the simulator's LeaderClaims checker detects a log that lacks entries which the current leader has announced as committed", () => {
     const watch = new LeaderClaims()
     watch.observe(follower(2, 'b'), from('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 })))
     watch.observe(follower(2, 'b'), from('c', heartbeat({ term: 1, leaderCommit: 9 })))

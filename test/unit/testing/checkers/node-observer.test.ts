@@ -71,7 +71,7 @@ describe('NodeObserver', () => {
     expect(await replaced('leader', 3)).not.toMatch(/own entry/)
   })
 
-  it('NodeObserver flags a persistedIndex whose entry is missing on disk or has another term (H26)', async () => {
+  it('the simulator flags a node that treats an entry as persisted although the entry is missing on disk or has a different term there (H26)', async () => {
     const taken = async (persistedIndex: number, byCore: LogEntry): Promise<string | null> => {
       const fixture = new CheckedDisks('a')
       await fixture.write('a', entry(1, 1))
@@ -93,7 +93,7 @@ describe('NodeObserver', () => {
     expect(await taken(1, entry(1, 2))).toMatch(/takes for durable entry 1 of term 2, where one of term 1 is/)
   })
 
-  it('Invariants flags a matchIndex that is not durable on the peer, unless the peer has a later term (H24)', async () => {
+  it("the invariant checker flags a leader whose matchIndex for a follower is not on that follower's disk, unless the follower is in a later term (H24)", async () => {
     const counted = async (peerTerm: number, matchIndex: number): Promise<string | null> => {
       const fixture = new CheckedDisks('a', 'b')
       await fixture.write('a', entry(1, 1), entry(2, 1))
@@ -118,7 +118,7 @@ describe('NodeObserver', () => {
     expect(fixture.invariants.violation).toBe('a: it holds 2 committed, but its log ends at 1')
   })
 
-  it('NodeObserver flags a RequestVote that claims non-durable entries, unless a leader replaced the log (H1)', async () => {
+  it("the simulator flags a RequestVote whose last log entry is not on the candidate's disk, unless a leader has since overwritten the log (H1)", async () => {
     const asked = async (lastTerm: number): Promise<string | null> => {
       const fixture = new CheckedDisks('a', 'b', 'c')
       const disk = fixture.disks.get('a') as VirtualDisk

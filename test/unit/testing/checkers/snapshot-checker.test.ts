@@ -42,7 +42,7 @@ const ask = (invariants: Invariants, lastApplied: number, index: number, term = 
   invariants.snapshots.checkRequest('a', lastApplied, { index, term, signal: new AbortController().signal })
 
 describe('snapshot requests', () => {
-  it('SnapshotChecker accepts a snapshot request at lastApplied, or past entries that are not commands', () => {
+  it('SnapshotChecker allows taking a snapshot at lastApplied, or at a later index if no entry in between is a command', () => {
     const commands = ofCommands()
     ask(commands, 2, 2)
     const others = checkerWithConfigurations()
@@ -90,7 +90,7 @@ describe('durable snapshots', () => {
     expect(invariants.violation).toMatch(problem)
   })
 
-  it('SnapshotChecker flags different content for one index, whether stored, produced or restored', () => {
+  it('SnapshotChecker flags two nodes whose snapshots or state digests differ at the same log index', () => {
     const twice = checkerWithConfigurations()
     store(twice)
     store(twice, {}, 2, 'b')
@@ -111,13 +111,13 @@ describe('log compaction', () => {
     return { check: invariants.violatedCheck, problem: invariants.violation }
   }
 
-  it('a log may compact what a durable snapshot covers, except for the trailing entries', () => {
+  it('SnapshotChecker allows compacting the log up to the durable snapshot minus the configured number of trailing entries', () => {
     expect(forget(7, 10, 3).check).toBeNull()
     expect(forget(10, 10, 0).check).toBeNull()
     expect(forget(0, 2, 5).check).toBeNull()
   })
 
-  it('SnapshotChecker flags compaction of the trailing entries', () => {
+  it('SnapshotChecker flags a compaction that keeps fewer entries before the snapshot index than trailingEntries requires', () => {
     expect(forget(8, 10, 3)).toMatchObject({ check: 'kept-for-others', problem: expect.stringMatching(/3 entries/) })
   })
 
@@ -126,7 +126,7 @@ describe('log compaction', () => {
     ['follower', 0, 'log-is-bounded'],
     ['leader', 0, null],
   ])(
-    'with trailing entries limited to the size of two, SnapshotChecker on a %s compacted up to index %d reports %s (H86)',
+    "when only two entries' worth of bytes may be kept after a snapshot, SnapshotChecker on a %s compacted to index %d reports %s (H86)",
     (role, baseIndex, check) => {
       const invariants = ofCommands()
       const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }
@@ -135,7 +135,7 @@ describe('log compaction', () => {
     },
   )
 
-  it('SnapshotChecker flags compaction beyond the durable snapshot (H53)', () => {
+  it('SnapshotChecker flags a node that compacts log entries not covered by its durable snapshot (H53)', () => {
     const problem = expect.stringMatching(/forgets up to 11, and the durable snapshot ends at 10/)
     expect(forget(11, 10, 0)).toMatchObject({ check: 'snapshot-is-durable', problem })
     expect(forget(1, 0, 0)).toMatchObject({ problem: expect.stringMatching(/no snapshot is durable/) })
@@ -157,7 +157,7 @@ describe('index order in the core state', () => {
   })
 
   it.each([[[3, 2, 3, 4, 5]], [[1, 4, 3, 4, 5]], [[1, 2, 5, 4, 5]], [[1, 2, 3, 6, 5]]])(
-    'SnapshotChecker flags the indexes %j, which violate base <= snapshot <= applied <= commit <= last',
+    'SnapshotChecker flags the indexes %j, which violate baseIndex <= snapshotIndex <= lastApplied <= commitIndex <= lastIndex',
     (places) => {
       expect(observe(places, 9)).toBe('snapshot-place')
     },

@@ -82,16 +82,19 @@ describe('a membership change that resolves', () => {
     [{ type: 'demote', node: 'b' }, 'a b?'],
     [{ type: 'remove', node: 'b' }, 'a'],
     [{ type: 'members', voters: ['a', 'd'], learners: ['b'] }, 'a b? d'],
-  ])('MembershipChanges accepts a result that is committed and matches the request %j', async (fault, result) => {
-    const fixture = new FakeMembershipNode('a b', result)
-    expect(fixture.changes.wereRequested).toBe(false)
-    fixture.ask(fault)
-    await fixture.answer(configuration(result))
-    fixture.changes.checkSettled()
-    expect(fixture.verdict).toBeNull()
-    expect(fixture.changes.wereRequested).toBe(true)
-    expect(fixture.coverage.toRecord()).toEqual({ [`change.${fault.type}.resolved`]: 1 })
-  })
+  ])(
+    'the simulator accepts a membership change whose resulting configuration is committed and matches the request %j',
+    async (fault, result) => {
+      const fixture = new FakeMembershipNode('a b', result)
+      expect(fixture.changes.wereRequested).toBe(false)
+      fixture.ask(fault)
+      await fixture.answer(configuration(result))
+      fixture.changes.checkSettled()
+      expect(fixture.verdict).toBeNull()
+      expect(fixture.changes.wereRequested).toBe(true)
+      expect(fixture.coverage.toRecord()).toEqual({ [`change.${fault.type}.resolved`]: 1 })
+    },
+  )
 
   it.each<[string, ChangeFault, string, RegExp]>([
     ['is not committed', { type: 'add', node: 'd' }, 'a b c d', /is not committed/],
@@ -101,13 +104,16 @@ describe('a membership change that resolves', () => {
     ['still has the promoted node as a learner', { type: 'promote', node: 'b' }, 'a b?', /is not what was asked for/],
     ['still has the demoted node as a voter', { type: 'demote', node: 'b' }, 'a b', /is not what was asked for/],
     ['has an extra member', { type: 'members', voters: ['a'] }, 'a b', /is not what was asked for/],
-  ])('MembershipChanges flags a resulting configuration that %s', async (_, fault, result, problem) => {
-    const fixture = new FakeMembershipNode('a b', 'a b d / a b', 'a b?')
-    fixture.ask(fault)
-    await fixture.answer(configuration(result))
-    expect(fixture.verdict).toBe('change-result')
-    expect(fixture.checkers.invariants.violation).toMatch(problem)
-  })
+  ])(
+    'the simulator flags a membership change that resolves with a configuration that %s',
+    async (_, fault, result, problem) => {
+      const fixture = new FakeMembershipNode('a b', 'a b d / a b', 'a b?')
+      fixture.ask(fault)
+      await fixture.answer(configuration(result))
+      expect(fixture.verdict).toBe('change-result')
+      expect(fixture.checkers.invariants.violation).toMatch(problem)
+    },
+  )
 })
 
 describe('a membership change that rejects', () => {
@@ -145,7 +151,7 @@ describe('a slow membership change', () => {
     }
   })
 
-  it('a membership change may settle late if its process failed, was paused or restarted', async () => {
+  it('the simulator lets a membership change exceed its timeout if the requesting process failed, was paused or restarted', async () => {
     const faults: ((fixture: FakeMembershipNode) => void)[] = [
       ({ process }) => (process.state = 'failed'),
       ({ process }) => (process.current = null),
@@ -162,7 +168,7 @@ describe('a slow membership change', () => {
     }
   })
 
-  it('a pending membership change is aborted at the end of the run, and must then settle', async () => {
+  it('the simulator aborts a pending membership change at the end of a run, and reports a violation if its promise stays pending', async () => {
     const fixture = new FakeMembershipNode('a b')
     fixture.ask({ type: 'demote', node: 'b' })
     const { signal } = fixture.asked[0]!

@@ -62,7 +62,7 @@ class FakeCluster {
 }
 
 describe('currentMembers', () => {
-  it("currentMembers returns the leader's configuration, else the newest committed one, else no members", () => {
+  it("the simulator takes the current members from the leader's configuration or, without a leader, from the newest committed configuration", () => {
     const fake = new FakeCluster(heldAt(2, 'a b c'), 'a', 'b', 'c').holds('a', heldAt(5, 'a b'))
     const ids = () => currentMembers(fake.cluster).members.map(({ id }) => id)
     expect(ids()).toEqual(['a', 'b', 'c'])
@@ -75,18 +75,18 @@ describe('currentMembers', () => {
 })
 
 describe('isMember', () => {
-  it("isMember requires a node to be in both the committed configuration and the leader's", () => {
+  it("the simulator counts a node as a member only if it is in both the committed configuration and the leader's configuration", () => {
     const fake = new FakeCluster(heldAt(2, 'a b c'), 'a', 'b', 'c', 'd').holds('a', heldAt(5, 'a b d'))
     fake.leaderId = 'a'
     expect(['a', 'b', 'c', 'd', 'x'].filter((id) => isMember(fake.cluster, id))).toEqual(['a', 'b'])
   })
 
-  it('isMember uses the bootstrap list while nothing is committed', () => {
+  it('the simulator counts the nodes in the bootstrap list as members until a configuration is committed', () => {
     const fake = new FakeCluster(null, 'a', 'b', 'c', 'd')
     expect(['a', 'd'].filter((id) => isMember(fake.cluster, id))).toEqual(['a'])
   })
 
-  it('isMember is false for a node that lost the store recorded in the configuration', () => {
+  it('the simulator no longer counts a node as a member after the disk that it joined with has been wiped', () => {
     const fake = new FakeCluster(heldAt(2, 'a b'), 'a', 'b')
     const [, b] = fake.newest!.configuration.members
     Object.assign(b!, { storeId: 'lost' })
@@ -97,19 +97,19 @@ describe('isMember', () => {
 })
 
 describe('canMakeProgress', () => {
-  it('canMakeProgress requires every initial member until the cluster is bootstrapped', () => {
+  it('the simulator expects a cluster that is still bootstrapping to make progress only if all initial members are available', () => {
     for (const newest of [null, heldAt(1, 'a')]) {
       const { cluster } = new FakeCluster(newest, 'a', 'b', 'c')
       expect([canMakeProgress(cluster, ['a', 'b', 'c']), canMakeProgress(cluster, ['a', 'b'])]).toEqual([true, false])
     }
   })
 
-  it('canMakeProgress requires a quorum of the committed configuration', () => {
+  it('the simulator expects a set of nodes to make progress only if they form a quorum of the committed configuration', () => {
     const { cluster } = new FakeCluster(heldAt(3, 'a b c'), 'a', 'b', 'c')
     expect([canMakeProgress(cluster, ['a', 'b']), canMakeProgress(cluster, ['a'])]).toEqual([true, false])
   })
 
-  it('canMakeProgress also requires a quorum of any newer, uncommitted configuration in the log of one of the given nodes', () => {
+  it('the simulator expects a set of nodes to make progress only if they also form a quorum of any uncommitted configuration in their logs', () => {
     const fake = new FakeCluster(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     fake.holds('c', heldAt(7, 'c d e'))
     // Either of them would use the configuration a, b, c as leader.
@@ -118,7 +118,7 @@ describe('canMakeProgress', () => {
     expect(canMakeProgress(fake.cluster, ['b', 'c', 'd'])).toBe(true)
   })
 
-  it('canMakeProgress uses the last configuration on the disk of a node that is down', () => {
+  it("when deciding whether a set of nodes can make progress, the simulator reads a stopped node's latest configuration from its disk", () => {
     const fake = new FakeCluster(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     const on = ({ index, configuration }: IndexedConfiguration): LogEntry => {
       return { index, term: 1, type: 'configuration', timestamp: 0, data: encodeConfiguration(configuration) }
@@ -132,7 +132,7 @@ describe('canMakeProgress', () => {
   })
 })
 
-it('memoizeUntilChange recomputes only when the configuration or the leader changes', () => {
+it("memoizeUntilChange caches a value until the simulated cluster's configuration or leader changes", () => {
   const fake = new FakeCluster(heldAt(2, 'a b'), 'a', 'b')
   const { cluster } = fake
   let asked = 0

@@ -34,7 +34,7 @@ async function wiped(): Promise<VirtualDisk> {
 }
 
 describe('hasLostStore', () => {
-  it('hasLostStore is true for a wiped disk only if the configuration still records the store id from before the wipe', async () => {
+  it('the simulator treats a wiped node as having lost its data only while the cluster configuration still records its old store id', async () => {
     const disk = await wiped()
     expect([disk.wasWiped, disk.identity?.storeId]).toEqual([true, 'new'])
     expect(hasLostStore(knowing('old'), 'b', disk)).toBe(true)
@@ -44,7 +44,7 @@ describe('hasLostStore', () => {
     expect(hasLostStore(undefined, 'b', disk)).toBe(false)
   })
 
-  it('hasLostStore is false for a disk that was never wiped', async () => {
+  it('the simulator never treats a node as having lost its data if its disk was never wiped', async () => {
     expect(hasLostStore(knowing('other'), 'b', await use(new CheckedDisks('b'), 'old'))).toBe(false)
   })
 })
@@ -80,21 +80,21 @@ describe('checkHelloOutcome', () => {
   }
   const refusal = new RaftError('RAFT_IDENTITY', 'another store')
 
-  it('checkHelloOutcome accepts, and counts, the refusal of a wiped node by a peer that knows its old store', async () => {
+  it("the simulator's handshake check allows a peer to refuse a node whose disk was wiped, if the peer still has that node's old store id", async () => {
     expect(await checkHello(knowing('old'), { error: refusal })).toBeNull()
     expect(coverage.toRecord()).toEqual({ 'point.wipedRefused': 1 })
   })
 
-  it('checkHelloOutcome lets a wiped node connect if the peer knows its new store or a leader re-added it', async () => {
+  it("the simulator's handshake check lets a node with a wiped disk connect if the peer knows its new store id or a leader re-added the node", async () => {
     expect(await checkHello(knowing('new'), {})).toBeNull()
     expect(await checkHello(knowing('old'), { nonce: 'n' })).toBeNull()
   })
 
-  it('checkHelloOutcome flags a peer that accepts a handshake from a member whose disk was wiped (H112)', async () => {
+  it("the simulator's handshake check flags a peer that accepts a member whose disk was wiped (H112)", async () => {
     expect(await checkHello(knowing('old'), {})).toMatch(/a let b in, whose disk was wiped/)
   })
 
-  it('checkHelloOutcome flags an unjustified refusal, and a refusal with the wrong error', async () => {
+  it("the simulator's handshake check flags a peer that refuses a legitimate node, or refuses a wiped node with the wrong error", async () => {
     expect(await checkHello(knowing('new'), { error: refusal })).toMatch(/a refused the hello of b/)
     expect(await checkHello(knowing('old'), { error: new Error('odd') })).toMatch(
       /a refused the hello of b: Error: odd/,

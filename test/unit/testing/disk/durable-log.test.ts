@@ -27,7 +27,7 @@ describe('DurableLog', () => {
     expect(log.restored()).toMatchObject({ firstIndex: 5, lastIndex: 4, previousTerm: 2, termRuns: [] })
   })
 
-  it('resetTo replaces the DurableLog, and entries can follow in the same batch', () => {
+  it("a write with resetTo discards the simulated disk's whole log, and can append entries after the new start index", () => {
     const log = logOf(1, 1)
     const batch = { resetTo: { index: 7, term: 3 }, entries: [entry(8, 3)] }
     expect(log.problemOf(batch, NOTHING)).toBeNull()

@@ -33,7 +33,7 @@ describe('ContractCheckingStore', () => {
     expect(problems).toEqual([])
   })
 
-  it('ContractCheckingStore reports a write after a failed write (H78), and rethrows the error', async () => {
+  it("the log store contract checker reports a write that follows a failed write, and passes the store's error on to the caller (H78)", async () => {
     const { store, inner, problems } = contracted()
     await store.open()
     inner.write = () => Promise.reject(new Error('EIO'))
@@ -43,7 +43,7 @@ describe('ContractCheckingStore', () => {
     expect(problems).toEqual(['write was called after a write had failed (H78)'])
   })
 
-  it('ContractCheckingStore reports calls after close, and a close during a write', async () => {
+  it('the log store contract checker reports any call made after close(), and a close() during a write', async () => {
     const { store, problems, world } = contracted()
     await store.open()
     world.isWriting = true

@@ -86,7 +86,7 @@ describe('VirtualDisk', () => {
     expect(fixture.disk.lastIndex).toBe(1)
   })
 
-  it("a VirtualDisk crash either loses an in-flight write or keeps all of it, and the write's promise never settles", async () => {
+  it("on a crash, the simulated disk keeps either all or none of an in-flight write, and the write's promise never settles", async () => {
     const outcomes = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const fixture = new LogDisk(seed)
@@ -113,7 +113,7 @@ describe('VirtualDisk', () => {
     expect(fixture.misuses).toEqual([])
   })
 
-  it('a failed fsync rejects with RAFT_STORAGE, and a further write is reported as misuse (H78)', async () => {
+  it('the simulated disk rejects a failed write with RAFT_STORAGE, and reports any later write as a contract violation (H78)', async () => {
     const fixture = new LogDisk()
     fixture.disk.failNextWrite()
     await expect(fixture.settle(fixture.store.write({ entries: [entry(1, 1)] }))).rejects.toMatchObject({
@@ -165,7 +165,7 @@ describe('VirtualDisk', () => {
     ['a decreasing term', { hardState: { currentTerm: 2, votedFor: null } }, /currentTerm fell from 3 to 2/],
     ['a gap', { entries: [entry(3, 3)] }, /entry 3 leaves a gap behind 1/],
     ['entries that are not contiguous', { entries: [entry(2, 3), entry(4, 3)] }, /not contiguous/],
-  ])('VirtualDisk reports %s as misuse', async (_name, batch, problem) => {
+  ])('the simulated disk reports a log store contract violation for %s', async (_name, batch, problem) => {
     const fixture = new LogDisk()
     await fixture.settle(fixture.store.write({ hardState: { currentTerm: 3, votedFor: 'a' }, entries: [entry(1, 3)] }))
     await fixture.settle(fixture.store.write(batch))

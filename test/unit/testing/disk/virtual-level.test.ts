@@ -8,7 +8,7 @@ const put = (index: number, byte = index % 256) => ({ key: key(index), value: Ui
 const all = (level: VirtualLevel) => level.range({ ...BYTES }).map(([, value]) => value[0])
 
 describe('VirtualLevel', () => {
-  it('VirtualLevel orders records by key bytes, including across a byte overflow (H83)', () => {
+  it('the simulated LevelDB keeps log entry keys in numeric order, also across byte boundaries such as 255 to 256 (H83)', () => {
     const level = new VirtualLevel()
     for (const index of [256, 1, 255, 2 ** 32, 300, 2]) level.apply([put(index)], true)
     expect(all(level)).toEqual([1, 2, 255, 0, 300 % 256, 0])
@@ -25,7 +25,7 @@ describe('VirtualLevel', () => {
     expect(all(level)).toEqual([1, 2])
   })
 
-  it('a VirtualLevel crash rolls back a suffix of the unsynced batches, each atomically', () => {
+  it('on a crash, the simulated LevelDB loses the most recent unsynced batches, and never only part of a batch', () => {
     const level = new VirtualLevel()
     level.apply([put(1), put(2)], true)
     level.apply([put(1, 9), put(3)], false)
@@ -37,7 +37,7 @@ describe('VirtualLevel', () => {
     expect(all(level)).toEqual([9, 2, 3])
   })
 
-  it('VirtualLevel.rot flips one bit of one record', () => {
+  it('injecting bit rot into the simulated LevelDB flips one bit of the chosen record and leaves other records intact', () => {
     const level = new VirtualLevel()
     level.apply([put(1), put(2)], true)
     level.rot(key(2))

@@ -74,7 +74,7 @@ describe('the snapshot store of a simulated disk', () => {
 })
 
 describe('VirtualSnapshots', () => {
-  it('a crash during a snapshot commit leaves the old or the new snapshot, intact (H53)', async () => {
+  it('a crash while the simulated snapshot store commits a snapshot leaves either the old or the new snapshot intact (H53)', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const fixture = new SnapshotDisk(seed)
@@ -93,7 +93,7 @@ describe('VirtualSnapshots', () => {
     expect([...found].sort()).toEqual([5, 9])
   })
 
-  it('a snapshot commit that hits a disk failure rejects, and may or may not be durable', async () => {
+  it('a commit to the simulated snapshot store rejects on a disk failure, and the snapshot may or may not have been saved', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const fixture = new SnapshotDisk(seed)
@@ -109,7 +109,7 @@ describe('VirtualSnapshots', () => {
     expect([...found].sort()).toEqual([5, 9])
   })
 
-  it('snapshot writes fail while the disk is full, and never complete while it hangs', async () => {
+  it('writes to the simulated snapshot store fail while the disk is full, and never complete while the disk hangs', async () => {
     const fixture = new SnapshotDisk()
     const store = fixture.attach()
     const sink = await store.create(metaAt(5))
@@ -131,7 +131,7 @@ describe('VirtualSnapshots', () => {
     fixture.end()
   })
 
-  it('a snapshot with bit rot in its header or body fails to read, until a newer one replaces it', async () => {
+  it('the simulated snapshot store fails to read a snapshot with a corrupt header or body, and works again after a newer snapshot is saved', async () => {
     const places = new Set<string>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const fixture = new SnapshotDisk(seed)
@@ -157,7 +157,7 @@ describe('VirtualSnapshots', () => {
     expect([...places].sort()).toEqual(['behind', 'head'])
   })
 
-  it('VirtualSnapshots reports a second concurrent local sink as misuse (H56)', async () => {
+  it('the simulated snapshot store reports a contract violation if a node starts writing a second snapshot while one is in progress (H56)', async () => {
     const fixture = new SnapshotDisk()
     const store = fixture.attach()
     await store.create(metaAt(5))

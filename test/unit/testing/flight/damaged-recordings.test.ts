@@ -35,7 +35,7 @@ test.each([
   })
 })
 
-test('redacted byte arrays share one buffer, and cannot be larger than a frame', () => {
+test('the flight recording reader backs all redacted payloads with one shared buffer, and rejects an oversized payload length', () => {
   const reader = new PlainReader()
   const count = [0x80, 0x80, 0x40] // 1 MiB as a varint
   reader.open(Uint8Array.of(TAG.zeros, ...count, TAG.zeros, ...count))

@@ -56,7 +56,7 @@ describe('flightRecorder with a file', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
-  it('the recording rotates between two files within maxBytes, which replay separately and together', async () => {
+  it('the flight recorder rotates between two files that total at most maxBytes, and the files can be replayed separately or together', async () => {
     const recorder = flightRecorder({ file, maxBytes })
     const watched = new WatchedCore(recorder, soloStart())
     for (let now = 1_001; now < 9_000; now++) {
@@ -90,7 +90,7 @@ describe('flightRecorder with a file', () => {
       (text: Buffer) => Buffer.from(text.toString('latin1').replace(/"build":"\w{4}/, '"build":"0000'), 'latin1'),
     ],
     ['that is not a recording', () => Buffer.from('{"format":"something else"}\n')],
-  ])('flightRecorder rotates away an existing file %s', async (_, alter) => {
+  ])('flightRecorder starts a new file, and renames to *.1 an existing file %s', async (_, alter) => {
     const other = join(directory, 'deeper', 'other')
     recordSolo(flightRecorder({ file: other }), 5).detach()
     const altered = alter(readFileSync(other))

@@ -15,7 +15,7 @@ describe('flightRecorder', () => {
   )
 
   it.each(['default', 'snapshots', 'membership', 'sessions'] as const)(
-    'a redacted recording still replays after its oldest part was dropped, in the %s profile',
+    'a flight recording with redacted payloads still replays after its oldest events were dropped (simulation profile %s)',
     async (profile) => {
       const maxBytes = 64 * 1024
       let dropped = 0

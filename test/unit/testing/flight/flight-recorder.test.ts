@@ -43,7 +43,7 @@ describe('flightRecorder', () => {
     }
   })
 
-  it("a full flight recorder retains most of maxBytes, and its replay starts with a 'resume' event counting the dropped steps", async () => {
+  it("a flight recorder that overflowed still holds at least 75 % of maxBytes, and its replay starts with a 'resume' event", async () => {
     const maxBytes = 64 * 1024
     const recorder = flightRecorder({ maxBytes })
     const { core } = recordSolo(recorder, 5_000)
@@ -58,7 +58,7 @@ describe('flightRecorder', () => {
     expect(steps.at(-1)?.status).toMatchObject({ role: 'leader', commitIndex, lastApplied, lastIndex: log.lastIndex })
   })
 
-  it("replay uses a node's reconfigured timings even if the reconfigure event was dropped from the full recording", async () => {
+  it('replaying a flight recording uses timeouts that were changed at runtime, even if the event that changed them was dropped on overflow', async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     const watched = recordSolo(recorder, 10)
     const timings = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 }
@@ -82,7 +82,7 @@ describe('flightRecorder', () => {
     expect({ steps, divergedAt }).toEqual(whole)
   })
 
-  it('flightRecorder records successive incarnations of its node, even after one that was never stopped', async () => {
+  it('flightRecorder keeps recording across a restart of its node, even if the previous instance was never stopped', async () => {
     const recorder = flightRecorder()
     const first = recordSolo(recorder, 10)
     const second = new WatchedCore(recorder, soloStart(2))
@@ -183,7 +183,7 @@ describe('replay of a recording', () => {
     )
   })
 
-  it('replay diverges at the first event that was altered', async () => {
+  it('replaying a flight recording with altered events reports a divergence early in the recording, where the changes begin', async () => {
     const recorder = flightRecorder()
     recordSolo(recorder, 50, Buffer.from('abc'))
     const recording = recorder.dump()

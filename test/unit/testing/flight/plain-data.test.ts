@@ -18,7 +18,7 @@ function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
 }
 
 describe('PlainWriter and PlainReader', () => {
-  it('plain data round-trips with its types and key order', () => {
+  it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", () => {
     const [leaf, key] = [
       fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined)),
       fc.string(),
@@ -46,7 +46,7 @@ describe('PlainWriter and PlainReader', () => {
     )
   })
 
-  it('PlainWriter writes field names and short strings only once', () => {
+  it("the flight recorder's serializer writes repeated field names and short strings only once", () => {
     const writer = new PlainWriter(false)
     const sizes = [1, 2, 3].map((term) => {
       writer.value({ type: 'heartbeat', term, addedAt: 0 })
@@ -55,12 +55,12 @@ describe('PlainWriter and PlainReader', () => {
     expect(sizes).toEqual([36, 6, 6])
   })
 
-  it('plain data still round-trips after the string and shape tables are full', () => {
+  it("the flight recorder's serializer still round-trips values after its tables for deduplicating strings and object keys are full", () => {
     const values = Array.from({ length: 4_100 }, (_, at) => ({ [`name ${at}`]: `text ${at}` }))
     expect(roundTrip([...values, ...values])).toEqual([...values, ...values])
   })
 
-  it('redaction keeps only the length of byte arrays, except for configurations and digests', () => {
+  it('redacting a flight recording replaces byte arrays with zeros of the same length, except for cluster configurations and digests', () => {
     const data = Uint8Array.of(1, 2, 3)
     const zeros = new Uint8Array(3)
     expect(
@@ -100,7 +100,7 @@ describe('PlainWriter and PlainReader', () => {
     expect(() => roundTrip([{ big: 1n }])).toThrow('a bigint is not plain data')
   })
 
-  it('PlainReader throws on truncated input instead of reading past the end', () => {
+  it("the flight recorder's deserializer throws on truncated input instead of reading past the end", () => {
     const writer = new PlainWriter(false)
     writer.value({ type: 'text', list: [1, 2.5, 'x'.repeat(100)], bytes: new Uint8Array(9), map: new Map([[1, 2]]) })
     const bytes = writer.take()

@@ -67,7 +67,7 @@ describe('replay', () => {
     expect(steps).toBeGreaterThan(50)
   })
 
-  it("a trace that includes 'replicas' events, which ask how many nodes hold an entry, replays without diverging", async () => {
+  it("a simulator trace that includes queries for an entry's replica count replays without diverging", async () => {
     const trace: string[] = []
     await runSeed(1n, { profile: 'sessions', onTrace: (line) => trace.push(line) })
     lineOf(trace, 'replicas')
@@ -84,7 +84,7 @@ describe('replay', () => {
     expect(divergedAt).toBeLessThanOrEqual(lineOf(trace, 'failed'))
   })
 
-  it("replay passes each event to onStep, with the node's status after it", async () => {
+  it("replaying a simulator trace calls onStep with each event and the node's resulting status", async () => {
     const steps: ReplayedStep[] = []
     const result = await replay(lines.join('\n'), { onStep: (step) => steps.push(step) })
     expect(result.steps).toBe(steps.length)
@@ -126,10 +126,13 @@ describe('replay', () => {
     ['commit', (line: Fields) => Object.assign(line, { last: 1_000 })],
     ['becomeLeader', (line: Fields) => Object.assign(line, { term: 50 })],
     ['configuration', (line: Fields) => Object.assign(line, { index: 3 })],
-  ])("replay diverges at an altered '%s' line", async (step, alter) => {
-    const number = lineOf(lines, step)
-    expect((await replay(altered(lines, number, alter))).divergedAt).toBe(number)
-  })
+  ])(
+    "replaying a simulator trace in which a '%s' line was altered reports a divergence at that line",
+    async (step, alter) => {
+      const number = lineOf(lines, step)
+      expect((await replay(altered(lines, number, alter))).divergedAt).toBe(number)
+    },
+  )
 
   it('replay diverges when the core takes a step that is missing from the trace', async () => {
     const number = lineOf(lines, 'becomeFollower')

@@ -30,24 +30,27 @@ describe('checkLinearizability compared with brute force', () => {
     expect(counts.illegal).toBeGreaterThan(CASES / 10)
   })
 
-  it.each(names)('%s: the failure window is minimal, and illegal regardless of the other operations', (name) => {
-    const { model } = objects[name]
-    let windows = 0
-    const property = fc.property(arbHistory(objects[name]), (history) => {
-      const { failure } = checkLinearizability(model(), history)
-      if (failure === null) return
-      windows += 1
-      expect(bruteForce(model(), failure.window)).toBe('illegal')
-      expect(bruteForce(model(), onlyCertain(history, failure.window))).toBe('illegal')
-      for (const operation of failure.window) {
-        const others = failure.window.filter((other) => other !== operation)
-        expect(bruteForce(model(), onlyCertain(history, others))).toBe('ok')
-      }
-      expect(failure.text.split('\n')).toHaveLength(failure.window.length + 1)
-    })
-    fc.assert(property, { numRuns: 1_000 })
-    expect(windows).toBeGreaterThan(100)
-  })
+  it.each(names)(
+    '%s: the operations that checkLinearizability reports as a counterexample are a minimal non-linearizable subset of the history',
+    (name) => {
+      const { model } = objects[name]
+      let windows = 0
+      const property = fc.property(arbHistory(objects[name]), (history) => {
+        const { failure } = checkLinearizability(model(), history)
+        if (failure === null) return
+        windows += 1
+        expect(bruteForce(model(), failure.window)).toBe('illegal')
+        expect(bruteForce(model(), onlyCertain(history, failure.window))).toBe('illegal')
+        for (const operation of failure.window) {
+          const others = failure.window.filter((other) => other !== operation)
+          expect(bruteForce(model(), onlyCertain(history, others))).toBe('ok')
+        }
+        expect(failure.text.split('\n')).toHaveLength(failure.window.length + 1)
+      })
+      fc.assert(property, { numRuns: 1_000 })
+      expect(windows).toBeGreaterThan(100)
+    },
+  )
 })
 
 /** Marks all other operations as unknown, so they may or may not have happened. Drops operations on other keys. */

@@ -38,7 +38,7 @@ describe('checkLinearizability', () => {
     expect(() => verdictOf([op(put, [0, 1], true)])).toThrow(/"op":"put".*must be get, set, del, cas, add/)
   })
 
-  it('checkLinearizability stops shrinking a failure when it times out', () => {
+  it('checkLinearizability returns the counterexample without minimizing it if the timeout expires after a violation is found', () => {
     const writes = [0, 1, 2, 3, 4].map((at) => op(set('a', `${at}`), [2 * at, 2 * at + 1], true))
     const check = () => checkLinearizability(models.kv(), [...writes, op(get('a'), [10, 11], '0')], { timeoutMs: 1 })
     const now = vi.spyOn(performance, 'now').mockReturnValue(0)
@@ -49,7 +49,7 @@ describe('checkLinearizability', () => {
     expect(check()).toMatchObject({ verdict: 'illegal', failure: { window: { length: 6 } } })
   })
 
-  it("the verdict is 'undecided' if the search times out", () => {
+  it("checkLinearizability returns the verdict 'undecided' if its search times out", () => {
     expect(verdictOf(exploding, 30)).toBe('undecided')
     expect(verdictOf([op(get('a'), [0, 1], null)], 0)).toBe('undecided')
   })
@@ -62,7 +62,7 @@ describe('checkLinearizability', () => {
     expect(failure?.window).toEqual(easy)
   })
 
-  it('a return and an invocation in the same millisecond count as concurrent', () => {
+  it('checkLinearizability treats two operations as concurrent if the first returns in the millisecond in which the second starts', () => {
     expect(verdictOf([op(set('a', '1'), [0, 5], true), op(get('a'), [5, 6], null)])).toBe('ok')
     expect(verdictOf([op(set('a', '1'), [0, 4], true), op(get('a'), [5, 6], null)])).toBe('illegal')
   })
@@ -75,14 +75,14 @@ describe('checkLinearizability', () => {
     expect(verdictOf([write, op(get('a'), [1, 2], '1')])).toBe('illegal')
   })
 
-  it('a rejected operation is ignored, and an ok operation without a return time counts as certain', () => {
+  it('checkLinearizability assumes that a rejected operation had no effect, and that a successful one took effect even if it has no return time', () => {
     const rejected = { ...op(set('a', '1'), [0, 1], true), outcome: 'rejected' as const }
     expect(verdictOf([rejected, op(get('a'), [2, 3], '1')])).toBe('illegal')
     expect(verdictOf([op(set('a', '1'), [0, Infinity], true), op(get('a'), [2, 3], '1')])).toBe('ok')
     expect(verdictOf([op({ op: 'del', key: 'a' }, [0, Infinity], true)])).toBe('illegal')
   })
 
-  it('the verdict does not depend on the order of the history array', () => {
+  it('checkLinearizability gives the correct verdict even if the operations are not listed in time order', () => {
     const history = [op(get('a'), [4, 5], '2'), op(set('a', '2'), [2, 3], true), op(set('a', '1'), [0, 1], true)]
     expect(verdictOf(history)).toBe('ok')
     expect(verdictOf([op(get('a'), [4, 5], '1'), ...history.slice(1)])).toBe('illegal')
@@ -135,7 +135,7 @@ describe('pruning of unknown writes', () => {
     expect(counts.illegal).toBeGreaterThan(50)
   })
 
-  it('the linearizability checker decides a history with hundreds of unknown-outcome writes by skipping unobserved ones', () => {
+  it('checkLinearizability reaches a verdict on a history with 300 writes whose outcome is unknown', () => {
     const writes = Array.from({ length: 300 }, (_, number) => unknown(set('a', `v${number}`), number))
     const steps = Array.from({ length: 100 }, (_, n) => op(set('a', `s${n}`), [2_000 + 4 * n, 2_001 + 4 * n], true))
     expect(verdictOf([...writes, ...steps, op(get('a'), [9_000, 9_001], 's98')])).toBe('illegal')
@@ -144,7 +144,7 @@ describe('pruning of unknown writes', () => {
 })
 
 describe('failure text', () => {
-  it('the failure text shows the smallest window as a timeline', () => {
+  it('the linearizability failure message lists a minimal set of conflicting operations in time order', () => {
     const history: KvOperation[] = [
       op(set('k', 'a'), [0, 4], true),
       op(get('k'), [5, 9], 'a'),
@@ -162,7 +162,7 @@ describe('failure text', () => {
     ])
   })
 
-  it('the failure text shows raw inputs and outputs if the model has no describe function', () => {
+  it('the linearizability failure message shows raw inputs and outputs if the model has no describe function', () => {
     const { describe: _, key: _key, ...plain } = models.kv()
     const text = checkLinearizability(plain, [op(get('k'), [1, 2], 'a')]).failure?.text.split('\n')
     expect(text).toEqual([
@@ -171,7 +171,7 @@ describe('failure text', () => {
     ])
   })
 
-  it('the failure text shows only the last 60 operations of a larger window', () => {
+  it('the linearizability failure message lists only the last 60 operations of a longer counterexample', () => {
     const adds = Array.from({ length: 61 }, (_, n) => op({ op: 'add', key: 'n', by: 1 }, [2 * n, 2 * n], n + 1))
     const text = (count: number) => {
       const read = op(get('n'), [1_000, 1_001], count - 1)

@@ -22,7 +22,7 @@ describe('isUnseenWrite', () => {
   const isUnseen = (observers: readonly KvOperation[], others: readonly KvOperation[] = []) =>
     isUnseenWrite(models.kv(), { observers, optional: new OptionalOperations(models.kv(), [write, ...others]) }, 0)
 
-  it('isUnseenWrite is true if no operation could have observed the write', () => {
+  it('the linearizability checker may skip a write with an unknown outcome if no other operation could have observed its value', () => {
     expect(isUnseen([])).toBe(true)
     expect(isUnseen([ok({ op: 'get', key }, 'other'), ok({ op: 'get', key }, null)])).toBe(true)
     expect(isUnseen([ok({ op: 'cas', key, from: 'other', to: 'x' }, true)])).toBe(true)
@@ -34,17 +34,20 @@ describe('isUnseenWrite', () => {
     ['a del that found something', ok({ op: 'del', key }, true)],
     ['a cas that was refused', ok({ op: 'cas', key, from: null, to: 'x' }, false)],
     ['an add that was refused', ok({ op: 'add', key, by: 1 }, null)],
-  ])('isUnseenWrite is false if %s may have observed the write', (_, observer) => {
-    expect(isUnseen([observer])).toBe(false)
-    const returnedMs = 0.5
-    expect(isUnseen([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
-  })
+  ])(
+    'the linearizability checker does not skip a write with an unknown outcome if %s may have observed that write',
+    (_, observer) => {
+      expect(isUnseen([observer])).toBe(false)
+      const returnedMs = 0.5
+      expect(isUnseen([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
+    },
+  )
 
-  it('isUnseenWrite is false if a CAS with an unknown outcome may have replaced the written value', () => {
+  it('the linearizability checker does not skip a write with an unknown outcome if a CAS, also of unknown outcome, expects the written value', () => {
     expect(isUnseen([], [unknown({ op: 'cas', key, from: 'unique', to: 'x' })])).toBe(false)
   })
 
-  it('isUnseenWrite is false for an operation that does not overwrite the state', () => {
+  it('the linearizability checker never skips an increment with an unknown outcome, although it may skip unobserved overwrites', () => {
     const add = new OptionalOperations(models.kv(), [unknown({ op: 'add', key, by: 1 })])
     expect(isUnseenWrite(models.kv(), { observers: [], optional: add }, 0)).toBe(false)
   })
@@ -60,7 +63,7 @@ describe('FailedConfigurations', () => {
     return { pending, budget, failed: new FailedConfigurations(models.kv(), pending, budget) }
   }
 
-  it('FailedConfigurations compares sets and states exactly, even when their hashes collide', () => {
+  it("the linearizability checker's cache of failed search states tells different states apart even when their hashes collide", () => {
     const { pending, failed } = create()
     pending.lift(1)
     failed.add({ state: 'a', setHash, optional: used })
@@ -73,7 +76,7 @@ describe('FailedConfigurations', () => {
     expect(failed.has({ state: 'a', setHash, optional: used })).toBe(false)
   })
 
-  it('a cached dead end of the linearizability search also rules out states that used more unknown-outcome operations, not fewer', () => {
+  it('a failed state cached by the linearizability checker also prunes the same state reached with more, but not fewer, unknown-outcome operations', () => {
     const { failed } = create()
     const withUsed = (counts: readonly [number, number]) => {
       const placed = [0, 1].filter((number) => (counts[number] ?? 0) > 0)
@@ -86,7 +89,7 @@ describe('FailedConfigurations', () => {
     expect(failed.has({ state: 'a', setHash, optional: withUsed([0, 0]) })).toBe(false)
   })
 
-  it('FailedConfigurations evicts older entries at its memory budget, and skips an entry that exceeds it', () => {
+  it("the linearizability checker's cache of failed search states evicts old entries when full, and does not store an entry larger than its limit", () => {
     // Four pending operations take 6 words, and every configuration 8 more.
     for (const [words, kept] of [
       [13, [false, false]],

@@ -29,21 +29,24 @@ const register = (first: unknown): Model => ({
 const verdictOf = (model: Model, ...calls: readonly Call[]) => checkLinearizability(model, history(calls)).verdict
 
 describe('a model with a null initial state', () => {
-  it('checkLinearizability rejects a model whose step returns null where that could mean its state or an illegal output', () => {
+  it("checkLinearizability throws if a model's step() returns null ambiguously, meaning either a valid null state or an illegal operation", () => {
     expect(() => verdictOf(register(null), ['read', null])).toThrow(/the state of the model is null.*\{ value: null \}/)
   })
 
-  it('checkLinearizability accepts a model with a null initial state if no step has to return that null as a valid state', () => {
+  it('checkLinearizability supports a model whose initial state is null, provided that a write replaces the null before any read', () => {
     expect(verdictOf(register(null), ['write', 'a'], ['read', 'a'])).toBe('ok')
     expect(verdictOf(register(null), ['write', 'a'], ['write', 'b'], ['read', 'a'])).toBe('illegal')
   })
 })
 
 describe('user-defined models', () => {
-  it.each([undefined, Number.NaN, 0, ''])('a model may have the initial state %o', (first) => {
-    expect(verdictOf(register(first), ['read', first], ['write', 'a'], ['read', 'a'])).toBe('ok')
-    expect(verdictOf(register(first), ['write', 'a'], ['read', 'b'])).toBe('illegal')
-  })
+  it.each([undefined, Number.NaN, 0, ''])(
+    'checkLinearizability supports a user-defined model whose initial state is %o',
+    (first) => {
+      expect(verdictOf(register(first), ['read', first], ['write', 'a'], ['read', 'a'])).toBe('ok')
+      expect(verdictOf(register(first), ['write', 'a'], ['read', 'b'])).toBe('illegal')
+    },
+  )
 
   it('a model may mutate its state, even if init always returns the same object', () => {
     const shared: unknown[] = []
@@ -79,11 +82,11 @@ describe('user-defined models', () => {
       /isn't deterministic: step\(.* returned 0\.\d+, and 0\.\d+/,
     ],
     ['uses objects as keys', { key: (input) => input as never }, /key of the model returned an object/],
-  ])('a model that %s is rejected', (_, wrong, message) => {
+  ])('checkLinearizability throws an explanatory error for a user-defined model that %s', (_, wrong, message) => {
     expect(() => verdictOf({ ...register('x'), ...wrong }, ['write', 'a'], ['read', 'b'])).toThrow(message)
   })
 
-  it("a model's step may return undefined as a valid state", () => {
+  it("checkLinearizability treats undefined as a valid state when a model's step() returns it after a write of undefined", () => {
     expect(verdictOf(register('x'), ['write', undefined], ['read', undefined])).toBe('ok')
   })
 })

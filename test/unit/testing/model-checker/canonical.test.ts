@@ -65,12 +65,12 @@ describe('cloneCore', () => {
 })
 
 describe('canonical cluster hash', () => {
-  it('the canonical hash is invariant under renaming nodes', () => {
+  it('the model checker gives the same hash to cluster states that differ only in the naming of the nodes', () => {
     const hashes = [hashOf(0, 1), hashOf(0, 2), hashOf(1, 0), hashOf(1, 2), hashOf(2, 0), hashOf(2, 1)]
     for (const hash of hashes) expect(hash).toEqual(hashes[0])
   })
 
-  it('the canonical hash distinguishes clusters that differ in one packet or one vote', () => {
+  it('the model checker gives different hashes to cluster states that differ in one in-flight message or one vote', () => {
     const tables = new Tables(environment)
     const canonical = new Canonical(tables)
     const [state, sent] = elected(0, 1)
@@ -91,7 +91,7 @@ describe('canonical cluster hash', () => {
     expect(hash({ nodes, packets: packets.toReversed() })).toBe(hashes[0])
   })
 
-  it('the incrementally computed hash equals the hash computed from scratch', () => {
+  it("the model checker's hash of a cluster state is the same whether computed incrementally or from scratch", () => {
     const tables = new Tables(environment)
     const canonical = new Canonical(tables)
     const [state, sent] = elected(0, 1)
@@ -140,7 +140,7 @@ describe('nodeText', () => {
     },
   )
 
-  it('nodeText with permuted node ids gives the same state key as a run in which the nodes swapped roles accordingly', () => {
+  it("the model checker's key for a node's state, after permuting node ids, equals the key from a run with the roles permuted the same way", () => {
     expect(nodeText(elected(0, 1)[0], [2, 0, 1])).toBe(nodeText(elected(2, 0)[0], [0, 1, 2]))
   })
 })
@@ -148,18 +148,18 @@ describe('nodeText', () => {
 describe('symmetriesOf', () => {
   const symmetries = (model: Partial<Model>) => symmetriesOf({ ...SMALL, ...model }).map((one) => one.join(''))
 
-  it('symmetriesOf returns all permutations if the nodes are interchangeable', () => {
+  it("the model checker's symmetry reduction uses all permutations of the nodes if the nodes are interchangeable", () => {
     expect(symmetries({}).length).toBe(6)
   })
 
-  it('symmetriesOf preserves voters, learners, allowed membership changes and candidates', () => {
+  it("the model checker's symmetry reduction uses only node permutations that preserve voters, learners, candidates and allowed membership changes", () => {
     expect(symmetries({ voters: 2, learners: 2 })).toEqual(['0123', '0132', '1023', '1032'])
     expect(symmetries({ changes: [[0]] })).toEqual(['012', '021'])
     expect(symmetries({ changes: [[0], [1]] })).toEqual(['012', '102'])
     expect(symmetries({ candidates: [1] })).toEqual(['012', '210'])
   })
 
-  it('symmetriesOf never swaps a node whose disk may be rolled back with a node whose disk may not', () => {
+  it("the model checker's symmetry reduction never swaps a node whose disk may be rolled back with a node whose disk may not", () => {
     expect(symmetries({ oldDisks: [1] })).toEqual(['012', '210'])
   })
 

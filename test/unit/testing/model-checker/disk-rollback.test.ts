@@ -25,7 +25,7 @@ function nodeStates(model: Model) {
 }
 
 describe('a rolled-back disk', () => {
-  it('a modelled disk can be rolled back to any of its earlier states', () => {
+  it("the model checker can roll a node's disk back to any of its earlier states", () => {
     const model = { ...ELECTED, candidates: [0], oldDisks: [1] }
     const holder = nodeStates(model).nodes.find(({ node, disk }) => node === 1 && disk.terms.length === 1)!
     const environment = new Environment(model)
@@ -37,7 +37,7 @@ describe('a rolled-back disk', () => {
     ])
   })
 
-  it('the model checker reports no violation if an entry whose ack was lost in a disk rollback commits after the next election', () => {
+  it("the model checker finds no violation in a model that combines a rollback of a follower's disk with a new election", () => {
     const model: Model = { ...ELECTED, maxTerm: 2, candidates: [2], oldDisks: [1], sendsEagerly: true }
     const { complete, violation } = new Search(model).run()
     expect(violation?.script).toBeUndefined()
@@ -52,20 +52,20 @@ describe('excluded second failures', () => {
     ['vote given again', 'election safety'],
     ['later term forgotten', 'leader completeness'],
   ])(
-    'a disk rollback plus a second failure that the model checker normally excludes does violate an invariant: %s',
+    'the model checker finds a safety violation when a disk rollback is combined with a second, normally excluded failure: %s',
     (failure, invariant) => {
       expect(violationWith(failure, findModel('old-disk')!)?.invariant).toBe(invariant)
     },
   )
 
-  it('a leader whose disk is rolled back to before its term can be elected for the same term again, even with pre-vote', () => {
+  it('the model checker shows that a leader whose disk is rolled back can be elected twice for the same term, even with pre-vote', () => {
     const model: Model = { ...SMALL, preVote: 'real', candidates: [0], oldDisks: [0] }
     expect(violationWith('vote given again', model)?.script).toContain('a led term 1 twice')
   })
 })
 
 describe('sendsEagerly', () => {
-  it("the model checker's sendsEagerly option reaches as many per-node states while exploring fewer cluster-wide states", () => {
+  it("the model checker's sendsEagerly optimization explores fewer cluster states without reducing the number of node states reached", () => {
     const model: Model = { ...ELECTED, heartbeats: 'any', resends: false, candidates: [], voters: 2, oldDisks: [1] }
     const lazy = nodeStates(model)
     const eager = nodeStates({ ...model, sendsEagerly: true })

@@ -56,7 +56,7 @@ describe('model checker disk', () => {
     expect(second.disk.terms).toEqual([1, 1])
   })
 
-  it("the model checker's disk merges writes queued behind an in-flight write, and a truncation replaces overlapping entries", () => {
+  it("the model checker's disk merges writes queued behind an in-flight write, with later entries replacing earlier ones at the same index", () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1), entry(2, 1))))
     disk = submit(disk, handed(append(0, entry(3, 1)))).disk
     disk = submit(disk, handed({ ...append(1, entry(2, 2)), hardState: { currentTerm: 2, votedFor: null } })).disk

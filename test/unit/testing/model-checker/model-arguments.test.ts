@@ -5,16 +5,16 @@ import { DEEP_MODELS, MODELS } from '../../../tools/src/models/models.js'
 const namesOf = (...argv: string[]) => parseModelArguments(argv).models.map(({ name }) => name)
 
 describe('parseModelArguments', () => {
-  it('modelcheck selects the standard models by default, and adds the deep ones with --deep', () => {
+  it('the model checker CLI runs the standard models by default, and also the larger models with --deep', () => {
     expect(namesOf()).toEqual(MODELS.map(({ name }) => name))
     expect(namesOf('--deep')).toEqual([...MODELS, ...DEEP_MODELS].map(({ name }) => name))
   })
 
-  it('--model selects the named models, including deep ones', () => {
+  it('the model checker CLI runs the models named with --model, including models that otherwise need --deep', () => {
     expect(namesOf('--model', 'one-voter', '--model', 'replication-slow')).toEqual(['one-voter', 'replication-slow'])
   })
 
-  it('modelcheck --bug selects the model that can detect that bug, unless --model is given', () => {
+  it('the model checker CLI, given --bug, runs the model that can detect that seeded bug, unless --model names another', () => {
     expect(namesOf('--bug', 'commit-old-term')).toEqual(['figure-8'])
     expect(namesOf('--bug', 'commit-old-term', '--model', 'elections')).toEqual(['elections'])
   })

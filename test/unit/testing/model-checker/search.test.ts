@@ -43,7 +43,7 @@ const COUNTED: readonly [name: string, model: Model, states: number, depth: numb
 
 describe('Search', () => {
   it.each(COUNTED)(
-    'Search exhausts a small model with the expected state count and depth: %s',
+    'the model checker fully explores a small model and reaches the expected number of states and search depth: %s',
     (_name, model, states, depth) => {
       const result = new Search(model).run()
       expect(result.violation?.script).toBeUndefined()
@@ -55,7 +55,7 @@ describe('Search', () => {
     },
   )
 
-  it('Search stops at maxStates and reports that it is incomplete', () => {
+  it('the model checker stops at maxStates and reports that its search is incomplete', () => {
     const { states, complete } = new Search({ ...SMALL, maxTerm: 2, maxStates: 1_000 }).run()
     expect(complete).toBe(false)
     // The last step may add a few more states.
@@ -87,7 +87,7 @@ describe('rules needed only for the liveness of a membership change or transfer'
 })
 
 describe('counterexamples', () => {
-  it('a counterexample lists every step and the resulting node states', () => {
+  it("the model checker's counterexample lists every step and the node states after each step", () => {
     const { violation } = modelCheck({ voters: 3, maxTerm: 1, maxEntries: 0, crashes: 1, bug: 'answers-leave-first' })
     expect(violation?.script.split('\n')).toEqual([
       '# modelCheck, while votes and acknowledgements leave before they are durable',
@@ -126,13 +126,13 @@ describe('counterexamples', () => {
 })
 
 describe('modelCheck', () => {
-  it('modelCheck returns states, depth, complete and no violation for a correct core', () => {
+  it('modelCheck reports a complete search with no violation, plus the state count and depth, for the unmodified Raft core', () => {
     const result = modelCheck({ voters: 3, maxTerm: 1, maxEntries: 1 })
     expect(result).toEqual({ states: expect.any(Number), depth: expect.any(Number), complete: true, violation: null })
   })
 
   it.each(['membership', 'snapshot', 'transfer', 'lease', 'versions'] as const)(
-    'the %s feature makes modelCheck explore more states, without a violation',
+    'enabling the %s feature makes the model checker explore more states and still find no violation',
     (feature) => {
       const bounds = { voters: 3, maxTerm: 1, maxEntries: 0 }
       const { complete, states, violation } = modelCheck({ ...bounds, features: [feature] })
@@ -141,7 +141,7 @@ describe('modelCheck', () => {
     },
   )
 
-  it('modelCheck finds the two-voters-at-once bug with the membership feature', () => {
+  it('with membership changes enabled, the model checker detects the seeded bug two-voters-at-once as a leader completeness violation', () => {
     const bounds = { voters: 3, maxTerm: 2, maxEntries: 0, features: ['membership'] } as const
     expect(modelCheck({ ...bounds, bug: 'two-voters-at-once' }).violation?.invariant).toBe('leader completeness')
   })
@@ -152,7 +152,7 @@ describe('modelCheck', () => {
     expect(violation?.invariant).toBe('all members can apply the next version')
   })
 
-  it('modelCheck also finds a bug seeded for the simulator, if the bug overrides a Raft rule such as one vote per term', () => {
+  it('the model checker also detects a seeded bug written for the simulator, which lets a node vote twice in one term', () => {
     const bounds = { voters: 3, maxTerm: 1, maxEntries: 0, crashes: 1 }
     expect(modelCheck({ ...bounds, bug: 'two-votes-a-term' }).violation).not.toBeNull()
   })
@@ -166,7 +166,7 @@ describe('modelCheck', () => {
     [{ maxStates: 0 }, /maxStates is 0/],
     [{ features: ['none-such' as 'lease'] }, /unknown feature 'none-such': use preVote/],
     [{ bug: 'none-such' }, /unknown bug 'none-such': use vote-twice/],
-  ])('modelCheck rejects %o', (wrong, message) => {
+  ])('modelCheck rejects the invalid option %o', (wrong, message) => {
     expect(() => modelCheck({ voters: 3, maxTerm: 1, maxEntries: 0, ...wrong })).toThrow(message)
   })
 })

@@ -18,14 +18,14 @@ const snapshot: Snapshot = {
 }
 
 describe('recovery from a snapshot and a log', () => {
-  it("recovery keeps a log that contains the snapshot's last entry, including later entries", () => {
+  it("the model checker's crash recovery keeps the whole log if the log contains the snapshot's last entry", () => {
     const disk = { ...EMPTY_DISK, snapshot, terms: [1, 3, 3] }
     expect(recovered(disk)).toEqual(disk)
     expect(recovered({ ...disk, baseIndex: 2 })).toEqual({ ...disk, baseIndex: 2 })
   })
 
   it.each([[[]], [[1]], [[1, 2, 2]]])(
-    "the model checker's crash recovery discards a log with the terms %o, because it lacks the snapshot's last entry",
+    "the model checker's crash recovery discards a log that lacks the snapshot's last entry (entry terms: %o)",
     (terms) => {
       const disk = { ...EMPTY_DISK, snapshot, terms, configurations: [{ index: 1, configuration }] }
       const after = { baseIndex: 2, terms: [1, 3], configurations: [{ index: 1, configuration }] }
@@ -35,7 +35,7 @@ describe('recovery from a snapshot and a log', () => {
 })
 
 describe('the modelled InstallSnapshot message', () => {
-  it('installMessage carries the whole snapshot', () => {
+  it('the model checker sends a whole snapshot in a single InstallSnapshot message', () => {
     const message = installMessage({ to: 'c', term: 4, addedAt: 0, transfer: 1 }, snapshot)
     expect(receivedSnapshot(message)).toEqual(snapshot)
     expect(messageText(message)).toBe('sends snapshot 2:3 of [1 3] with 1{a}, transfer 1, term 4')

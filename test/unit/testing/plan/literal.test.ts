@@ -5,7 +5,7 @@ import { literalOf } from '../../../../src/testing/base/literal.js'
 const evaluate = (text: string): unknown => (new Function(`return (${text})`) as () => unknown)()
 
 describe('literalOf', () => {
-  it('evaluating the output of literalOf gives back an equal value', () => {
+  it('literalOf prints a value as JavaScript source that evaluates to an equal value', () => {
     const withAll = { withBigInt: true, withDate: true, withMap: true, withSet: true, withUint8Array: true } as const
     const value = fc.anything({ ...withAll, withTypedArray: false, withNullPrototype: false, maxDepth: 4 })
     fc.assert(
@@ -18,7 +18,7 @@ describe('literalOf', () => {
     )
   })
 
-  it('literalOf replaces a function with undefined and a comment', () => {
+  it('literalOf, which prints values as JavaScript source, prints a function as undefined followed by a comment', () => {
     expect(literalOf({ run: () => 1 })).toBe('{ run: undefined /* a function */ }')
   })
 })

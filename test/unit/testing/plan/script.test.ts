@@ -105,7 +105,7 @@ const arbPlan: fc.Arbitrary<SimulationPlan> = fc.record({
 })
 
 describe('simulation scripts', () => {
-  it('a plan round-trips through printScript and parseScript', () => {
+  it('a simulation plan is unchanged after being printed as a script and parsed back', () => {
     fc.assert(
       fc.property(arbPlan, (plan) => {
         const text = printScript(plan, ['A title.', '', 'More of it.'])
@@ -115,7 +115,7 @@ describe('simulation scripts', () => {
     )
   })
 
-  it('printScript omits settings that equal the defaults', () => {
+  it('the script printed for a simulation plan omits settings that have their default values', () => {
     const plan = { seed: 7n, settings: PLAN_DEFAULTS, faults: [], calls: [] }
     expect(printScript(plan)).toBe('seed 7\n')
     expect(parseScript('seed 7')).toEqual({ ...plan, found: undefined })

@@ -18,7 +18,7 @@ async function firstFailure(bug: string, lastSeed: bigint): Promise<{ plan: Simu
 }
 
 describe('shrinking a recorded plan', () => {
-  it("a seeded bug's failing plan shrinks to a script that fails with the bug and passes without it", async () => {
+  it('a simulation that fails because of a seeded bug shrinks to a short script that fails with the bug and passes without the bug', async () => {
     const bug = 'truncate-always'
     const { plan, check } = await firstFailure(bug, 20n)
     const shrunk = await shrinkPlan(plan, { check, maxRuns: 120, run: (smaller) => runPlan(smaller, bug) })

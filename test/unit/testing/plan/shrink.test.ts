@@ -37,7 +37,7 @@ async function needsThree({ faults, calls }: SimulationPlan): Promise<PlanOutcom
 }
 
 describe('shrinkPlan', () => {
-  it('shrinkPlan removes everything that the failure does not need, including the time after it', async () => {
+  it('shrinking a failing simulation removes the faults, client calls and simulated time that are not needed to reproduce the failure', async () => {
     const shrunk = await shrinkPlan(LONG, { check: 'liveness', maxRuns: 400, run: needsThree })
     expect(shrunk?.plan.faults.map(({ atMs }) => atMs)).toEqual([30, 150])
     expect(shrunk?.plan.calls.map(({ atMs }) => atMs)).toEqual([100])
@@ -45,7 +45,7 @@ describe('shrinkPlan', () => {
     expect(shrunk?.plan.settings).toMatchObject({ durationMs: 200, shape: { voters: 1 } })
   })
 
-  it.each([1, 7, 50])('shrinkPlan runs at most maxRuns = %d times', async (maxRuns) => {
+  it.each([1, 7, 50])('shrinking a failing simulation stops after maxRuns = %d attempts', async (maxRuns) => {
     let runs = 0
     const run = (plan: SimulationPlan): Promise<PlanOutcome> => {
       runs += 1
@@ -68,7 +68,7 @@ describe('shrinkPlan', () => {
 })
 
 describe('PlanRecorder', () => {
-  it('running a recorded plan reproduces the original run exactly', async () => {
+  it('rerunning the faults and client calls recorded from a simulation reproduces that simulation exactly', async () => {
     for (const [seed, bug] of [
       [2n, undefined],
       [3n, undefined],

@@ -24,7 +24,7 @@ function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): unknown {
 }
 
 describe('simulation arbitraries', { timeout: 360_000 }, () => {
-  it('simulate accepts every generated cluster, fault plan and workload, and a correct counter passes', async () => {
+  it('a correct counter state machine passes simulate() with randomly generated clusters, faults and workloads', async () => {
     const workload = arbWorkload({ command, query: fc.constant('sum' as const), maxSteps: 10 })
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
     const property = fc.asyncProperty(arbCluster(), arbFaultPlan({ nodes }), workload, fc.nat(), async (...drawn) => {
@@ -36,7 +36,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
   })
 
   it.each([1, 2, 3])(
-    'the arbitraries shrink to one voter with default options, no faults and no steps (seed %i)',
+    'the fast-check generators for simulations shrink to a single voter with default options, no faults and an empty workload (seed %i)',
     (seed) => {
       expect(smallest(arbCluster(), seed)).toEqual({ voters: 1, learners: 0, options: {} })
       expect(smallest(arbFaultPlan(), seed)).toEqual({ faults: [] })
@@ -44,7 +44,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
     },
   )
 
-  it('arbCluster shrinks to the lower bounds of its ranges', () => {
+  it('the fast-check generator arbCluster shrinks to the smallest allowed numbers of voters and learners', () => {
     expect(smallest(arbCluster({ voters: [3, 7], learners: [0, 2] }), 1)).toEqual({
       voters: 3,
       learners: 0,
@@ -52,7 +52,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
     })
   })
 
-  it('a fault plan that must cut a link shrinks to one permanent two-way partition at time 0', () => {
+  it('fast-check shrinks a generated fault plan that disconnects nodes to a single partition into two groups at time 0', () => {
     const cuts = ({ faults }: FaultPlan): boolean => {
       return faults.some((fault) => {
         return fault.type === 'cut' || (fault.type === 'partition' && fault.groups.length > 1)
@@ -69,7 +69,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
     }
   })
 
-  it('generated values print as code that can be pasted back into a test', () => {
+  it('generated fault plans, clusters and workloads print as code that can be pasted into a test', () => {
     const revive = (text: string): unknown => new Function(`return ${text}`)()
     const print = (values: readonly unknown[]): unknown[] => values.map((value) => revive(fc.stringify(value)))
     const plans: FaultPlan[] = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 200 })

@@ -18,7 +18,7 @@ const holds = (text: string) => (model: Model) => {
 }
 
 describe('ModelLedger', () => {
-  it("ModelLedger mutates the user's model in place while every outcome is known", () => {
+  it("in model-based tests, the user's model object is updated in place as long as the outcome of every command is known", () => {
     const model = { items: [] }
     const ledger = ledgerOf(model)
     ledger.acknowledged('a', 'a')
@@ -28,13 +28,13 @@ describe('ModelLedger', () => {
     expect(ledger.candidateCount).toBe(1)
   })
 
-  it("ModelLedger rejects a result that differs from the model's", () => {
+  it("a model-based test fails if a proposal's result differs from the result that the model predicts", () => {
     const ledger = ledgerOf()
     expect(() => ledger.acknowledged('a', 'b')).toThrow('propose(a) returned b, but the model gives a')
     expect(ledger.hasFailed).toBe(true)
   })
 
-  it('ModelLedger allows a command with an unknown outcome to be applied, not applied, or applied later', () => {
+  it('a model-based test allows a command with an unknown outcome to take effect immediately, later or never', () => {
     for (const seen of ['b', 'ab']) {
       const ledger = ledgerOf()
       ledger.unknown('a')
@@ -50,7 +50,7 @@ describe('ModelLedger', () => {
     expect(late.candidateCount).toBe(1)
   })
 
-  it('ModelLedger does not allow a command with an unknown outcome to be applied twice or undone', () => {
+  it('a model-based test fails if a command with an unknown outcome takes effect twice or is undone', () => {
     const twice = ledgerOf()
     twice.unknown('a')
     twice.acknowledged('b', 'ab')
@@ -61,7 +61,7 @@ describe('ModelLedger', () => {
     expect(() => taken.observed('a look', holds(''))).toThrow('a look, but it holds , the model a')
   })
 
-  it('ModelLedger allows several commands with unknown outcomes to be applied in any order', () => {
+  it('a model-based test allows several commands with unknown outcomes to take effect in any order', () => {
     for (const seen of ['c', 'ac', 'bc', 'abc', 'bac']) {
       const ledger = ledgerOf()
       ledger.unknown('a')
@@ -71,7 +71,7 @@ describe('ModelLedger', () => {
     }
   })
 
-  it('ModelLedger.hasCapacity is false while MAX_UNKNOWN commands have an unknown outcome, and true once one is resolved', () => {
+  it('a model-based test has no capacity for more commands while MAX_UNKNOWN commands have unknown outcomes, until one outcome is determined', () => {
     const ledger = ledgerOf()
     for (let count = 0; count < MAX_UNKNOWN; count++) {
       expect(ledger.hasCapacity).toBe(true)
@@ -82,7 +82,7 @@ describe('ModelLedger', () => {
     expect(ledger.hasCapacity).toBe(true)
   })
 
-  it("ModelLedger updates the user's model as if no unknown-outcome command was applied, until a result disproves that", () => {
+  it("a model-based test updates the user's model as if commands with unknown outcomes had no effect, until a result shows otherwise", () => {
     const model: Model = { items: [] }
     const ledger = ledgerOf(model)
     ledger.unknown('a')
@@ -93,7 +93,7 @@ describe('ModelLedger', () => {
     expect(model.items).toEqual(['b', 'c'])
   })
 
-  it('ModelLedger throws if results and observations leave more than 1000 candidate states', () => {
+  it('a model-based test throws if commands with unknown outcomes leave more than 1000 possible model states', () => {
     // The model is a string, because the ledger compares states pairwise and half a million list comparisons take
     // seconds.
     const apply = (model: { text: string }, letter: string): string => {
@@ -124,7 +124,7 @@ describe('cloneModel', () => {
     expect(cloneModel(map)).toEqual(map)
   })
 
-  it('cloneModel asks for a `clone` option if it cannot copy the model', () => {
+  it("cloneModel throws an error that suggests the `clone` option if the user's model cannot be copied", () => {
     expect(() => cloneModel({ run: () => {} })).toThrow(/give `clone`/)
   })
 })

@@ -4,13 +4,13 @@ import { type Add, Counter, WrongCounter } from './machines.js'
 import { apply, check, command, type Model, run } from './sums.js'
 
 describe('raftCommands', { timeout: 360_000 }, () => {
-  it('raftCommands passes a correct state machine under crashes, partitions, pauses and lossy links', async () => {
+  it('a correct state machine passes the model-based test (raftCommands) under crashes, partitions, pauses and lossy links', async () => {
     const { failed, errorInstance } = await run(() => new Counter())
     expect(errorInstance).toBeNull()
     expect(failed).toBe(false)
   })
 
-  it('raftCommands passes a correct state machine under an explicit list of node, link and disk faults', async () => {
+  it('a correct state machine passes the model-based test (raftCommands) with a custom list of node, network and disk faults', async () => {
     const faults = ['crash', 'restart', 'stop', 'cut', 'reset', 'heal', 'failWrite', 'hangDisk', 'slowDisk'] as const
     const commands = raftCommands<Add, number, Model>({ command, apply, check, faults })
     const { failed, errorInstance } = await run(() => new Counter(), { commands, seed: 2 })
@@ -18,7 +18,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     expect(failed).toBe(false)
   })
 
-  it('raftCommands finds a state machine that is identically wrong on every node, and shrinks the failure', async () => {
+  it('the model-based test (raftCommands) catches a state machine bug that affects all nodes equally, and shrinks the counterexample', async () => {
     const { counterexample, errorInstance } = await run(() => new WrongCounter())
     const commands = [...(counterexample?.[0] ?? [])].map(String)
     expect(commands).toHaveLength(5)

@@ -6,13 +6,13 @@ import { type Add, Counter } from './machines.js'
 import { apply, arbitraries, check, command, type Model, run } from './sums.js'
 
 describe('raftCommands', { timeout: 360_000 }, () => {
-  it('raftCommands passes a correct state machine under crashes, partitions, pauses and lossy links', async () => {
+  it('a correct state machine passes the model-based test (raftCommands) under crashes, partitions, pauses and lossy links', async () => {
     const { failed, errorInstance } = await run(() => new Counter(), { numRuns: 8 })
     expect(errorInstance).toBeNull()
     expect(failed).toBe(false)
   })
 
-  it("raftCommands' final `check` callback detects a wrong state that no command result reveals", async () => {
+  it("the model-based test (raftCommands) runs the `check` callback at the end, catching a wrong state that no command's result reveals", async () => {
     class Secretive extends Counter {
       override readonly apply = ({ add }: Add): number => {
         this.sum += add === 7 ? 8 : add
@@ -32,7 +32,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     )
   })
 
-  it('each generated command prints as the call that it makes', () => {
+  it('each fast-check command from raftCommands prints as a readable call, such as propose(...) or inject(...)', () => {
     const texts = fc.sample(fc.commands(arbitraries(), { size: 'max', maxCommands: 40 }), { seed: 1, numRuns: 20 })
     const shapes = new Set(texts.flatMap((commands) => [...commands].map((one) => /^\w+\(/.exec(String(one))?.[0])))
     expect(shapes).toEqual(new Set(['propose(', 'read(', 'advance(', 'compare(', 'inject(']))

@@ -21,7 +21,7 @@ function verdictOf(...records: readonly CallRecord[]): string {
 }
 
 describe('countHistory', () => {
-  it('a read concurrent with a multi-command write may see only part of it, but a read after the write must see all of it', () => {
+  it("the simulator's linearizability check lets a concurrent read see part of a batch of commands, but a later read must see the whole batch", () => {
     expect(verdictOf(write(2, 'ok', [1, 2]), read(0, 0), read(1, 2))).toBe('ok')
     expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6))).toBe('illegal')
   })
@@ -31,18 +31,18 @@ describe('countHistory', () => {
   })
 
   it.each(['unknown', 'open'] as const)(
-    "each command of a write whose outcome is '%s' may take effect later, but at most once",
+    "the simulator's linearizability check lets each command of a batch with the outcome '%s' take effect later, but at most once",
     (outcome) => {
       expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(1, 6), read(3, 9))).toBe('ok')
       expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(5, 9))).toBe('illegal')
     },
   )
 
-  it('a history in which a rejected command takes effect is illegal', () => {
+  it("the simulator's linearizability check fails if a rejected command takes effect", () => {
     expect(verdictOf(write(1, 'rejected'), read(1, 6))).toBe('illegal')
   })
 
-  it('the history of a simulated run is linearizable, and recording it does not change the run', async () => {
+  it("a simulation's client history is linearizable, and recording that history does not change the simulation", async () => {
     const { history = [], traceHash } = await runSeed(12n, { wantsHistory: true })
     expect(new Set(history.map(({ input }) => input.op))).toEqual(new Set(['get', 'add']))
     expect(checkLinearizability(countModel(history), history).verdict).toBe('ok')

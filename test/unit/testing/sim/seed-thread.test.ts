@@ -17,7 +17,7 @@ describe('SeedThread', () => {
     [2n, /exit code 7/],
     [3n, /did not end within 600 s/],
   ])(
-    'SeedThread reports seed %s as a failure if its run produces no result, and runs the next seed',
+    "the simulator's worker thread reports seed %s as failed if its run ends or hangs without a result, and can still run the next seed",
     async (seed, violation) => {
       vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
       const thread = new SeedThread(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`))

@@ -3,7 +3,7 @@ import { UsageError } from '../../../tools/src/base/command-line.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 
 describe('parseSimArguments', () => {
-  it('parseSimArguments selects N consecutive seeds from S, by default 100 starting at 1', () => {
+  it('the simulator CLI runs --seeds consecutive seeds starting at --seed, by default 100 seeds starting at 1', () => {
     expect(parseSimArguments([])).toMatchObject({ firstSeed: 1n, seedCount: 100, profile: 'default' })
     expect(parseSimArguments(['--seeds', '5', '--seed', '7'])).toMatchObject({ firstSeed: 7n, seedCount: 5 })
     expect(parseSimArguments(['--trace', 'f'])).toMatchObject({ seedCount: 1, traceFile: 'f' })

@@ -42,7 +42,7 @@ describe('a part of the soak run', () => {
     expect(unguided.map(({ profile }) => profile)).toEqual(unguided.map((_, at) => PROFILES[at % PROFILES.length]))
   })
 
-  it('the soak test gives a seed 32 follow-up runs for new coverage, 8 for doubling a coverage count, and none otherwise', () => {
+  it('the soak test runs 32 variations of a seed that reaches new coverage, 8 if the seed doubles a coverage count, and otherwise none', () => {
     const part = fresh()
     const followUpsAfter = (count: number): number => {
       const first = runBatch(part, ({ profile }) => ({ coverage: profile === 'lease' ? { rare: count } : {} }))
@@ -53,7 +53,7 @@ describe('a part of the soak run', () => {
     expect([4, 7, 8].map(followUpsAfter)).toEqual([32, 0, 8])
   })
 
-  it('replayOf prints a command line that reproduces each run', () => {
+  it('for each soak test run, replayOf returns a simulator command line with the same seed and options', () => {
     const part = fresh()
     for (const order of [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]) {
       const { firstSeed, profile, like, bug } = parseSimArguments(replayOf(order).split(' ').slice(4))
@@ -61,7 +61,7 @@ describe('a part of the soak run', () => {
     }
   })
 
-  it("a soak test's follow-up run reuses the settings of the seed that it follows, with different faults", async () => {
+  it("when the soak test runs a variation of an earlier seed, it keeps that seed's cluster layout but injects different faults", async () => {
     const [lead, followUp] = [new PlanRecorder(), new PlanRecorder()]
     await runSeed(2n, { recorder: lead })
     await runSeed(5n, { like: 2n, recorder: followUp })
@@ -87,7 +87,7 @@ describe('a part of the soak run', () => {
     expect(resumed).toEqual(part)
   })
 
-  it('loadPart rejects an edited file, and partsIn excludes a part that ran with a seeded bug', () => {
+  it('the soak test rejects a checkpoint file that was edited, and leaves shards that ran with a seeded bug out of its results', () => {
     const part = newPart({ number: 9, commit: 'abc', bug: 'any-log-may-lead' })
     const file = fileOf(directory, part)
     savePart(file, part)
@@ -104,7 +104,7 @@ describe('years.md', () => {
     return part
   }
 
-  it("withParts keeps other machines' rows in the soak test table, and counts each shard once however often it is written", () => {
+  it("updating the soak test's results table keeps the rows from other machines, and never counts a shard twice", () => {
     const first = withParts(EMPTY, [after(1, fresh(2, 'def')), after(1, fresh(1))])
     const page = withParts(first, [after(2, fresh(1))])
     expect(page.split('\n').slice(4)).toEqual([
@@ -120,7 +120,7 @@ describe('years.md', () => {
     expect(withParts(page, [after(1, fresh(1))])).toBe(page)
   })
 
-  it('updating years.md rejects runs that are already counted, and a row that cannot be parsed', () => {
+  it('the soak test refuses to repeat runs that its results table (years.md) already counts, or to update a table with a malformed row', () => {
     const page = withParts(EMPTY, [after(1, fresh(1))])
     checkContinues(page, after(1, fresh(1)))
     expect(() => checkContinues(page, fresh(1))).toThrow(/has 64 runs of part 1, and this machine 0/)
@@ -129,7 +129,7 @@ describe('years.md', () => {
     expect(() => withParts('', [])).toThrow(/no lines/)
   })
 
-  it('years.md is formatted exactly as npm run years writes it', () => {
+  it('the committed soak test results page (years.md) is formatted exactly as its generator writes it', () => {
     const page = readFileSync(new URL('../../../../docs/internals/years.md', import.meta.url), 'utf8')
     expect(withParts(page, [])).toBe(page)
   })
@@ -141,6 +141,6 @@ it.each([
   [['--part', '1', '--hours', '8h'], /--hours is '8h'/],
   [['--part', '1', '--bug', '../x'], /unknown --bug/],
   [['--sum', '--hours', '1'], /leave --hours out/],
-])('npm run years rejects %j', (argv, message) => {
+])('the soak test CLI (npm run years) rejects the arguments %j', (argv, message) => {
   expect(() => parseYearsArguments(argv)).toThrow(message)
 })

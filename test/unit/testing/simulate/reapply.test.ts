@@ -23,7 +23,7 @@ class Hidden extends Counter {
 }
 
 describe('simulate', () => {
-  it('simulate restarts one node from a snapshot, installs one on another, and reports both', async () => {
+  it('by default, simulate() restarts one node from its snapshot, installs a snapshot on another node, and counts both in its report', async () => {
     const { restored, warnings } = await simulate({ stateMachine: () => new Counter(), workload, seed: 1 })
     expect({ restored, warnings }).toEqual({ restored: { restarts: 1, installs: 1 }, warnings: [] })
   })
@@ -34,12 +34,15 @@ describe('simulate', () => {
       Hidden,
       /^after `restore` the state differs: `count` was 3 and is 0 \(if this field is not state, use the `digest` option to define what is\)$/,
     ],
-  ])('simulate detects the state that restore loses in %o', async (Machine, violation) => {
-    const run = simulate({ stateMachine: () => new Machine(), workload, seed: 1, shrink: false })
-    await expect(run).rejects.toMatchObject({ violation: expect.stringMatching(violation) })
-  })
+  ])(
+    'simulate() fails and names the field that restore() loses in the state machine %o',
+    async (Machine, violation) => {
+      const run = simulate({ stateMachine: () => new Machine(), workload, seed: 1, shrink: false })
+      await expect(run).rejects.toMatchObject({ violation: expect.stringMatching(violation) })
+    },
+  )
 
-  it('simulate does not treat a stored timestamp of the last command as state', async () => {
+  it("simulate() passes a state machine that keeps the last command's timestamp in a field which its snapshot omits", async () => {
     class Timed extends Counter {
       now = 0
       override readonly apply = ({ add }: Add, { timestamp }: ApplyContext): number => {
@@ -83,7 +86,7 @@ describe('simulate', () => {
       { cluster: { voters: 1, options: { snapshot: { everyEntries: Infinity } } } },
       /^`restore` was not tried, because .* turns snapshots off$/,
     ],
-  ])('simulate reports that restore was not tested when %s', async (_, options, doubt) => {
+  ])("simulate() warns that the state machine's restore() was not tested when %s", async (_, options, doubt) => {
     const report = await simulate({ stateMachine: () => new Forgetful(), workload, seed: 1, ...options })
     expect(report.warnings).toEqual([expect.stringMatching(doubt)])
     expect(report.restored).toEqual({ restarts: 0, installs: 0 })

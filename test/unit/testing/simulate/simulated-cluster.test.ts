@@ -15,7 +15,7 @@ async function elected(cluster: SimulatedCluster<Add, number, Counter>) {
 }
 
 describe('SimulatedCluster', () => {
-  it('SimulatedCluster time passes only in advance and settle', async () => {
+  it('simulated time in a SimulatedCluster passes only during calls to advance() and settle()', async () => {
     await using cluster = start()
     expect([...cluster.nodes.keys()]).toEqual(['n1', 'n2', 'n3'])
     expect(cluster.leader).toBeNull()
@@ -51,7 +51,7 @@ describe('SimulatedCluster', () => {
     expect(await play(6)).not.toBe(first)
   })
 
-  it("settle rejects with the promise's error", async () => {
+  it('SimulatedCluster.settle() rejects with the error of the promise that it waits for', async () => {
     await using cluster = start()
     await elected(cluster)
     await cluster.inject({ type: 'partition', groups: [['n1'], ['n2'], ['n3']] })
@@ -60,7 +60,7 @@ describe('SimulatedCluster', () => {
     expect(isRaftError(error)).toBe(true)
   })
 
-  it('a crashed node is missing from nodes until it restarts, and its pending promises never settle', async () => {
+  it('a crashed node is absent from SimulatedCluster.nodes until it restarts, and its pending proposals never settle', async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const lost = leader.propose({ add: 1 })
@@ -76,7 +76,7 @@ describe('SimulatedCluster', () => {
     expect(cluster.nodes.get(leader.id)).not.toBe(leader)
   })
 
-  it('overlapping advance and settle calls run sequentially', async () => {
+  it("concurrent calls to SimulatedCluster's advance() and settle() run one after another", async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const [one, two] = [leader.propose({ add: 1 }), leader.propose({ add: 2 })]
@@ -84,7 +84,7 @@ describe('SimulatedCluster', () => {
     expect([results[0].result, results[2].result]).toEqual([3, 1])
   })
 
-  it('advance rejects with a SimulationFailure as soon as replicas differ, and dispose does not repeat it', async () => {
+  it('SimulatedCluster.advance() rejects with a SimulationFailure when replicas diverge, and disposing the cluster does not throw it again', async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++

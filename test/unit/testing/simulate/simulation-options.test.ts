@@ -150,7 +150,7 @@ describe('SimulatedCluster', () => {
     expect(() => open(wrong)).toThrow(expect.objectContaining({ message: expect.stringMatching(message) }))
   })
 
-  it('SimulatedCluster rejects an invalid fault, a non-numeric duration, and settle of a non-promise', async () => {
+  it('SimulatedCluster rejects an invalid fault in inject(), a non-numeric duration in advance(), and a non-promise in settle()', async () => {
     const cluster = open({})
     await expect(cluster.inject({ type: 'boom' } as never)).rejects.toThrow("unknown fault 'boom' in inject.type")
     await expect(cluster.inject({ type: 'crash', node: 'n9' })).rejects.toThrow("inject.node is 'n9'")

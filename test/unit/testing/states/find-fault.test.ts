@@ -233,9 +233,12 @@ describe('findFault on faulty state machines', () => {
         }))(),
       /^`apply` threw 'no', which stops the node/,
     ],
-  ])('findFault explains the fault of a state machine that %s', async (_, create, sentence) => {
-    expect((await find(create)).fault).toMatch(sentence)
-  })
+  ])(
+    'the state machine checker (findFault) explains what is wrong with a state machine that %s',
+    async (_, create, sentence) => {
+      expect((await find(create)).fault).toMatch(sentence)
+    },
+  )
 })
 
 describe('findFault on correct state machines', () => {
@@ -265,10 +268,10 @@ describe('findFault on correct state machines', () => {
         })(),
     ],
     ['holds a class instance whose internal shape differs after a restore', () => new Treed()],
-  ])('findFault accepts a state machine that %s', async (_, create) => {
+  ])('the state machine checker (findFault) reports no problem for a state machine that %s', async (_, create) => {
     expect(await find(create)).toEqual({ fault: null, warnings: [] })
   })
-  it('findFault gives one warning, not a fault, for a field that restore loses but that may be just a cache', async () => {
+  it('the state machine checker (findFault) only warns, and does not fail, if restore() loses a field that may be just a cache', async () => {
     const squares = also((self, { by }) => self.squares.set(by, by * by), {
       squares: new Map(),
     })
@@ -281,7 +284,7 @@ describe('findFault on correct state machines', () => {
     ])
   })
 
-  it('findFault gives a warning, not a fault, for a state machine whose cache keeps only the latest result', async () => {
+  it('the state machine checker (findFault) only warns, and does not fail, for a state machine that caches just its latest result', async () => {
     const newest = also(
       (self, { item }) => {
         self.squares.clear()

@@ -19,17 +19,20 @@ it('privateFieldsOf returns the private fields of an object', () => {
   expect(privateFieldsOf(new Secretive())).toEqual([['#count', 3]])
 })
 
-it.each(Object.keys(SESSIONS))('privateFieldsOf returns no fields if the inspector %s', async (how) => {
-  class Session {
-    connect(): void {}
-    disconnect(): void {}
-    post = (_method: string, _parameters: object, answer: Answer): void => SESSIONS[how]?.(answer)
-  }
-  const spy = vi.spyOn(process, 'getBuiltinModule').mockReturnValue({ Session } as never)
-  try {
-    expect(privateFieldsOf(new Secretive())).toEqual([])
-    await Promise.resolve()
-  } finally {
-    spy.mockRestore()
-  }
-})
+it.each(Object.keys(SESSIONS))(
+  "privateFieldsOf returns an empty list of an object's #private fields if the Node.js inspector %s",
+  async (how) => {
+    class Session {
+      connect(): void {}
+      disconnect(): void {}
+      post = (_method: string, _parameters: object, answer: Answer): void => SESSIONS[how]?.(answer)
+    }
+    const spy = vi.spyOn(process, 'getBuiltinModule').mockReturnValue({ Session } as never)
+    try {
+      expect(privateFieldsOf(new Secretive())).toEqual([])
+      await Promise.resolve()
+    } finally {
+      spy.mockRestore()
+    }
+  },
+)

@@ -30,7 +30,7 @@ describe('ManualClock', () => {
     expect(fired).toEqual([3])
   })
 
-  it('ManualClock.settle advances until the promise settles, and times out if it never does', async () => {
+  it('ManualClock.settle() advances the clock until the given promise settles, and times out if the promise stays pending', async () => {
     const clock = new ManualClock()
     const waited = new Promise<string>((resolve) => clock.schedule(30_000, () => resolve('done')))
     expect(await clock.settle(waited)).toBe('done')

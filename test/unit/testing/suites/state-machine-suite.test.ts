@@ -51,7 +51,7 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
     await testStateMachine(() => new Slow(), { command: note, numRuns: 10 })
   })
 
-  it('testStateMachine restores the global clocks and random number sources afterwards', async () => {
+  it('testStateMachine leaves Date, performance.now, Math.random and the other globals that it patches as they were before the test', async () => {
     const sources = () => [Date, Date.now, performance.now, Math.random, crypto.randomUUID, process.hrtime.bigint]
     const before = sources()
     await failures(() => new machines.WallClock() as never, { only: DETERMINISTIC })
@@ -59,7 +59,7 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
     expect(Object.hasOwn(performance, 'now')).toBe(false)
   })
 
-  it('testStateMachine ignores clock and random calls made concurrently outside apply', async () => {
+  it("testStateMachine's determinism check ignores Date.now() and Math.random() calls from unrelated code running during an async apply", async () => {
     class Idle extends machines.Notes {
       override async apply(one: machines.Note) {
         await new Promise((resolve) => setImmediate(resolve))
@@ -119,16 +119,19 @@ const WRONG: readonly [name: string, found: string, message: RegExp][] = [
 ]
 
 describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () => {
-  it.each(WRONG)('testStateMachine catches %s with the case: %s', async (name, found, message) => {
-    const Machine = machines[name as 'WallClock']
-    const failed = await failures(() => new Machine() as never, { only: found })
-    const text = failed.get(found) ?? 'passed'
-    expect(text).toMatch(message)
-    expect(text).toMatch(/\n {2}contract: .+\n {2}counterexample, shrunk \d+ times: .+\n {2}replay: .+ seed: 7 \}\)$/)
-    const [, counterexample = ''] = /shrunk \d+ times: (.+)/.exec(text) ?? []
-    const notes = counterexample.match(/"key"/g)?.length ?? 0
-    expect(notes).toBeLessThanOrEqual(3)
-  })
+  it.each(WRONG)(
+    'testStateMachine catches the faulty state machine %s in the test case: %s',
+    async (name, found, message) => {
+      const Machine = machines[name as 'WallClock']
+      const failed = await failures(() => new Machine() as never, { only: found })
+      const text = failed.get(found) ?? 'passed'
+      expect(text).toMatch(message)
+      expect(text).toMatch(/\n {2}contract: .+\n {2}counterexample, shrunk \d+ times: .+\n {2}replay: .+ seed: 7 \}\)$/)
+      const [, counterexample = ''] = /shrunk \d+ times: (.+)/.exec(text) ?? []
+      const notes = counterexample.match(/"key"/g)?.length ?? 0
+      expect(notes).toBeLessThanOrEqual(3)
+    },
+  )
 
   it("testStateMachine catches a state machine that retains its command's buffer", async () => {
     const failed = await failures(() => new machines.KeepsBytes() as never, { command: bytes })
@@ -136,13 +139,13 @@ describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () =
     expect([...failed.values()][0]).toMatch(/"log":\[Uint8Array\.from\(\[0\]\)\],"next":\[\]/)
   })
 
-  it('a state machine with one snapshot defect fails only the relevant cases', async () => {
+  it('a state machine with a single snapshot bug fails the testStateMachine case for that bug, and not unrelated cases', async () => {
     expect([...(await failures(() => new machines.ForgetsField() as never)).keys()]).not.toContain(SAME)
     expect([...(await failures(() => new machines.Lazy() as never)).keys()]).toEqual([AS_OF_CALL])
     expect([...(await failures(() => new machines.Appends() as never)).keys()]).toContain(REPLACES)
   })
 
-  it('without a test runner, testStateMachine rejects with the case name and a seed that reproduces it', async () => {
+  it('without a test runner, testStateMachine rejects with the name of the failed test case and a seed that reproduces the failure', async () => {
     const attempt = (seed?: number) => {
       const tested = testStateMachine(() => new machines.Lazy(), { command: note, seed })
       return tested.then(

@@ -218,7 +218,7 @@ describe('testLogStore', () => {
     },
   )
 
-  test('the random log store case prints its seed, and the same seed fails at the same step', async () => {
+  test("when the log store conformance suite's randomized test fails, it prints a seed that reproduces the same failure", async () => {
     const failures: string[] = []
     const run = async (seed?: number) => {
       const bodies: [string, () => Promise<void>][] = []

@@ -89,7 +89,7 @@ async function linesOf(seed: bigint): Promise<readonly Fields[]> {
 }
 
 describe('trace lines', () => {
-  it('a trace contains every kind of step, and every sent and received message with all its fields', async () => {
+  it('simulator traces cover every type of step, and record sent and received Raft messages with all their fields', async () => {
     const steps = new Set<string>()
     const sent = new Map<string, Set<string>>()
     const received = new Map<string, Set<string>>()
@@ -114,7 +114,7 @@ describe('trace lines', () => {
     }
   }, 600_000)
 
-  it('trace lines are numbered in time order, and include the state of each running node', async () => {
+  it("the lines of a simulator trace are numbered in time order, and a running node's lines include its state", async () => {
     const [header, ...lines] = await linesOf(RICH_SEED)
     expect(header).toMatchObject({
       format: 'helios-raft-trace',
@@ -139,7 +139,7 @@ describe('trace lines', () => {
     })
   })
 
-  it('an append line that truncates the log records truncatesFrom and the new entries', async () => {
+  it('when an append overwrites log entries, the simulator trace records the index of the truncation and the new entries', async () => {
     const truncated: Fields[] = []
     for (let seed = RICH_SEED; seed < RICH_SEED + 12n && truncated.length === 0; seed++) {
       for (const line of await linesOf(seed))
@@ -153,7 +153,7 @@ describe('trace lines', () => {
     )
   }, 600_000)
 
-  it("tracing does not change a run's result or trace hash", async () => {
+  it('enabling tracing does not change the result of a simulation', async () => {
     for (const seed of [3n, 4n]) {
       const lines: string[] = []
       const traced = await runSeed(seed, { onTrace: (line) => lines.push(line) })

@@ -32,7 +32,7 @@ describe('Timeline', () => {
     expect(seen).toEqual([2])
   })
 
-  it('Timeline never runs an event synchronously, in the past, or at Infinity', () => {
+  it("the simulator's event scheduler runs an event scheduled in the past next, not synchronously, and never runs one scheduled at Infinity", () => {
     const timeline = new Timeline()
     const seen: string[] = []
     timeline.schedule(3, () => {
@@ -45,13 +45,13 @@ describe('Timeline', () => {
     expect(() => timeline.schedule(Number.NaN, () => {})).toThrow(/NaN/)
   })
 
-  it('Timeline accepts MAX_SCHEDULED events and throws on the next', () => {
+  it("the simulator's event scheduler holds up to 1,000,000 pending events, and throws if another is scheduled", () => {
     const timeline = new Timeline()
     for (let at = 0; at < MAX_SCHEDULED; at++) timeline.schedule(at, () => {})
     expect(() => timeline.schedule(1, () => {})).toThrow(/1000000 events/)
   })
 
-  it('runTurns lets all promises settle between turns', async () => {
+  it("the simulator's run loop (runTurns) drains all pending microtasks between steps", async () => {
     const seen: string[] = []
     let turn = 0
     await runTurns(() => {
@@ -146,7 +146,7 @@ describe('VirtualClock', () => {
 })
 
 describe('ProcessGate', () => {
-  it('a resumed process gets either all overdue timers before its messages, or everything in arrival order', () => {
+  it('when a paused simulated process resumes, it handles overdue timers either before queued messages or in arrival order, as requested', () => {
     for (const timersFirst of [true, false]) {
       const timeline = new Timeline()
       const gate = new ProcessGate(timeline)
@@ -161,7 +161,7 @@ describe('ProcessGate', () => {
     }
   })
 
-  it('ProcessGate delivers no more held events once the process has died', () => {
+  it('events queued while a simulated process was paused are no longer delivered after that process is killed', () => {
     const timeline = new Timeline()
     const gate = new ProcessGate(timeline)
     const seen: string[] = []

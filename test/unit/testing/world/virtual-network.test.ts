@@ -75,7 +75,7 @@ describe('VirtualNetwork', () => {
     expect(fixture.run()).toEqual(['a>b 2'])
   })
 
-  it('a bad address prevents new connections, but existing ones stay open', () => {
+  it("in the simulated network, making a node's address unreachable blocks new connections but leaves existing connections open", () => {
     const fixture = new RecordingNetwork()
     const [a, c] = [fixture.join('a'), fixture.join('c')]
     fixture.join('b')
@@ -125,7 +125,7 @@ describe('VirtualNetwork', () => {
     expect(received).toMatchObject([{ commands: [Uint8Array.of(1, 2, 3)] }])
   })
 
-  it("a message without an address uses the peer's last connection, and is dropped if there is none", () => {
+  it('the simulated network sends to a peer with no known address over an existing connection, and drops the message if there is no connection', () => {
     const fixture = new RecordingNetwork()
     const [a, b] = [fixture.join('a'), fixture.join('b')]
     b.send({ id: 'a' }, vote(1))
@@ -159,7 +159,7 @@ describe('VirtualNetwork', () => {
     expect(new Set(arrived).size).toBeLessThan(arrived.length)
   })
 
-  it('bulkLossRatio drops only messages that carry entries', () => {
+  it("the simulated network's bulkLossRatio drops AppendEntries messages that carry entries, but not empty ones", () => {
     const fixture = new RecordingNetwork({ bulkLossRatio: 1 })
     const [a] = [fixture.join('a'), fixture.join('b')]
     const entry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(0) } as const
@@ -190,7 +190,7 @@ describe('VirtualNetwork', () => {
     expect(messagesOf(fixture.run())).toEqual(['a>b 4'])
   })
 
-  it('partition lets nodes reach only their own group, and isolates a node in no group', () => {
+  it('a partition of the simulated network lets nodes reach only their own group, and isolates a node that is in no group', () => {
     const fixture = new RecordingNetwork()
     const nodes = ['a', 'b', 'c', 'd'].map((id) => fixture.join(id))
     fixture.network.partition([['a', 'b'], ['c']])
@@ -198,7 +198,7 @@ describe('VirtualNetwork', () => {
     expect(messagesOf(fixture.run()).sort()).toEqual(['a>b 1', 'b>a 1'])
   })
 
-  it('reset notifies both ends, and the next message reconnects', () => {
+  it('resetting a connection in the simulated network notifies both nodes, and the next message opens a new connection', () => {
     const fixture = new RecordingNetwork()
     const [a] = [fixture.join('a'), fixture.join('b')]
     fixture.send(a as VirtualTransport, 'b', vote(1))
@@ -239,7 +239,7 @@ describe('VirtualNetwork', () => {
     expect(fixture.run()).toEqual([])
   })
 
-  it('whoIsAt returns the node at an address, and rejects if it is refused or unreachable', async () => {
+  it("the simulated transport's whoIsAt() returns the id of the node at an address, and rejects if the handshake is refused or nothing answers", async () => {
     const fixture = new RecordingNetwork()
     const a = fixture.join('a')
     fixture.join('b')

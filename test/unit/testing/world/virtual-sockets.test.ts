@@ -74,7 +74,7 @@ describe('virtual sockets', () => {
     expect(fixture.run(1000)).toEqual(['b got 1'])
   })
 
-  it('connect hangs on a silent address, fails on an unknown name, and reaches the new owner of a reused one', () => {
+  it('a simulated TCP connect hangs on an unresponsive address, fails on an unknown host name, and reaches the new owner of a reassigned address', () => {
     const fixture = new RecordingSockets()
     fixture.listen('b')
     fixture.listen('c')
@@ -93,7 +93,7 @@ describe('virtual sockets', () => {
     expect(fixture.run(500)).toEqual(['c got 2'])
   })
 
-  it('a socket to a powered-off machine stays silent, and is reset once the machine is back', () => {
+  it('a simulated TCP connection to a powered-off machine gets no response, and is reset on the first write after the machine restarts', () => {
     const fixture = new RecordingSockets()
     const gate = fixture.listen('b')
     const socket = fixture.dial('a', 'b')
