@@ -95,7 +95,7 @@ describe('clock-drift', () => {
     await walCluster.until(() => !first.isWorking, 3_000)
   })
 
-  it('control: within the allowed clock drift, the first lock holder stops before the second starts', async () => {
+  it("with clock drift inside the allowed bound, a lock's old holder stops working before the new holder starts (control case)", async () => {
     const { first } = await replaceHolder(0.81)
     expect(first.isWorking).toBe(false)
   })
@@ -120,12 +120,12 @@ describe('paused-vm', () => {
     expect(await walCluster.read('a', LEASE)).toEqual(['old', 'new'])
   })
 
-  it('a deposed leader whose clocks were paused serves a local read that violates maxStalenessMs', async () => {
+  it('a deposed leader whose clocks were paused serves a local read with data older than maxStalenessMs allows', async () => {
     const walCluster = await resumeLeader({ isWallClockSet: false })
     expect(await walCluster.read('a', { consistency: 'local', maxStalenessMs: 500 })).toEqual(['old'])
   })
 
-  it('control: a paused leader rejects a lease read if its wall clock advanced during the pause', async () => {
+  it('a leader that resumes after a pause rejects a lease read if its wall clock advanced during the pause (control case)', async () => {
     const walCluster = await resumeLeader({ isWallClockSet: true })
     await expect(walCluster.read('a', LEASE)).rejects.toMatchObject(REFUSED)
   })
@@ -135,7 +135,7 @@ describe('paused-vm', () => {
     await expect(walCluster.read('a', LINEARIZABLE)).rejects.toMatchObject(REFUSED)
   })
 
-  it('a paused lock holder keeps working after losing the lock, until it reconnects to the cluster', async () => {
+  it('a lock holder that resumes after a pause keeps working alongside the new holder until it reconnects and learns that it lost the lock', async () => {
     const { world: walCluster, first, second } = await replaceHolder(0)
     first.machine.rate = 1
     await walCluster.run(4_000)
@@ -150,7 +150,7 @@ describe('paused-vm', () => {
 describe('ignored-signal', () => {
   const STILL_RUNS = expect.stringMatching(/task is still running/)
 
-  it('a task that ignores its abort signal overlaps with the next lock holder, and its process logs a warning', async () => {
+  it("a lock holder's task that ignores its abort signal keeps running alongside the next holder's task, and a warning is logged", async () => {
     const { world: walCluster, first, second } = await replaceHolder(1, 60_000)
     expect(first.held?.signal.aborted).toBe(true)
     expect([first.isWorking, second.isWorking]).toEqual([true, true])
@@ -159,7 +159,7 @@ describe('ignored-signal', () => {
     expect(first.machine.warnings.filter((line) => STILL_RUNS.asymmetricMatch(line))).toHaveLength(1)
   })
 
-  it('control: a task that stops within 1 s of the abort does not overlap the next holder and causes no warning', async () => {
+  it("a lock holder's task that stops within 1 s of being aborted does not overlap the next holder, and causes no warning (control case)", async () => {
     const { world: walCluster, first } = await replaceHolder(1, 1_000)
     expect(first.isWorking).toBe(false)
     await walCluster.run(5_000)

@@ -88,11 +88,11 @@ describe('failed-lock', () => {
     expect(await writeInBoth(20)).toBe(`shared${',first'.repeat(20)}`)
   })
 
-  it('startup fails with RAFT_CORRUPTION if the log mixes writes from two processes', async () => {
+  it('a node fails to start with RAFT_CORRUPTION if two processes have written to its log directory at the same time', async () => {
     expect(await writeInBoth(1)).toBe('RAFT_CORRUPTION')
   })
 
-  it('control: a second process that sees the directory lock fails with RAFT_LOCKED', async () => {
+  it('when directory locking works, a second process that opens the same log directory fails with RAFT_LOCKED (control case)', async () => {
     const directory = tempDirectory('helios-assumptions-')
     const first = await start(directory)
     await first.write('shared')

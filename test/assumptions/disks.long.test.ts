@@ -42,7 +42,7 @@ describe('old-disk', () => {
     return cluster
   }
 
-  it('a rolled-back disk plus a second failure loses an acknowledged write, and only the old leader detects it', async () => {
+  it("an acknowledged write is lost if a follower's disk is rolled back while the leader is partitioned, and only the old leader detects the loss", async () => {
     const cluster = await failTwice({ isPutBack: true })
     expect(await cluster.read('c')).toEqual(['later'])
     expect(cluster.warnings).not.toContainEqual(ROLLBACK_WARNING)
@@ -67,7 +67,7 @@ describe('old-disk', () => {
     expect(await cluster.read('a')).toEqual(['confirmed', 'later'])
   })
 
-  it('control: the leader reports and repairs a rolled-back disk when nothing else fails', async () => {
+  it("if a follower's disk is rolled back and nothing else fails, the leader logs a warning and resends the lost entries (control case)", async () => {
     const cluster = await WalCluster.ofThree()
     const old = await cluster.copyDisk('b')
     await cluster.write('a', 'confirmed')
@@ -100,13 +100,13 @@ describe('old-clock', () => {
     return { world: cluster, result }
   }
 
-  it("if a node's disk and wall clock both roll back, a new proposal gets an old proposal's result and is never applied", async () => {
+  it("if a node's disk and wall clock are both rolled back, its next proposal is never applied, and returns an earlier proposal's result", async () => {
     const { world: cluster, result } = await proposeTwice({ isClockBack: true })
     expect([result, await cluster.read('a')]).toEqual(['first', ['first']])
     expect(cluster.at('a').machine.warnings).toContainEqual(ROLLBACK_WARNING)
   })
 
-  it('control: after a disk rollback with a correct wall clock, a proposal gets its own result', async () => {
+  it("if a node's disk is rolled back but its wall clock is correct, its next proposal is applied and returns the right result (control case)", async () => {
     const { world: cluster, result } = await proposeTwice({ isClockBack: false })
     expect([result, await cluster.read('a')]).toEqual(['second', ['first', 'second']])
   })
@@ -125,14 +125,14 @@ describe('no-sync', () => {
     return { world: cluster, synced }
   }
 
-  it('if no disk honours fsync, a power cut loses acknowledged writes, undetected', async () => {
+  it("if every node's disk ignores fsync, a power cut loses acknowledged writes without any warning", async () => {
     const { world: cluster, synced } = await writeIntoCaches()
     await powerCut(cluster, (_, id) => synced[id]!)
     expect(await cluster.read('a')).toEqual(['synced'])
     expect(cluster.warnings).toEqual([])
   })
 
-  it('startup detects that the disk lost log writes if the file that records how far the log reached survived', async () => {
+  it("a node whose disk lost synced log writes fails to start with RAFT_CORRUPTION if the file that records the log's high-water mark survived", async () => {
     const { world: cluster, synced } = await writeIntoCaches()
     await copyFile(join(await cluster.powerOff('b'), 'reached'), join(synced['b']!, 'reached'))
     await expect(cluster.start('b', { disk: synced['b']! })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -163,7 +163,7 @@ describe('torn-sector', () => {
     return cluster
   }
 
-  it('a torn sector on every disk loses the last acknowledged writes, undetected', async () => {
+  it("if a power cut destroys the last log sector on every node's disk, the latest acknowledged writes are lost without any warning", async () => {
     const cluster = await written()
     await powerCut(cluster, tear)
     const left = await cluster.read('a')
@@ -172,14 +172,14 @@ describe('torn-sector', () => {
     expect(cluster.warnings).toEqual([])
   })
 
-  it('startup detects a torn sector if the lost writes are more than a second old', async () => {
+  it('a node fails to start with RAFT_CORRUPTION if a power cut destroyed a log sector holding writes more than a second old', async () => {
     const cluster = await written()
     await cluster.run(1_100)
     const disk = await tear(await cluster.powerOff('b'))
     await expect(cluster.start('b', { disk })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('control: a torn sector on only one disk loses no write', async () => {
+  it("if a power cut destroys the last log sector on only one node's disk, the cluster loses no write (control case)", async () => {
     const cluster = await written()
     await powerCut(cluster, (disk, id) => (id === 'a' ? tear(disk) : disk))
     expect(await cluster.read('a')).toEqual(ITEMS)
@@ -207,7 +207,7 @@ describe('valid-checksum', () => {
     await cluster.start('b', { disk })
   }
 
-  it('corruption with a valid checksum gives wrong linearizable reads on one member, undetected without a digest', async () => {
+  it('a corrupt log entry with a valid checksum makes one member return wrong data, and goes unnoticed if state digests are not compared', async () => {
     const cluster = await WalCluster.ofThree()
     await damage(cluster, { isSealed: true })
     await cluster.run(30_000)
@@ -215,7 +215,7 @@ describe('valid-checksum', () => {
     expect(new Set(cluster.warnings)).toEqual(new Set(['Peer unreachable']))
   })
 
-  it('a state digest detects corruption with a valid checksum, and replacing the member repairs it', async () => {
+  it('comparing state machine digests exposes a member whose corrupt log entry has a valid checksum, and replacing the member restores the data', async () => {
     const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
     await damage(cluster, { isSealed: true })
     await cluster.until(() => cluster.at('a').node.status().divergence !== null, 30_000)
@@ -224,7 +224,7 @@ describe('valid-checksum', () => {
     expect(await cluster.read('b')).toEqual(['pay 100'])
   })
 
-  it('control: corruption that breaks the checksum fails startup with RAFT_CORRUPTION', async () => {
+  it('a node whose corrupt log entry has an invalid checksum fails to start with RAFT_CORRUPTION (control case)', async () => {
     await expect(damage(await WalCluster.ofThree(), { isSealed: false })).rejects.toMatchObject({
       code: 'RAFT_CORRUPTION',
     })

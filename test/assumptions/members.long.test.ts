@@ -11,7 +11,7 @@ async function expectOutvoted(cluster: WalCluster): Promise<void> {
 }
 
 describe('cut-off-clone', () => {
-  it("a partitioned clone allows two leaders that both acknowledge writes, and one side's writes are lost", async () => {
+  it("a node cloned from a member's disk and started across a partition lets two leaders acknowledge writes, and one leader's writes are lost", async () => {
     const cluster = await WalCluster.ofThree()
     const disk = await cluster.copyDisk('b')
     await cluster.run(SETTLE_MS)
@@ -31,7 +31,7 @@ describe('cut-off-clone', () => {
     for (const id of IDS) expect(await cluster.read(id)).toEqual(['left'])
   })
 
-  it('control: a clone that can reach its original fails to start with RAFT_IDENTITY', async () => {
+  it("a node started from a copy of a member's disk fails with RAFT_IDENTITY if it can reach the original member (control case)", async () => {
     const cluster = await WalCluster.ofThree()
     const disk = await cluster.copyDisk('b')
     await cluster.run(SETTLE_MS)
@@ -87,7 +87,7 @@ describe('damaged-message', () => {
   }
   const flipBit = (bytes: Buffer, at: number): Uint8Array => bytes.map((byte, each) => (each === at ? byte ^ 8 : byte))
 
-  it('an entry with a bit flipped in transit is stored and applied, undetected without a digest', async () => {
+  it('a follower applies a log entry that had a bit flipped in transit, and this goes unnoticed if state digests are not compared', async () => {
     const cluster = await WalCluster.ofThree()
     await deliver(cluster, flipBit)
     await cluster.run(30_000)
@@ -95,7 +95,7 @@ describe('damaged-message', () => {
     expect([...cluster.at('b').machine.refused, ...cluster.warnings]).toEqual([])
   })
 
-  it('a state digest detects a bit flipped in transit, and replacing the member repairs it', async () => {
+  it('comparing state machine digests exposes a member that applied an entry corrupted in transit, and replacing the member restores the data', async () => {
     const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
     await deliver(cluster, flipBit)
     await expectOutvoted(cluster)
@@ -103,7 +103,7 @@ describe('damaged-message', () => {
     expect(await cluster.read('b')).toEqual(['pay 100'])
   })
 
-  it('control: decodeMessage rejects a truncated message, and the leader resends the entry', async () => {
+  it('a follower rejects a message that was truncated in transit, and the leader resends the log entry (control case)', async () => {
     const cluster = await WalCluster.ofThree()
     await deliver(cluster, (bytes, at) => bytes.subarray(0, at))
     expect(await cluster.read('b')).toEqual(['pay 100'])
@@ -119,7 +119,7 @@ describe('different-state', () => {
     await cluster.write('a', 'item')
   }
 
-  it('differing state machines make linearizable reads depend on the member, undetected without a digest', async () => {
+  it('if one member applies commands differently, members return different linearizable reads, with no warning unless state digests are compared', async () => {
     const cluster = await WalCluster.ofThree()
     await differ(cluster)
     await cluster.run(30_000)
@@ -127,7 +127,7 @@ describe('different-state', () => {
     expect(cluster.warnings).toEqual([])
   })
 
-  it("a digest detects a divergent member, onDivergence: 'stop' stops it, and its replacement has the right state", async () => {
+  it("with onDivergence: 'stop', a member whose state digest differs from the majority's stops, and its replacement gets the correct state", async () => {
     const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest(), onDivergence: 'stop' })
     await differ(cluster)
     await expectOutvoted(cluster)
@@ -137,7 +137,7 @@ describe('different-state', () => {
     expect(await cluster.read('b')).toEqual(['item'])
   })
 
-  it('control: identical state machines cause no divergence report', async () => {
+  it('comparing state machine digests reports no divergence when all members apply commands identically (control case)', async () => {
     const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest(), onDivergence: 'stop' })
     await cluster.write('a', 'item')
     await cluster.run(30_000)

@@ -33,15 +33,18 @@ test.each<readonly [string, RegExp, (input: Uint8Array) => void | Promise<void>]
   ],
   ['a failed check', /^Fault: it lied/, () => demand(false, 'it lied')],
   ['a parser that modifies its input', /^the parser changed its input$/, (input) => void input.fill(0x21)],
-])('the fuzzer reports %s once, with a minimal input that reproduces it', async (_what, expected, harm) => {
-  const { faults } = await fuzzTarget(parser(harm), run)
-  expect(faults).toHaveLength(1)
-  const [{ what, input, seed }] = faults as [(typeof faults)[number]]
-  expect(what).toMatch(expected)
-  expect(input.length).toBeLessThanOrEqual(2)
-  const again = await fuzzTarget(parser(harm), { ...run, firstSeed: seed, inputs: 1 })
-  expect(again.faults).toEqual(faults)
-})
+])(
+  'when fuzzing %s, the fuzzer reports exactly one fault, with a minimal input and a seed that reproduces the fault',
+  async (_what, expected, harm) => {
+    const { faults } = await fuzzTarget(parser(harm), run)
+    expect(faults).toHaveLength(1)
+    const [{ what, input, seed }] = faults as [(typeof faults)[number]]
+    expect(what).toMatch(expected)
+    expect(input.length).toBeLessThanOrEqual(2)
+    const again = await fuzzTarget(parser(harm), { ...run, firstSeed: seed, inputs: 1 })
+    expect(again.faults).toEqual(faults)
+  },
+)
 
 test('the fuzzer reports an allocation that is out of proportion to the input', async () => {
   let held: unknown

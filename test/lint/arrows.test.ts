@@ -39,7 +39,7 @@ describe.each(TREES)('allowed imports in $root', ({ root: tree, arrows }) => {
     expect(findCycle(graph)).toEqual([])
   })
 
-  it('every folder in the import table exists', () => {
+  it('every folder named in the lint table of allowed imports between folders exists', () => {
     const files = readdirSync(join(root, tree), { recursive: true, encoding: 'utf8' })
     const isThere = (zone: string) =>
       files.some((file) => (zone.endsWith('*.ts') ? posix.dirname(file) === posix.dirname(zone) : file === zone))

@@ -18,7 +18,7 @@ async function take<M>(deliveries: AsyncIterable<Delivery<M>>, count: number): P
 }
 
 describe('channels over TCP', () => {
-  it('a channel delivers a burst larger than its window to every process, also between two diskless non-voters', async () => {
+  it('a pub/sub channel delivers a burst of 130 large messages in order to every process, even from one diskless non-voter to another', async () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const founders = ['a', 'b', 'c'].map((id) => start({ id, members: { a, b, c }, storage: memoryStorage() }))
     const others = await Promise.all([...founders, start({ id: 'd', join: a })])

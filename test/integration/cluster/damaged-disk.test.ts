@@ -81,7 +81,7 @@ describe('a process with a corrupt log', () => {
     ['cut', 'a', cut],
     ['flipped', 'b', async (folder: string) => flip(await newest(folder, 'wal'), 200)],
   ])(
-    'a process with a corrupt log (%s) quarantines it unchanged, then recovers its data and its vote',
+    'a process with a corrupt log (%s) moves the damaged directory aside intact, recovers its data from its peers, and becomes a voter again',
     async (_, id, damage) => {
       await bootstrapCluster()
       await stop(id)
@@ -98,7 +98,7 @@ describe('a process with a corrupt log', () => {
     },
   )
 
-  it('processes whose logs are all corrupt do not bootstrap a new cluster, and log how to undo the quarantine', async () => {
+  it("if every member's log is corrupt, the members move their data aside but do not bootstrap a new cluster, and log how to move the data back", async () => {
     await bootstrapCluster()
     await stop(...IDS)
     for (const id of IDS) await cut(`node-${id}`)
@@ -124,7 +124,7 @@ describe('a process with a corrupt log', () => {
     expect(await folders()).toEqual(IDS.flatMap((id) => [`node-${id}`, `node-${id}.damaged-1`]))
   })
 
-  it('an initial member with an empty disk does not bootstrap with quarantined peers, and logs why', async () => {
+  it('an initial member with an empty disk does not bootstrap a new cluster with peers that moved their corrupt data aside, and logs why', async () => {
     await bootstrapCluster()
     await stop(...IDS)
     await rm(join(directory, 'node-a'), { recursive: true })
@@ -138,7 +138,7 @@ describe('a process with a corrupt log', () => {
     expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
   })
 
-  it('a process recovers from corruption in an older segment, which the store does not check on open', async () => {
+  it('a process recovers its data from its peers when an older log segment is corrupt, although the log store does not check that segment on open', async () => {
     const addresses = await freeAddresses(IDS.length)
     members = Object.fromEntries(IDS.map((id, at) => [id, addresses[at] ?? '']))
     const storage = walStorage({ directory: join(directory, 'node-b'), segmentBytes: 4_096 })
@@ -171,7 +171,7 @@ describe('a process with a corrupt log', () => {
     expect(await readdir(join(directory, 'node-b.damaged-1'))).toEqual([])
   })
 
-  it('a process with a corrupt log and no peers fails to start, and does not bootstrap while a quarantined directory exists', async () => {
+  it('a single-node cluster with a corrupt log fails to start, and does not bootstrap again while the damaged data directory is still beside it', async () => {
     await (await start('a')).sync()
     await stop('a')
     await cut('node-a')
@@ -185,7 +185,7 @@ describe('a process with a corrupt log', () => {
     await (await start('a')).sync()
   })
 
-  it('openCluster does not quarantine a directory that another process has locked in the meantime', async () => {
+  it('openCluster does not move a corrupt data directory aside if another process has locked it in the meantime', async () => {
     const { logStore } = walStorage({ directory: join(directory, 'node-a'), segmentBytes: 4_096 })
     await logStore.open()
     vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError('RAFT_CORRUPTION', 'damaged'))
@@ -221,7 +221,7 @@ describe('a process with custom states', () => {
     expect(await b.state<number, number>('sum').propose(1, PATIENT)).toBe(6)
   })
 
-  it("openCluster asks for a restart if it finds log corruption after restoring the application's state machines", async () => {
+  it('if log corruption is found after custom state machines were restored, openCluster moves the data aside and fails, asking for a process restart', async () => {
     await stopWithSnapshot()
     await stop('a', 'c')
     vi.spyOn(WalLogStore.prototype, 'read').mockRejectedValue(new RaftError('RAFT_CORRUPTION', 'an entry is damaged'))
@@ -232,7 +232,7 @@ describe('a process with custom states', () => {
 
 describe('failures other than corruption', () => {
   it.each(['RAFT_STORAGE', 'RAFT_VERSION', 'RAFT_LOCKED', 'RAFT_IDENTITY'] as const)(
-    'openCluster does not quarantine the directory on %s',
+    'openCluster does not move the data directory aside as corrupt when opening the log fails with %s',
     async (code) => {
       await mkdir(join(directory, 'node-b', 'wal'), { recursive: true })
       vi.spyOn(WalLogStore.prototype, 'open').mockRejectedValueOnce(new RaftError(code, 'no damage'))

@@ -70,7 +70,7 @@ describe('application deployments', { timeout: 600_000 }, () => {
     expect(voters).toEqual(['v10-0', 'v10-1', 'v10-2'])
   })
 
-  test('a spare process becomes a voter when the leader is killed', async () => {
+  test('a fourth, non-voting process is promoted to voter when the leader of three voters is killed', async () => {
     const fleet = await startDeployment()
     await fleet.add('spare')
     const { id: killed } = await fleet.until('a spare', ({ others }) => others.includes('spare'))
@@ -98,7 +98,7 @@ describe('application deployments', { timeout: 600_000 }, () => {
     console.log(`a stop of all: fromStartToWriteMs=${ms} longestCloseMs=${Math.round(fleet.longestCloseMs)}`)
   })
 
-  test('a rolling restart leaves the configuration unchanged', async () => {
+  test('a rolling restart of all members causes no membership change and loses no write', async () => {
     const fleet = await startDeployment()
     await expectNoLostOrRejectedWrites(fleet)
     const before = fleet.configurations
@@ -112,7 +112,7 @@ describe('application deployments', { timeout: 600_000 }, () => {
     expect(fleet.configurations).toBe(before)
   })
 
-  test('a cluster scaled from three to five processes tolerates two kills', async () => {
+  test('a cluster scaled from three to five processes loses no write when two processes, including the leader, are killed', async () => {
     const fleet = await startDeployment()
     await Promise.all([fleet.add('d'), fleet.add('e')])
     const { id: leader } = await fleet.until('five voters', ({ faultTolerance }) => faultTolerance === 2)

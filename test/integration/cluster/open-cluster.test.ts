@@ -92,7 +92,7 @@ describe('openCluster', () => {
     expect(votersOf(anew)).toBe('abc')
   })
 
-  it('the only initial member joins the existing cluster after losing its disk, instead of bootstrapping a second one', async () => {
+  it('the node that bootstrapped a cluster rejoins that cluster after losing its disk, instead of bootstrapping a second cluster', async () => {
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const first = await start({ id: 'a', members: { a } })
     const others = [await start({ id: 'b', listen: b, join: a }), await start({ id: 'c', listen: c, join: a })]

@@ -55,7 +55,7 @@ describe('starting while the previous process is still shutting down', () => {
     expect(said).not.toContain('Start failed')
   })
 
-  it('openCluster stops waiting for a locked data directory once it is quarantined, so it never bootstraps an empty cluster', async () => {
+  it('openCluster stops waiting for a locked data directory and fails with RAFT_LOCKED if the directory is moved aside as corrupt meanwhile', async () => {
     const { logStore } = walStorage({ directory: join(directory, 'node-a') })
     await logStore.open()
     onTestFinished(() => logStore.close())
@@ -67,7 +67,7 @@ describe('starting while the previous process is still shutting down', () => {
 })
 
 describe('a second instance with the same settings', () => {
-  it('a second instance on one directory gets RAFT_LOCKED and advice to set id and members; so configured, a job runs once', async () => {
+  it("a second app instance on the same data directory fails with RAFT_LOCKED, and following the error's advice (set id and members) forms a cluster", async () => {
     const first = await startOther()
     const refused = start({ aliveMs: 1_000 })
     await expect(refused).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
@@ -84,7 +84,7 @@ describe('a second instance with the same settings', () => {
 
 describe('a second openCluster in one process', () => {
   it.each(['a free port', 'a fixed port'])(
-    'a second openCluster in one process with %s fails immediately, explaining how to reuse the first',
+    'calling openCluster twice in one process with %s fails immediately, and the error explains how to reuse the open cluster',
     async (port) => {
       const [listen] = port === 'a fixed port' ? await freeAddresses(1) : []
       const first = await start({ listen })
@@ -103,7 +103,7 @@ describe('a second openCluster in one process', () => {
     await (await start()).sync()
   })
 
-  it("openCluster blames a port in use on another process if this process's earlier node on that port has stopped", async () => {
+  it("openCluster reports an ordinary port-in-use error, not a duplicate call, if this process's earlier node on that port has stopped", async () => {
     const [listen] = await freeAddresses(1)
     await (await start({ listen })).node.stop()
     await startOther({ listen })

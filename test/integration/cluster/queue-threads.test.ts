@@ -75,7 +75,7 @@ it('the process keeps its locks while a thread computes for longer than aliveMs'
 }, 60_000)
 
 it.runIf(sized({ quick: false, long: true }))(
-  'a thread that ignores its abort signal is terminated',
+  'a worker thread whose job times out and ignores its abort signal is terminated, so the next job can run',
   async () => {
     const { queue } = await opened()
     queue.work(JOBS, { concurrency: 1 })

@@ -56,7 +56,7 @@ test.each([
   ['a worker is killed', killing(false)],
   ['the leader is killed', killing(true)],
   ['all processes are replaced', deploying],
-])('all 10,000 jobs complete when %s', { timeout: 600_000 }, async (what, injectFault) => {
+])('a job queue completes all of its 10,000 jobs when %s', { timeout: 600_000 }, async (what, injectFault) => {
   const { fleet, file } = await startDeployment()
   const work = (id: string): Promise<void> => fleet.ask(id, 'work', { file, jobMs: 40 })
   const done = async (): Promise<number> =>

@@ -23,7 +23,7 @@ async function started(how = '') {
 
 describe.skipIf(process.platform === 'win32')('signals: true', () => {
   it.each(['SIGTERM', 'SIGINT'] as const)(
-    'on %s, all clusters are closed and the process then terminates by that signal',
+    "with openCluster's `signals` option, %s closes every open cluster before the process terminates with that signal",
     async (signal) => {
       const { child, ended } = await started()
       child.kill(signal)
@@ -31,13 +31,13 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     },
   )
 
-  it('a process with its own signal listener still exits, and the listener is called once', async () => {
+  it("with openCluster's `signals` option, SIGTERM still ends a process that has its own signal listener, and that listener is called once", async () => {
     const { child, ended } = await started('listens')
     child.kill('SIGTERM')
     expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
   })
 
-  it('a `signals` callback runs while all clusters are still open, and they are closed even if it throws', async () => {
+  it("a callback given as openCluster's `signals` option runs before any cluster is closed, and the clusters are closed even if it throws", async () => {
     const { child, ended } = await started('finishes')
     child.kill('SIGINT')
     const { by, printed } = await ended
@@ -53,7 +53,7 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect((await ended).printed).toBe('runs\na is closed\nb is closed\n')
   })
 
-  it('a later signal terminates the process even though a cluster has not finished closing', async () => {
+  it('a repeated termination signal ends the process even if the graceful shutdown started by the first signal hangs', async () => {
     const { child, ended, says } = await started('hangs')
     child.kill('SIGTERM')
     await says('a is closed')
@@ -61,7 +61,7 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect(await ended).toEqual({ by: 'SIGINT', printed: 'runs\na is closed\n' })
   })
 
-  it('signal listeners are installed only on request, and removed when the last cluster closes', async () => {
+  it('openCluster installs SIGTERM and SIGINT listeners only with the `signals` option, and removes them when the last such cluster closes', async () => {
     const listeners = (): number => process.listenerCount('SIGTERM') + process.listenerCount('SIGINT')
     const open = (signals?: boolean) => {
       const transport = new MemoryNetwork().transport('a')

@@ -82,7 +82,7 @@ describe('socketIoAdapter', () => {
     expect(await a.io.of('/admin').timeout(20_000).emitWithAck('who')).toEqual(['admin'])
   })
 
-  it("socketIoAdapter emits 'missed' when packets are lost", async () => {
+  it("the Socket.IO adapter emits a 'missed' event when a broadcast from another process is lost in a network partition", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
     // Make sure that no startup message is lost along with the packet.
@@ -108,7 +108,7 @@ describe('socketIoAdapter', () => {
     expect(await a.io.fetchSockets()).toHaveLength(2)
   })
 
-  it('socketIoAdapter rejects the wrong adapter class, and a heartbeatInterval that is not below heartbeatTimeout', async () => {
+  it('socketIoAdapter throws if given the wrong Socket.IO base class, or a heartbeatInterval that is not less than heartbeatTimeout', async () => {
     const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
     expect(() => socketIoAdapter(cluster, Adapter)).toThrow(/give ClusterAdapterWithHeartbeat/)
     const late = { heartbeatInterval: 10_000 }
@@ -130,7 +130,7 @@ describe('socketIoAdapter', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('connectionStateRecovery'), 'HeliosRaftWarning']])
   })
 
-  it("fetchSockets returns the remaining processes' sockets when one process crashes during the call", async () => {
+  it("Socket.IO's fetchSockets() returns the sockets of the surviving processes when one process crashes during the call", async () => {
     const [a = '', b = ''] = await freeAddresses(2)
     const heartbeats = { heartbeatInterval: 100, heartbeatTimeout: 2_000 }
     const servers = await Promise.all(['a', 'b'].map((id) => serve({ id, members: { a, b } }, heartbeats)))

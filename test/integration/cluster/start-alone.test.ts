@@ -33,14 +33,14 @@ describe.each([
     return { root, a }
   }
 
-  it('a process that restarts without a quorum can immediately read the state it had when it stopped', async () => {
+  it('a process that is stopped and restarted while its peers are down can immediately read its replicated map data from disk', async () => {
     const { root, a } = await withFlag()
     await a.node.stop({ transferMs: 0 })
     const alone = await open('a', storageIn(join(root, 'a')))
     expect(alone.map('flags').get('checkout')).toBe('on')
   })
 
-  it('a process that restarts without a quorum can read the state it had shortly before a crash', async () => {
+  it('a process that crashes and restarts while its peers are down can read the replicated map data that it had shortly before the crash', async () => {
     const { root, a } = await withFlag()
     const { lastApplied } = a.node.status()
     const crashed = join(root, 'crashed')

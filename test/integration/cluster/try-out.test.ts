@@ -73,7 +73,7 @@ async function gone(pids: readonly unknown[]): Promise<void> {
 }
 
 describe('helios-raft try', () => {
-  it('with helios-raft try, another process takes over from a killed one, and no process or data is left behind', async () => {
+  it('in a local cluster run by `helios-raft try`, another process takes over when the leader is killed, and quitting leaves no process or data behind', async () => {
     const { child, next } = start()
     const copies = [await next('pid'), await next('pid'), await next('pid')]
     expect(copies.map(({ id }) => id).sort()).toEqual(['a', 'b', 'c'])
@@ -89,7 +89,7 @@ describe('helios-raft try', () => {
     expect(existsSync(join(folder, 'data'))).toBe(false)
   })
 
-  it('helios-raft try runs a program that joins as a diskless non-voter, and stops it by signal', async () => {
+  it('`helios-raft try` can run a program that joins as a diskless non-voter, and another instance takes over when the leading instance is stopped', async () => {
     const joins = PROGRAM.replace(/members: .*\n.*directory: .*/, "join: 'core:7100', votes: false, signals: true,")
     expect(joins).not.toContain('directory')
     const { child, next } = start([], joins)
@@ -100,7 +100,7 @@ describe('helios-raft try', () => {
     expect(await once(child, 'close')).toEqual([0, null])
   })
 
-  it('the child processes exit when helios-raft try is killed', async () => {
+  it('the processes started by the `helios-raft try` command exit when the command itself is killed', async () => {
     const { child, next } = start()
     const copies = [await next('pid'), await next('pid'), await next('pid')]
     child.kill('SIGKILL')

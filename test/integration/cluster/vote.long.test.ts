@@ -53,7 +53,7 @@ const statusOf = (id: 'a' | 'b'): Promise<RaftStatus> => ask(id, '/status')
 const membersOf = async (id: 'a' | 'b') => (await statusOf(id)).configuration.members.map((member) => member.id)
 
 describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
-  it('with a tiebreaker, one server keeps writing and becomes leader when the other is killed', async () => {
+  it('with two servers and a `helios-raft vote` tiebreaker node, the surviving server keeps accepting writes when the leader is killed', async () => {
     await startServers(TWO)
     machines.vote.start(JOIN)
     await machines.vote.waitForOutput(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
@@ -83,7 +83,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('a tiebreaker keeps voting while the servers add an application state machine one by one, then leaves the cluster', async () => {
+  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and leaves the cluster afterwards', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
     const ended = machines.vote.run(BOOTSTRAP)
     await startServers(members)
@@ -106,7 +106,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect(await membersOf('a')).toEqual(['a', 'b'])
   })
 
-  it('helios-raft vote reports an invalid option in one line and exits with 1', async () => {
+  it('the `helios-raft vote` command prints a one-line error and exits with code 1 when its secret file is missing', async () => {
     const { code, output } = await machines.vote.run([...VOTE, '--join', 'a:7100', '--secret-file', 'missing'])
     expect(output).toMatch(/^[^\n]*missing[^\n]*\n$/)
     expect(code).toBe(1)

@@ -83,7 +83,7 @@ describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
     expect(await to.isPaused()).toBe(true)
   })
 
-  it('moveJobs preserves the due time of a retry and the remaining attempts', async () => {
+  it("the BullMQ migration script (moveJobs) preserves a failed job's retry time and its number of remaining attempts", async () => {
     await from.add('retried', {}, { attempts: 3, backoff: HOUR_MS, timestamp: Date.now() - 5 * HOUR_MS })
     const before = Date.now()
     await (await taken()).moveToFailed(new Error('not yet'), 'token')
@@ -114,7 +114,7 @@ describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
     expect([await to.count(), await from.getJobSchedulersCount()]).toEqual([2, 0])
   })
 
-  it('moveJobs leaves flows in Redis and reports their counts', async () => {
+  it('the BullMQ migration script (moveJobs) leaves parent and child jobs (flows) in Redis, and reports how many jobs it left', async () => {
     const flows = new FlowProducer({ connection }, createRedisBackend)
     await flows.add({ name: 'ready', queueName: 'mails', children: [{ name: 'done', queueName: 'mails' }] })
     await (await taken()).moveToCompleted('needed by its parent', 'token', false)

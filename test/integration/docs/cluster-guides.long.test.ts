@@ -82,14 +82,14 @@ describe('cluster guides', () => {
     await trial.end()
   }, 270_000)
 
-  it('the first README example sends the mail from only one process', async () => {
+  it("when the README's first code sample runs as three processes, only one process takes on the task of sending mail", async () => {
     const trial = tryOut('README.md', 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
     expect(await trial.next(/this one sends the mail$/)).toEqual([first])
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('the lock example lets each process write the report in turn, with increasing fencing tokens', async () => {
+  it('in the code sample of the locking guide, three processes acquire the lock in turn, with increasing fencing tokens', async () => {
     const trial = tryOut('docs/how-to/lock-without-redis.md', 'report.mjs')
     const said = /^([abc]) writes the report, with token (\d+)$/
     const reports = [await trial.next(said), await trial.next(said), await trial.next(said)]

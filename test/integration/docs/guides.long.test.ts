@@ -63,7 +63,7 @@ describe('documentation samples', () => {
     expect(await run(directory, ['main.mjs', ...ports])).toEqual({ code: 0, printed: 'all 3 members take part\n' })
   })
 
-  it('the shared settings samples replicate settings to all processes, watch for changes, and cache values', async () => {
+  it('the code samples in the guide to sharing settings run, and replicate a setting to all three processes', async () => {
     const directory = samplesOf('docs/how-to/share-settings.md')
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
@@ -90,7 +90,7 @@ describe('documentation samples', () => {
     ])
   })
 
-  it('the sample log store passes the conformance suite', async () => {
+  it('the example log store in the guide to writing a log store passes the log store conformance suite', async () => {
     const directory = samplesOf('docs/how-to/write-a-log-store.md')
     const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
@@ -109,7 +109,7 @@ describe('documentation samples', () => {
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
   })
 
-  it('the embedding sample starts, proposes and reads, with both built-in and sample stores and transports', async () => {
+  it("the code sample in the embedding guide can write and read, with both the built-in and the guides' custom log store and transport", async () => {
     const directory = samplesOf('docs/how-to/embed.md')
     samplesOf('docs/how-to/write-a-log-store.md', directory)
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
@@ -119,7 +119,7 @@ describe('documentation samples', () => {
     expect([code, results]).toEqual([0, ['wal: 7 7 7 7', 'own: 7 7 7 7']])
   })
 
-  it('the embedding sample exits on a signal even with other handles open', async () => {
+  it('the code sample in the embedding guide exits on a termination signal, even if other open handles would keep the process alive', async () => {
     const directory = samplesOf('docs/how-to/embed.md')
     const [port] = await freePorts(1)
     writeFileSync(join(directory, 'signal.mjs'), SIGNALLED)
@@ -133,7 +133,7 @@ describe('documentation samples', () => {
     expect(await run(directory, ['drill.mjs'])).toEqual({ code: 0, printed })
   })
 
-  it('the log check sample lists the entries that walStorage wrote', async () => {
+  it('the check-log.mjs script in the backup guide lists the entries of a write-ahead log on disk', async () => {
     const directory = samplesOf('docs/how-to/back-up-and-restore.md')
     expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
     writeFileSync(join(directory, 'write.mjs'), WRITTEN)

@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest'
 const program = fileURLToPath(new URL('../../../examples/leader-election/dist/main.js', import.meta.url))
 
 describe('the leader election example', () => {
-  it('the scheduler fails over after each kill or pause, and never repeats a run', async () => {
+  it('in the leader election example, another node takes over the job scheduler whenever the leader is killed or paused, and no job runs twice', async () => {
     // Rejects unless the program exits with 0.
     const { stdout } = await promisify(execFile)(process.execPath, [program])
     const lines = stdout.trimEnd().split('\n')

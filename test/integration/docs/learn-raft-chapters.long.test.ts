@@ -38,7 +38,7 @@ describe('Learn Raft here', () => {
     ])
   })
 
-  it("the store from the last chapter works in the first tutorial's program", async () => {
+  it("the key-value store from the Raft tutorial's last chapter works as the state machine in the first-cluster tutorial's program", async () => {
     const page = join(FOLDER, '4-in-practice.md')
     const directory = samplesOf(page)
     samplesOf('docs/tutorial/first-cluster.md', directory)

@@ -20,11 +20,11 @@ describe('Learn Raft here', () => {
     },
   )
 
-  it('npx vitest run -t TestRaft runs the four tests and no other', async () => {
+  it("the tutorial's command `npx vitest run -t TestRaft` runs exactly four tests, and all of them pass", async () => {
     expect(await outputOf('npx vitest run -t TestRaft')).toMatch(/Tests +4 passed \(4\)/)
   }, 360_000)
 
-  it("the tutorial's simulation finds no violation in the library, and finds one when a rule is disabled", async () => {
+  it("the tutorial's simulator commands find no safety violation in the library, but do find a violation when a Raft safety rule is disabled", async () => {
     const [sound = '', broken = ''] = ['npm run sim', 'npm run bugs'].map((start) => {
       return commands.find((command) => command.startsWith(start))
     })

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 const program = fileURLToPath(new URL('../../../examples/lock/dist/main.js', import.meta.url))
 
 describe('the lock example', () => {
-  it('the lock passes to another process, and a late write from the previous holder is rejected', async () => {
+  it("in the lock example, another process acquires the lock while its holder is stalled, and the old holder's late write is rejected", async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [program])
     const lines = stdout.trimEnd().split('\n')
     const [, first, token] = /^(ann|bob|cat) holds the lock under token (\d+), writes, and falls asleep$/.exec(

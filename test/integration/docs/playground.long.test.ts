@@ -124,7 +124,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.getByRole('button', { name: 'Send to n1' }).isEnabled()).toBe(true)
   })
 
-  it('the playground shows placeholders in empty panels, and explains a scenario with its Raft safety rule on and off', async () => {
+  it('the browser playground explains the Figure 8 scenario differently with its Raft safety rule on and off, and shows the violation when it is off', async () => {
     const { page } = await playground('#scene=figure-8')
     expect(await page.locator('.story').innerText()).toContain('Elections, commits and failures will be listed here')
     expect(await page.locator('.about').innerText()).toMatch(/still doesn’t commit[^]*Rule on:[^]*Switch the rule off/)
@@ -212,19 +212,22 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
   })
 
-  it.runIf(TAKES_PICTURES)('takes the documentation screenshots of the playground in light and dark mode', async () => {
-    for (const colorScheme of ['light', 'dark'] as const) {
-      const { page } = await playground('#scene=replication', { viewport: DESK, colorScheme })
-      // Paused from inside the page, while the last two commands are in flight.
-      await page.waitForFunction(() => {
-        const isTime = Number.parseInt(document.querySelector('.clock')?.textContent ?? '') >= 355
-        if (isTime) document.querySelector<HTMLElement>('button.main')?.click()
-        return isTime
-      })
-      await page.getByRole('button', { name: '▶ Run' }).waitFor()
-      await take(page, `playground-${colorScheme}`)
-    }
-  })
+  it.runIf(TAKES_PICTURES)(
+    'the browser playground is captured in light and dark mode to update the screenshots in the documentation',
+    async () => {
+      for (const colorScheme of ['light', 'dark'] as const) {
+        const { page } = await playground('#scene=replication', { viewport: DESK, colorScheme })
+        // Paused from inside the page, while the last two commands are in flight.
+        await page.waitForFunction(() => {
+          const isTime = Number.parseInt(document.querySelector('.clock')?.textContent ?? '') >= 355
+          if (isTime) document.querySelector<HTMLElement>('button.main')?.click()
+          return isTime
+        })
+        await page.getByRole('button', { name: '▶ Run' }).waitFor()
+        await take(page, `playground-${colorScheme}`)
+      }
+    },
+  )
 })
 
 /** Writes the trace of the first seed that finds the bug, using the simulator's command line. */

@@ -17,11 +17,11 @@ describe('documentation samples', () => {
     expect([code, printed]).toEqual([0, expect.stringMatching(/^true null\nelection safety\n/)])
   }, 180_000)
 
-  it('the scheduled store sample commits under every order of writes', async () => {
+  it("the fc.scheduler code sample in the testing reference commits a proposal however fast-check orders the nodes' log writes", async () => {
     expect(await run(samplesOf('docs/reference/testing.md'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
   }, 180_000)
 
-  it('the tuning sample limits the command size of a running node, and switches it to WAN timings and back', async () => {
+  it("the code samples in the tuning guide lower a running node's command size limit, and switch the node to WAN timeouts and back", async () => {
     const directory = samplesOf('docs/how-to/tune.md')
     writeFileSync(join(directory, 'main.mjs'), CHANGED)
     const { code, printed } = await run(directory, ['main.mjs'])
@@ -32,7 +32,7 @@ describe('documentation samples', () => {
     ])
   })
 
-  it("the digest in the deployment guide's sample changes with the state", async () => {
+  it('the state machine in the guide to deploying a new version returns a different digest after its state changes', async () => {
     const directory = samplesOf('docs/how-to/deploy-a-new-version.md')
     writeFileSync(join(directory, 'main.mjs'), DIGESTED)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '0 then 30\n' })

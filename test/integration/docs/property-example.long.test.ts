@@ -31,7 +31,7 @@ describe('the property testing example', () => {
     expect(last).toBe('machines=4 found=3 mistaken=0')
   }, 360_000)
 
-  it('both simulate and testStateMachine explain each common state machine mistake', async () => {
+  it('in the property testing example, both simulate() and testStateMachine() diagnose an incomplete restore and a use of the wall clock in apply', async () => {
     const { stdout } = await run('faults')
     const [, nothing, count, clock] = stdout.split(/^(?=\w)/m)
     for (const tool of ['simulate', 'testStateMachine']) {

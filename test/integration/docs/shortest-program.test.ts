@@ -55,7 +55,7 @@ describe('the shortest program with a state machine', () => {
     expect(stderr).toMatch(/^TypeError: .*\n +at Object\.apply .*main\.mjs:11/m)
   })
 
-  it('the counter sample is at most 40 lines long', () => {
+  it('the replicated counter program in the embedding guide is at most 40 lines long', () => {
     expect(example().split('\n').length).toBeLessThanOrEqual(40)
   })
 })

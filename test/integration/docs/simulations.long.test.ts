@@ -21,7 +21,7 @@ describe('documentation samples', () => {
     )
   }, 360_000)
 
-  it("the state machine testing guide's suite, properties and model pass, and its failure output is accurate", async () => {
+  it('the code samples in the guide to testing a state machine pass, and a broken state machine produces the failure message shown in the guide', async () => {
     const page = 'docs/how-to/test-your-state-machine.md'
     const directory = samplesOf(page)
     const suite = await run(directory, ['--test', 'stock.test.mjs'])

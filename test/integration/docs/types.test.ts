@@ -43,7 +43,7 @@ function typedRestore(body: string): string {
 export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
 }
 
-it("the guides' TypeScript samples, every documented `restore`, and the map value type tests compile", async () => {
+it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests for map values all compile', async () => {
   const samples = partsOf(['docs/how-to'], /^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
   expect(samples.length).toBeGreaterThan(2)

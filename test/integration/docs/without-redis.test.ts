@@ -33,12 +33,12 @@ async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
   return [await serveExpress(one), await serveFastify(other)]
 }
 
-it("the sessions sample keeps a visitor's session across requests", async () => {
+it("the session code sample in the guide to replacing Redis keeps a visitor's session across requests", async () => {
   for (const url of await sitesWith((await importSample(PAGE, 'sessions.mjs')) as Sample))
     expect(await new Visitor([url]).read('/', '/')).toEqual(['1', '2'])
 })
 
-it('the rate limit sample counts requests and login attempts', async () => {
+it("the rate limit code sample in the guide to replacing Redis counts requests, and blocks a user's sixth login attempt", async () => {
   const sample = (await importSample(PAGE, 'limits.mjs')) as Sample
   for (const url of await sitesWith(sample))
     expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')

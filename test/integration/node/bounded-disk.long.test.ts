@@ -38,7 +38,7 @@ it.each([
   ['walStorage', walStorage, 256 * MIB],
   ['levelStorage', levelStorage, 448 * MIB],
 ])(
-  'the directory of %s stops growing while twenty large values are overwritten',
+  'disk usage with %s stays bounded while twenty large values are overwritten repeatedly',
   { timeout: 300_000 },
   async (_, storage, boundBytes) => {
     const directory = tempDirectory('helios-bounded-')

@@ -111,7 +111,7 @@ async function listen(address = '127.0.0.1:0'): Promise<Omit<Process, 'node'>> {
 }
 
 describe('a cloned member', () => {
-  it('a node on a cloned disk that reaches the original node fails with RAFT_IDENTITY before sending, and the original runs on', async () => {
+  it("a node started from a copy of a running member's disk fails with RAFT_IDENTITY before it sends any Raft message, and the member keeps working", async () => {
     const machines = await Machines.bootstrap()
     const copy = await machines.createOnNewPort('copy')
     const send = vi.spyOn(copy.transport, 'send')
@@ -127,7 +127,7 @@ describe('a cloned member', () => {
     expect(await machines.node('b').propose(2, PATIENT)).toMatchObject({ result: 3 })
   })
 
-  it('a node on a cloned disk stops with RAFT_IDENTITY if the original node responds only after start() has resolved', async () => {
+  it("a node started from a copy of a running member's disk stops with RAFT_IDENTITY, even if it reaches that member only after start() has resolved", async () => {
     const machines = await Machines.bootstrap()
     const { node, transport } = await machines.createOnNewPort('copy')
     const whoIsAt = transport.whoIsAt.bind(transport)
@@ -175,7 +175,7 @@ describe('a member that was not cloned', () => {
     expect(machines.members.get('b')?.warnings).toEqual([])
   })
 
-  it('a member starts at a new address without waiting for a response from its old one', async () => {
+  it('a member that restarts at a new address finishes starting even if the check for a duplicate node at its old address gets no response', async () => {
     const machines = await Machines.bootstrap()
     await machines.node('b').stop()
     const sockets: Socket[] = []

@@ -115,7 +115,7 @@ describe.each([
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it("a follower whose disk was rolled back gets its new proposal's result, not that of a proposal from before the rollback", async () => {
+  it("after a follower's disk is rolled back, its next proposal returns the correct result, not the result of a proposal made before the rollback", async () => {
     const machines = await Machines.bootstrap(storage)
     await machines.restart('b', copy)
     expect(await machines.node('b').propose(5, PATIENT)).toMatchObject({ result: 5 })

@@ -57,7 +57,7 @@ it('an in-memory member accepts writes although the fake timers never advance', 
   await expectToWrite(await inMemory(['a']), 'written')
 })
 
-it('members on disk and TCP accept writes under fake timers, even if one starts after the others dialled it', async () => {
+it('a cluster that uses real disks and TCP accepts writes under fake timers, even if one member starts after its peers first tried to connect', async () => {
   const directory = tempDirectory('helios-timers-')
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const members = { a, b, c }

@@ -28,7 +28,7 @@ async function replayed(file: string): Promise<Replayed> {
   return JSON.parse(stdout) as Replayed
 }
 
-test("each node's recording of leader kills under load replays without divergence", async () => {
+test("each node's flight recording, captured while leaders are killed under load, replays to the same states as the original run", async () => {
   const directory = tempDirectory('helios-flights-')
   const incident = sized({
     quick: { seconds: 2, leastKills: 1, killMs: 1_000, clients: 2 },

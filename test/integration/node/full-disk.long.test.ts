@@ -147,7 +147,7 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
     expect(others.filter((number) => number !== 1_000_000 && number !== acknowledged.length + 1)).toEqual([])
   })
 
-  test('the error mentions inodes when they run out, both at runtime and at startup', async () => {
+  test("when the disk runs out of inodes, the node's storage error says so, both while running and at startup", async () => {
     const disk = smallDisk()
     execFileSync('mount', ['-o', `remount,size=${LARGE_MIB}m,nr_inodes=100`, disk.path])
     const parts = () => ({ network: new MemoryNetwork(), storage: storage(join(disk.path, 'node')) })

@@ -47,7 +47,7 @@ async function open(options: ClusterOptions, lines: string[] = []): ReturnType<t
 }
 
 it.runIf(hasMachines).each(['a secret', 'certificates'])(
-  'a process with %s joins by DNS name without waiting for an unresponsive address to time out',
+  'a process that authenticates with %s joins through a DNS name with several addresses, without waiting for an unresponsive address to time out',
   async (way) => {
     const authority = await makeAuthority()
     const credentials = async (id: string) => (way === 'a secret' ? { secret } : { tls: await tlsFor(id, authority) })
@@ -68,7 +68,7 @@ it.runIf(hasMachines).each(['a secret', 'certificates'])(
 )
 
 it.runIf(hasMachines)(
-  "a process logs no error for its own address in the join name's DNS records, even if it advertises a host name",
+  "a process that joins through a DNS name logs no error when the name also resolves to the process's own address",
   async () => {
     const { port } = await silentServer()
     publish({ 'core.test': [OWN, MEMBER], 'b.test': [OWN] })

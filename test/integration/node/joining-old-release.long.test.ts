@@ -14,7 +14,7 @@ const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
 
 // A shallow clone doesn't have the first release.
 it.skipIf(!hasRevision(FIRST_RELEASE))(
-  'a node joins a first-release cluster through its leader, and reports that a follower is too old to redirect it',
+  "a node can join a cluster running the library's first release through the leader; joining through a follower reports that the follower is too old",
   async () => {
     const { folder } = buildRelease(FIRST_RELEASE)
     const load = (path: string): Promise<Library> => import(pathToFileURL(join(folder, 'dist', path)).href)

@@ -66,7 +66,7 @@ describe('joining a cluster', () => {
     expect(members.find(({ id }) => id === 'b')?.metadata).toEqual({ zone: 'z' })
   })
 
-  it('a node joins with the suffrage and metadata given in joinAs, and can rejoin() with that suffrage after removing itself', async () => {
+  it('a node joins as a learner with the metadata given in joinAs, and is a learner again when it calls rejoin() after removing itself', async () => {
     const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner', metadata: { rack: '7' } } })
     await b.ready()
@@ -138,7 +138,7 @@ describe('joining a cluster', () => {
     expect(sent).not.toContain('membershipRequest')
   })
 
-  it('a node stops asking to join as a learner once the bootstrap configuration makes it a voter', async () => {
+  it('a node that asks to join as a learner, but is listed as a voter in the bootstrap configuration, completes its join as a voter', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const sent = new Set<Message['type']>()
@@ -192,7 +192,7 @@ describe('joining a cluster', () => {
     expect(a.status().configuration.members).toHaveLength(2)
   })
 
-  it('a joining node reports that an older follower cannot redirect it, and joining through the leader works', async () => {
+  it('a node that tries to join through a follower on an older release reports that the follower cannot name the leader; joining through the leader works', async () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const members = await Promise.all(

@@ -104,7 +104,9 @@ describe('reconfigure on three nodes over TCP', () => {
     for (const { machine } of others) expect(machine.values).toEqual(first!.machine.values)
   })
 
-  it('new limits and a new snapshot policy take effect immediately', { timeout: 180_000 }, async () => {
+  it('size limits and snapshot settings changed with reconfigure() take effect on a running node immediately', {
+    timeout: 180_000,
+  }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)
     const codes = (commands: readonly Promise<unknown>[]) =>
       Promise.all(

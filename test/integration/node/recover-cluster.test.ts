@@ -102,7 +102,7 @@ describe('recoverCluster', () => {
     ['has a damaged header', flipBitAt(20)],
     ['fails its digest', flipBitAt(-1)],
   ] as const)(
-    'recoverCluster accepts a survivor whose snapshot %s if its log is complete, as startup does',
+    'recoverCluster can rebuild a cluster from a node whose snapshot %s, provided that the node still has its complete log',
     async (_, damage) => {
       const directory = await survivorOf(10_000, damage)
       const storage = () => levelStorage({ directory })
@@ -151,7 +151,7 @@ describe('recoverCluster', () => {
     expect((await again.read(() => 0)).index).toBeGreaterThan(lastIndex)
   })
 
-  it('recoverCluster reports members added after bootstrap, and an old member that returns is not accepted', async () => {
+  it('recoverCluster returns the previous membership, including members added later, and a former member that restarts cannot rejoin', async () => {
     const network = new MemoryNetwork({ seed: 2 })
     const [first, second] = [memoryStorage(), memoryStorage()]
     const a = await start(network, 'a', first, ['a'])

@@ -70,7 +70,7 @@ async function expectSame(members: readonly Member[]): Promise<void> {
 }
 
 describe('snapshot transfer', () => {
-  it("a node that was down catches up from the leader's snapshot while writes continue", {
+  it("a node that was down catches up from the leader's snapshot while the cluster keeps accepting writes", {
     timeout: 180_000,
   }, async () => {
     const network = new MemoryNetwork()

@@ -5,7 +5,7 @@ import { cleanUp, root, run } from '../docs/samples.js'
 afterEach(cleanUp)
 
 it.skipIf(process.platform === 'win32')(
-  "two copies of the library accept each other's transports, share a metrics registry, and both close on a signal",
+  "two copies of the library loaded in one process can use each other's transports and one metrics registry, and both shut down on a signal",
   async () => {
     const { printed } = await run(root, ['test/integration/node/two-copies.mjs'])
     expect(printed.split('\n')).toEqual([

@@ -31,7 +31,7 @@ const stores: Readonly<Record<string, (directory: string) => RaftStorage>> = {
 describe.each(readdirSync(RELEASES))('data written by release %s', (release) => {
   const expected = JSON.parse(readFileSync(join(RELEASES, release, 'expected.json'), 'utf8')) as Expected
 
-  it("a killed cluster's data from an earlier release opens with its state, session results and members intact", async () => {
+  it('data files left by a killed cluster of an earlier release load in the current release, with state, client session results and membership intact', async () => {
     const disks = tempDirectory('helios-released-')
     await cp(join(RELEASES, release), disks, { recursive: true })
     const network = new MemoryNetwork()

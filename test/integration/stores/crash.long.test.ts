@@ -24,7 +24,7 @@ test.each(['level', 'wal'])(
 )
 
 test.each(['level', 'wal'])(
-  'a bit flip in the files of the %s store either hits unused bytes or is reported with its location',
+  'a bit flipped in the files of the %s log store is reported as corruption, unless it falls in unused bytes, and never silently changes the log',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(Date.now()))
     expect(stdout, stderr).toMatch(
@@ -52,7 +52,7 @@ test.each([
 )
 
 test.each(['level', 'wal'])(
-  'file corruption in the %s store never causes silent data loss, as documented',
+  'damage to the files of the %s log store is reported as RAFT_CORRUPTION or is harmless, and never loses data silently',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--damage')
     expect(stdout, stderr).toMatch(new RegExp(`\nstore=${store} damages=[1-9]\\d* lost=0\n$`))
@@ -63,7 +63,7 @@ test.each(['level', 'wal'])(
   240_000,
 )
 
-test('the crash tool exits with code 2 and an explanation on an invalid argument', async () => {
+test('the crash test tool (npm run crash) exits with code 2 and lists the valid values when --store is unknown', async () => {
   const { code, stdout, stderr } = await crash('--store', 'paper')
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
   expect(stderr).toContain("unknown --store 'paper': use level or wal")

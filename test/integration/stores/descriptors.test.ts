@@ -29,7 +29,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32')(
-  'the owner of a directory lock renews its heartbeat without a free file descriptor, so it can keep writing',
+  'a process that has run out of file descriptors can still renew its lock on the data directory',
   async () => {
     const directory = tempDirectory('helios-descriptors-')
     const program = fileURLToPath(new URL('descriptors/owner.mjs', import.meta.url))
@@ -41,7 +41,7 @@ it.skipIf(process.platform === 'win32')(
 )
 
 it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
-  'a node on the %s store writes segments and snapshots from its reserve while clients hold all other descriptors',
+  'a node with the %s log store keeps writing its log and snapshots using reserved file descriptors when clients have used up all the rest',
   async (store) => {
     const directory = tempDirectory('helios-descriptors-')
     const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))

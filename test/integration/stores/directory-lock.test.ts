@@ -76,7 +76,7 @@ test("a second process gets RAFT_LOCKED with the owner's pid until the owner is 
   expect((await owner()).said).toBe('open')
 })
 
-test('a process keeps its lock after its own second open of the directory is refused', async () => {
+test('a process keeps its lock on a log directory after it tries to open that directory a second time and gets RAFT_LOCKED', async () => {
   const first = await owner('level', { times: 2 })
   expect(first.said).toMatch(/^RAFT_LOCKED /)
   expect((await owner('level')).said).toMatch(new RegExp(`^RAFT_LOCKED .* in use by process ${first.child.pid}\\.`))

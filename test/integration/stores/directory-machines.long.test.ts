@@ -78,7 +78,7 @@ afterEach(async () => {
 describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', (storage) => {
   beforeEach(() => writeFile(join(directory, 'node.mjs'), program(storage)))
 
-  test('a machine holds the lock on a shared directory until its process dies, and then another machine can acquire it', async () => {
+  test('a log directory shared between two machines stays locked until the owning process dies, after which the other machine can open it', async () => {
     const first = new Node()
     expect(await first.nextLine()).toBe('open 0')
     expect(await first.write()).toBe('wrote 1')
@@ -98,7 +98,7 @@ describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', 
   })
 })
 
-test('an owner that was suspended while another machine took over its log stops writing and reports why', async () => {
+test('a process that was suspended while another machine took over its shared log directory refuses to write after resuming, and reports the lost lock', async () => {
   await writeFile(join(directory, 'node.mjs'), program('wal'))
   const first = new Node()
   expect(await first.nextLine()).toBe('open 0')

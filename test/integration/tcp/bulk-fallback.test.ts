@@ -52,19 +52,22 @@ describe('TcpTransport, with one connection for both lanes', () => {
   it.each([
     ['control', 'bulk'],
     ['bulk', 'control'],
-  ] as const)('TcpTransport sends on the %s connection while the dial for %s hangs', async (living, missing) => {
-    const [a, silent] = [await started('a'), await silentServer()]
-    const b = await accepted(a, 'b', living)
-    const to = { id: 'b', address: silent.address }
-    for (let number = 0; number < 3; number += 1) {
-      a.transport.send(to, missing === 'bulk' ? bulk(number, 10) : control(number))
-    }
-    await until(() => messagesOf(b) === 3, 'all three have come')
-    await until(() => silent.accepted.length === 1, 'the missing connection is dialled')
-    expect(a.transport.counters.droppedMessages).toBe(0)
-  })
+  ] as const)(
+    "TcpTransport falls back to a peer's %s connection while the attempt to open the %s connection hangs",
+    async (living, missing) => {
+      const [a, silent] = [await started('a'), await silentServer()]
+      const b = await accepted(a, 'b', living)
+      const to = { id: 'b', address: silent.address }
+      for (let number = 0; number < 3; number += 1) {
+        a.transport.send(to, missing === 'bulk' ? bulk(number, 10) : control(number))
+      }
+      await until(() => messagesOf(b) === 3, 'all three have come')
+      await until(() => silent.accepted.length === 1, 'the missing connection is dialled')
+      expect(a.transport.counters.droppedMessages).toBe(0)
+    },
+  )
 
-  it('control messages bypass a bulk backlog on a shared connection (H94)', async () => {
+  it('when TcpTransport has only one connection to a peer, a control message overtakes the queued bulk messages (H94)', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const b = await accepted(a, 'b', 'control')
     const to = { id: 'b', address: silent.address }
@@ -91,7 +94,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     await until(() => messagesOf(b) === 2, 'both have come')
   })
 
-  it('message order is preserved when a lane moves to its own connection (H115)', async () => {
+  it('TcpTransport keeps bulk messages in order when it switches them from the control connection to a newly opened bulk connection (H115)', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
     a.transport.send(to, bulk(1, 10))
@@ -105,7 +108,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     await until(() => messagesOf(second) === 1, 'the peer has confirmed the first, and gets the second')
   })
 
-  it('bulk messages move to their own connection without waiting once the control connection that carried them has closed', async () => {
+  it('TcpTransport switches to a new bulk connection immediately if the control connection that carried the earlier bulk messages has closed', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
     a.transport.send(to, bulk(1, 10))
@@ -182,7 +185,7 @@ describe('TcpTransport and peer addresses', () => {
     expect(a.transport.counters).toMatchObject({ droppedMessages: 0, failedDials: 1 })
   })
 
-  it('TcpTransport reaches two members whose addresses are swapped', async () => {
+  it('TcpTransport delivers messages to two members even if each is listening at the address recorded for the other', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [a, b, c] = [await started('a', onFakeTimersOnly()), await started('b'), await started('c')]
     const reach = (): boolean => {
@@ -194,7 +197,7 @@ describe('TcpTransport and peer addresses', () => {
     expect([a.statuses.toSorted(), a.transport.counters.rejectedHellos]).toEqual([['b up', 'c up'], 2])
   })
 
-  it('answersAt reports whether a peer is at an address, without disturbing existing connections', async () => {
+  it('TcpTransport.answersAt() checks whether a given peer is listening at an address, without disturbing existing connections', async () => {
     const [a, b, c, silent] = [await started('a'), await started('b'), await started('c'), await silentServer()]
     a.transport.send({ id: 'b', address: b.address }, control(1))
     await until(() => b.received.length === 1, 'b is reached')

@@ -66,26 +66,29 @@ describe('TcpTransport credential updates', () => {
       { tls: NEW_A, secret: [NEWER, SECRET] },
       [],
     ],
-  ])('updateCredentials closes %s', async (_, before, after, lost) => {
-    const a = await started('a', before)
-    const peers = [
-      await started('b', { tls: B }),
-      await started('c', { tls: C }),
-      await started('d', { secret: SECRET }),
-    ]
-    if (before.insecure === true) peers.push(await started('e', {}))
-    for (const peer of peers) await send(peer, a)
-    await a.transport.updateCredentials(after)
-    await until(
-      () => peers.every(({ id, statuses }) => statuses.includes('a closed') === lost.includes(id)),
-      'they are lost',
-    )
-    // The other connections are unaffected: any close would have been reported by now, as those in `lost` were.
-    for (const peer of peers.filter(({ id }) => !lost.includes(id))) await send(a, peer)
-    expect(peers.map(({ statuses }) => statuses)).toEqual(
-      peers.map(({ id }) => (lost.includes(id) ? ['a up', 'a closed'] : ['a up'])),
-    )
-  })
+  ])(
+    "changing a running TcpTransport's credentials with updateCredentials closes %s",
+    async (_, before, after, lost) => {
+      const a = await started('a', before)
+      const peers = [
+        await started('b', { tls: B }),
+        await started('c', { tls: C }),
+        await started('d', { secret: SECRET }),
+      ]
+      if (before.insecure === true) peers.push(await started('e', {}))
+      for (const peer of peers) await send(peer, a)
+      await a.transport.updateCredentials(after)
+      await until(
+        () => peers.every(({ id, statuses }) => statuses.includes('a closed') === lost.includes(id)),
+        'they are lost',
+      )
+      // The other connections are unaffected: any close would have been reported by now, as those in `lost` were.
+      for (const peer of peers.filter(({ id }) => !lost.includes(id))) await send(a, peer)
+      expect(peers.map(({ statuses }) => statuses)).toEqual(
+        peers.map(({ id }) => (lost.includes(id) ? ['a up', 'a closed'] : ['a up'])),
+      )
+    },
+  )
 
   it('updateCredentials rejects invalid credentials with a reason, and keeps existing connections', async () => {
     const [a, b] = [await started('a', { tls: A }), await started('b', { tls: B })]
@@ -146,7 +149,7 @@ describe('TcpTransport credential updates', () => {
     },
   )
 
-  it('a security mode removed by updateCredentials is not tried as a fallback by a dial in progress', async () => {
+  it('a connection attempt in progress does not fall back to the shared secret after updateCredentials has removed that secret', async () => {
     const a = await started('a', { tls: A, secret: SECRET })
     const silent = await RawServer.listen()
     cleanups.push(() => silent.close())

@@ -46,7 +46,7 @@ it('certificates and keys can be encoded as UTF-16', async () => {
   await expectToTalk({ tls }, { tls: await tlsFor('b', authority) })
 })
 
-it('an older node that read the UTF-16 secret file as UTF-8 can still connect', async () => {
+it('a node with a UTF-16 secret file can still connect to a node on an older release that misread the same file as UTF-8', async () => {
   await expectToTalk({ secret: utf16(SECRET).toString() }, { secret: await fileWith(utf16(SECRET)) })
 })
 

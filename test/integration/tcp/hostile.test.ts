@@ -69,7 +69,7 @@ describe('TcpTransport and unknown clients', () => {
     expect([a.received, a.statuses]).toEqual([[], []])
   })
 
-  it('a connection is closed as soon as a frame header declares more than 512 bytes before the hello (H91)', async () => {
+  it('TcpTransport closes a connection that announces a frame of more than 512 bytes before completing the handshake (H91)', async () => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(frame(KIND.controlHello, Buffer.alloc(513)).subarray(0, 12))
@@ -77,7 +77,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/it claims 513 bytes, 512 are allowed here/)])
   })
 
-  it('a connection is closed as soon as a frame header declares more than maxFrameBytes (H91)', async () => {
+  it("TcpTransport closes a peer's connection as soon as a frame header announces a size above maxFrameBytes (H91)", async () => {
     const a = await started('a', { maxFrameBytes: 4096 })
     const peer = await accepted(a, 'b')
     const tooLong = frame(KIND.message, Buffer.alloc(4096 - 12 + 1)).subarray(0, 12)
@@ -101,7 +101,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/'constructor' at 127\.0\.0\.1:\d+ .*its type 99 is unknown/)])
   })
 
-  it('the response to a refused hello contains only the error code', async () => {
+  it("when TcpTransport refuses a peer's handshake, it sends back only an error code and delivers none of the peer's messages", async () => {
     const a = await started('a')
     a.refused.add('b')
     const attacker = await stranger(a)
@@ -120,7 +120,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/has the id 'a', as this node does/)])
   })
 
-  it('a peer that sends a valid hello but never confirms ours is not reported as up', async () => {
+  it('TcpTransport does not report a peer as up if the peer sends a valid hello message but never completes the handshake', async () => {
     const a = await started('a')
     const attacker = await stranger(a)
     attacker.socket.write(hello('b'))
@@ -146,7 +146,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.statuses).toEqual(['b up', 'c up'])
   })
 
-  it('clients that disconnect in the middle of their hello do not leak handshake slots', async () => {
+  it('TcpTransport still accepts a peer after many clients have disconnected mid-handshake, as their handshake slots are freed', async () => {
     const a = await started('a')
     const whole = hello('b')
     // Twice the number of handshake slots per address.
@@ -177,7 +177,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.transport.counters.lateHellos).toBe(1)
   })
 
-  it('each address gets eight handshake slots, which are freed on timeout', async () => {
+  it('TcpTransport allows eight unfinished handshakes per IP address, refuses a ninth, and accepts connections again once the eight time out', async () => {
     holdSweeps()
     const a = await started('a')
     const silent = await Promise.all(Array.from({ length: 8 }, () => stranger(a)))

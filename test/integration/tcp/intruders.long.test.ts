@@ -19,7 +19,7 @@ let cluster: ClusterUnderWrites | null = null
 afterEach(() => cluster?.stop())
 
 it.each(await intrudersOf(authority))(
-  '1,000 connections with $kind are refused and counted, with throttled warnings and no failed write',
+  'a cluster refuses 1,000 unauthorized connections with $kind, throttles its warnings about them, and fails no write',
   { timeout: 600_000 },
   async (intruder) => {
     const secret = 'a secret of more than sixteen characters'

@@ -17,7 +17,7 @@ async function runInNamespace(part: string, network = LOOPBACK): Promise<unknown
 }
 
 describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
-  it('a bare port listens on both IPv4 and IPv6, and 0.0.0.0 on IPv4 only', async () => {
+  it('a listen address with only a port accepts both IPv4 and IPv6 connections, while 0.0.0.0 accepts only IPv4', async () => {
     expect(await runInNamespace('listeners')).toEqual({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1', '::1'] },
       '0.0.0.0:7002': { isBound: true, reachedAt: ['127.0.0.1'] },

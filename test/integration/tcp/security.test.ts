@@ -58,7 +58,7 @@ describe('TcpTransport with credentials', () => {
     expect([a.statuses, b.statuses, b.received]).toEqual([[], [], []])
   })
 
-  it('an abandoned dial does not downgrade the security mode of the next dial', async () => {
+  it('after TcpTransport abandons a TLS connection attempt, its next attempt to that address still uses TLS rather than plaintext', async () => {
     const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
     const silent = await RawServer.listen()
     cleanups.push(() => silent.close())

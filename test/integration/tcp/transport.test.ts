@@ -53,7 +53,7 @@ describe('TcpTransport, listening', () => {
     expect(node.address).toBe(`127.0.0.1:${port}`)
   })
 
-  it('a transport that listens but has not started closes incoming connections', async () => {
+  it('TcpTransport closes connections that arrive after listen() but before start()', async () => {
     const a = new Node('a')
     cleanups.push(() => a.transport.stop())
     const early = await RawSocket.to(await a.transport.listen())
@@ -85,12 +85,12 @@ describe('TcpTransport, listening', () => {
     }
   })
 
-  it('a second start() rejects', async () => {
+  it('calling TcpTransport.start() a second time rejects with an error', async () => {
     const a = await started('a')
     await expect(a.transport.start(a)).rejects.toThrow(/started twice/)
   })
 
-  it('stop() during start() makes it and all later start() and listen() calls reject with RAFT_STOPPED', async () => {
+  it('calling TcpTransport.stop() during start() makes the pending start(), and any later start() or listen(), reject with RAFT_STOPPED', async () => {
     const a = new Node('a')
     const starting = a.transport.start(a)
     await Promise.all([a.transport.stop(), expect(starting).rejects.toMatchObject({ code: 'RAFT_STOPPED' })])
@@ -110,7 +110,7 @@ describe('TcpTransport, listening', () => {
     expect(next.address).toBe(address)
   })
 
-  it('stop() closes an outgoing connection whose peer never sent a hello', async () => {
+  it('TcpTransport.stop() closes an outgoing connection whose peer never answered the handshake', async () => {
     const server = await RawServer.listen()
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -142,7 +142,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses.slice(0, 3)).toEqual(['b up', 'b reset', 'b up'])
   })
 
-  it('TcpTransport dials only when it has something to send, and once per lane', async () => {
+  it('TcpTransport connects to a peer on demand, opening one connection for control messages and one for bulk messages', async () => {
     const server = await RawServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
@@ -196,7 +196,7 @@ describe('TcpTransport, connections', () => {
   })
 
   it.each(['destroy', 'resetAndDestroy'] as const)(
-    "a killed peer is reported as 'reset' immediately and only once (%s)",
+    "TcpTransport reports a peer's status as 'reset' only once when both connections to the peer are cut by socket.%s()",
     async (how) => {
       const a = await started('a')
       const both = [await RawSocket.accepted(a, 'b', 'control'), await RawSocket.accepted(a, 'b', 'bulk')]
@@ -209,7 +209,7 @@ describe('TcpTransport, connections', () => {
     },
   )
 
-  it("a peer that lost one connection is reported as 'up' again when it sends on the other", async () => {
+  it("after one of a peer's two connections drops, TcpTransport reports the peer as 'up' again when a message arrives on the remaining connection", async () => {
     const a = await started('a')
     const [lost, living] = [await RawSocket.accepted(a, 'b', 'control'), await RawSocket.accepted(a, 'b', 'bulk')]
     lost.socket.destroy()
@@ -252,7 +252,7 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(1002)
   })
 
-  it('while dialling, bulk messages beyond maxQueuedBytes are dropped, newest first, but control messages are not', async () => {
+  it('while TcpTransport is still connecting, it drops new bulk messages once maxQueuedBytes is reached, but still queues control messages', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 1024 * 1024 })
     const b = await started('b')
     for (let number = 1; number <= 20; number += 1) a.send(b, bulk(number, 100 * 1024))
@@ -318,7 +318,7 @@ describe('TcpTransport, connections', () => {
     expect(heard).toEqual([messages, messages])
   })
 
-  it('unsendable messages and invalid addresses are counted, and later sends still work', async () => {
+  it("TcpTransport's counters record messages that are oversized, unencodable or sent to an invalid address, and later messages are still delivered", async () => {
     const [a, b] = [await started('a', { maxFrameBytes: 4096 }), await started('b')]
     a.send(b, bulk(1, 4096))
     a.send(b, { type: 'readIndexRequest', term: -1, boot: 1, number: 2, byLease: false })
@@ -333,7 +333,7 @@ describe('TcpTransport, connections', () => {
 })
 
 describe('TcpTransport, announcing', () => {
-  it('announceTo connects without a message, so the peer can reply without knowing an address', async () => {
+  it('TcpTransport.announceTo() connects to a peer without sending a message, so the peer can send to this node without knowing its address', async () => {
     const [a, b] = [await started('a'), await started('b')]
     a.transport.announceTo({ id: 'b', address: b.address })
     await until(() => b.statuses.length > 0, 'b hears of a')
@@ -342,7 +342,7 @@ describe('TcpTransport, announcing', () => {
     expect([b.statuses, b.received]).toEqual([['a up'], []])
   })
 
-  it('TcpTransport dials with TLS again, not in plaintext, after a connection opened by announceTo is cut', async () => {
+  it('TcpTransport does not fall back to plaintext after a TLS connection attempt made by announceTo() is cut off', async () => {
     const a = await started('a', { secret: 'a secret of more than sixteen characters', insecure: true })
     const isTls: boolean[] = []
     const server = createServer((socket) => {
@@ -362,7 +362,7 @@ describe('TcpTransport, announcing', () => {
     expect(isTls.slice(0, 2)).toEqual([true, true])
   })
 
-  it('an unreachable peer causes a warning on send, but not on announceTo', async () => {
+  it('TcpTransport warns about an unreachable peer when sending a message, but not when only opening a connection with announceTo()', async () => {
     const [a, b] = [await started('a'), await started('b')]
     const to = { id: 'b', address: b.address }
     await b.transport.stop()

@@ -15,7 +15,7 @@ async function release(revision: string): Promise<{ directory: string; earlier: 
 
 // A shallow clone doesn't have the first release.
 describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', { timeout: 360_000 }, () => {
-  test('a cluster on the first release is upgraded leader first or last, then rolled back, with no lost or duplicated write', async () => {
+  test("a rolling upgrade from the library's first release (leader first or last), followed by a rollback, loses and duplicates no write", async () => {
     const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
     expect(run.writes).toBeGreaterThan(100)
     expect(run).toMatchObject(NOTHING_WRONG)
@@ -34,7 +34,7 @@ describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
       { order: 'first', voters: ['a', 'b', 'c'], others: ['diskless', 'spare'] },
       { order: 'last', voters: ['a', 'b', 'c', 'spare'], others: ['diskless'] },
     ])(
-      'an application is upgraded with the leader $order while processes join, then rolled back, with no failed write',
+      'a rolling upgrade of an openCluster application (leader $order) while new processes join, followed by a rollback, fails no write',
       async ({ order, ...members }) => {
         const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
         const run = await upgradeOpenCluster(options)

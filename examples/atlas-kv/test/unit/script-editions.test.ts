@@ -40,7 +40,7 @@ describe('a script in the log', () => {
   })
 
   it.each([0, 27, 28, 40])(
-    "a Lua script result with maps nested %i deep gives the same reply after being encoded for the session's result cache",
+    'a Lua script result with maps nested %i deep gives the same RESP reply whether it is sent directly or stored in the result cache first',
     (depth) => {
       const text = `local t = {{double = 0.5}, {set = {[2^60] = 1}}} for i = 1, ${depth} do t = {map = {k = t}} end return t`
       const command = { type: 'transaction' as const, watched: [], commands: [script(text)] }

@@ -104,7 +104,7 @@ describe('the Lua interpreter', () => {
     expect(createHash('sha256').update(all).digest('hex').slice(0, 16)).toBe('d376e55e58bceff2')
   })
 
-  it('the commands that Lua scripts can call match the list recorded for the current state machine version', () => {
+  it('the set of Redis commands that Lua scripts can call has not changed since it was recorded for the current state machine version', () => {
     expect([...DATA_COMMANDS.keys()].sort().join(' ')).toBe(
       'append copy dbsize decr decrby del exists expire expireat expiretime flushall flushdb get getdel getex getset incr incrby incrbyfloat keys mget mset msetnx persist pexpire pexpireat pexpiretime psetex pttl rename renamenx scan set setex setnx strlen touch ttl type unlink',
     )
@@ -153,21 +153,24 @@ describe('script limits', () => {
       "local s = string.rep('x', 1e6) s = s .. s return s .. s .. s .. s",
       /answer is larger than 7340032 bytes/,
     ],
-  ])('a script that exceeds the limit on %s is rolled back completely', async (_what, text, error) => {
-    const machine = new KvStateMachine()
-    const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
-    await machine.apply(set('kept', 'v', { expiry: { inMs: 100 } }), context)
-    await machine.apply(set('n', '1'), context)
-    const before = machine.digest()
-    const writes = `redis.call('del', 'kept') redis.call('incr', 'n') redis.call('flushall') redis.call('set', 'new', 1)
+  ])(
+    'a Lua script that exceeds the limit on %s fails, and all of its writes are rolled back',
+    async (_what, text, error) => {
+      const machine = new KvStateMachine()
+      const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
+      await machine.apply(set('kept', 'v', { expiry: { inMs: 100 } }), context)
+      await machine.apply(set('n', '1'), context)
+      const before = machine.digest()
+      const writes = `redis.call('del', 'kept') redis.call('incr', 'n') redis.call('flushall') redis.call('set', 'new', 1)
       redis.call('select', 3) redis.call('set', 'other', 1) redis.call('select', 0) `
-    expect(await run(machine, writes + text, 2)).toEqual({ error: expect.stringMatching(error) })
-    expect(machine.digest()).toBe(before)
-    expect(textOf(machine.state.get('n')?.value)).toBe('1')
-    expect(machine.state.nextExpiry()).toBe(5_100)
-    expect(machine.state.database(3).size).toBe(0)
-    expect(await run(machine, 'return 1', 3)).toBe(1)
-  })
+      expect(await run(machine, writes + text, 2)).toEqual({ error: expect.stringMatching(error) })
+      expect(machine.digest()).toBe(before)
+      expect(textOf(machine.state.get('n')?.value)).toBe('1')
+      expect(machine.state.nextExpiry()).toBe(5_100)
+      expect(machine.state.database(3).size).toBe(0)
+      expect(await run(machine, 'return 1', 3)).toBe(1)
+    },
+  )
 
   it('a script that loops over expensive commands reaches the step limit quickly', async () => {
     const machine = new KvStateMachine()
@@ -218,7 +221,7 @@ describe('script limits', () => {
     expect(machine.state.size).toBe(0)
   })
 
-  it('an out-of-range read in struct or cmsgpack returns an error', async () => {
+  it('a Lua script that reads past the bounds of a string with struct.unpack or cmsgpack gets an error', async () => {
     const machine = new KvStateMachine()
     const wrong = [
       "struct.unpack('d', '12345678', 0)",
@@ -239,7 +242,7 @@ describe('script limits', () => {
 })
 
 describe('EVAL and SCRIPT', () => {
-  it("a script is limited by its client's permissions and by the memory limit", () => {
+  it('a Lua script cannot run a command that its client is not allowed to run, or add data once the memory limit is reached', () => {
     const runner = new CommandRunner()
     const command = { ...script("return redis.call('flushall')"), mayFlush: false }
     const context = { index: 1, term: 1, timestamp: 1, version: 4 }

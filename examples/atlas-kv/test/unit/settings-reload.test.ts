@@ -64,7 +64,7 @@ describe('SettingsReload', () => {
     )
   })
 
-  it('a reload does not log the value of a changed secret', async () => {
+  it('a config reload reports that the password setting changed, without logging the old or new password', async () => {
     const { run } = reloader('security: {requirepass: geheim}')
     const lines = await run('security: {requirepass: anders}')
     expect(lines[0]).toMatch(/security\.requirepass \(f\.yaml:1:25\) has changed, but needs a restart/)

@@ -16,13 +16,13 @@ function callsOf(call: (requests: readonly number[]) => Promise<readonly number[
 }
 
 describe('SharedCalls', () => {
-  it('SharedCalls runs the first request immediately, and batches the requests that arrive while it is running', async () => {
+  it('the request batcher (SharedCalls) runs the first request immediately, and combines requests that arrive meanwhile into one call', async () => {
     const { shared, made } = callsOf(async (requests) => requests.map((request) => 10 * request))
     expect(await Promise.all([1, 2, 3].map((request) => shared.enqueue(request)))).toEqual([10, 20, 30])
     expect(made).toEqual([[1], [2, 3]])
   })
 
-  it('when a SharedCalls batch fails, every request in it is rejected, and the next batch still runs', async () => {
+  it('when a batched call in the request batcher (SharedCalls) fails, every request in the batch is rejected, and the next batch still runs', async () => {
     const reason = new Error('no quorum')
     const { shared, made } = callsOf(async (requests) => {
       if (requests.includes(2)) throw reason

@@ -41,7 +41,7 @@ async function enableBatching(): Promise<void> {
 }
 
 describe('SharedTurns', () => {
-  it('SharedTurns starts calls immediately, without batching, when there is only one client', async () => {
+  it('the call scheduler (SharedTurns) starts calls immediately, without waiting to batch them, when there is only one client', async () => {
     await turn('a')
     ends.get('a')?.()
     expect(await answers[0]).toBe('a')
@@ -49,7 +49,7 @@ describe('SharedTurns', () => {
     expect(begun).toEqual(['a', 'b'])
   })
 
-  it('SharedTurns delays calls from several clients until an event loop turn brings no new call, then starts them together', async () => {
+  it('the call scheduler (SharedTurns) holds calls from several clients until no new call arrives for an event loop turn, and starts them together', async () => {
     await enableBatching()
     await turn('a')
     await turn('b', 'c')
@@ -58,7 +58,7 @@ describe('SharedTurns', () => {
     expect(begun).toEqual(['', '', 'abc'])
   })
 
-  it('SharedTurns delays calls for batching by no more than GATHER_MS', async () => {
+  it('the call scheduler (SharedTurns) holds a call back for batching no longer than the maximum delay, GATHER_MS', async () => {
     await enableBatching()
     await turn('a')
     now += GATHER_MS
@@ -66,7 +66,7 @@ describe('SharedTurns', () => {
     expect(begun).toEqual(['', 'ab'])
   })
 
-  it('calls that SharedTurns starts in the same batch succeed or fail independently', async () => {
+  it('calls that the call scheduler (SharedTurns) starts in the same batch succeed or fail independently', async () => {
     await enableBatching()
     await turn('a', 'b')
     await turn()

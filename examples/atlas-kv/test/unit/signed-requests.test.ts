@@ -79,7 +79,7 @@ describe('a signed request', () => {
     expect(node.adminCalls).toEqual([])
   })
 
-  it('a signed request cannot be altered or replayed', async () => {
+  it('a signed HTTP request between nodes is rejected with 401 if its path or body is altered, or if it is replayed', async () => {
     const origin = `http://127.0.0.1:${await httpNode()}`
     const key = await access.ownKey()
     const challenge = (await fetch(`${origin}/version`)).headers.get('Atlas-Challenge')
@@ -110,7 +110,7 @@ describe('a signed request', () => {
     expect(seen.join()).not.toContain(Buffer.from(PASSWORD).toString('base64'))
   })
 
-  it('a request to a node without passwords, such as an older one, is sent unsigned', async () => {
+  it('an admin request is sent unsigned if the receiving node offers no authentication challenge, as with an older release', async () => {
     const seen: (string | undefined)[] = []
     const port = await mock((request, response) => {
       seen.push(request.headers.authorization)
@@ -123,7 +123,7 @@ describe('a signed request', () => {
 
 describe('joining a cluster with a password', () => {
   it.each(['http', 'resp'])(
-    'joining over %s works with the password, and explains a wrong or missing one',
+    'a request to join a password-protected cluster over %s succeeds with the password, and fails with a clear error if it is wrong or missing',
     async (protocol) => {
       const resp = new RespServer({ ...shared(), followerWrites: 'forward', logTime: () => 0, now: () => 0 })
       await resp.listen({ host: '127.0.0.1', port: 0 })

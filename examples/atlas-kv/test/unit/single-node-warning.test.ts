@@ -15,14 +15,14 @@ describe('singleNodeWarning', () => {
     )
   })
 
-  it('the single-node cluster warning suggests a --raft-peers list if the node id ends in a number, and a template otherwise', () => {
+  it('the warning about an unintended single-node cluster suggests concrete --raft-peers if the node id ends in a number, and placeholders otherwise', () => {
     const of = (line: string) => /--raft-peers (\S+)\./.exec(warning(line)[1] ?? '')?.[1]
     expect(of('--raft-node-id node-1')).toBe('node-2:127.0.0.1:7001,node-3:127.0.0.1:7002')
     expect(of('--raft-node-id n3 --raft-addr 10.0.0.3:7000 --insecure')).toBe('n1:HOST:7000,n2:HOST:7000')
     expect(of('--raft-node-id here')).toBe('ID:HOST:PORT,ID:HOST:PORT')
   })
 
-  it('no warning about running as a single node is logged if no cluster-related flag is set, or with --raft=false', () => {
+  it('the warning about an unintended single-node cluster is not logged if no cluster flag is given, or with --raft=false', () => {
     expect(warning('--listen 127.0.0.1:6380')).toEqual([])
     expect(warning('--raft=false --raft-node-id node-2')).toEqual([])
   })

@@ -38,7 +38,7 @@ const status = async (...more: string[]): Promise<string> => {
   return (await runOperatorCommand(command)).text
 }
 
-it("atlasctl status polls again when a member's commit index lags", async () => {
+it('atlasctl status queries a member a second time if its commit index is behind, and reports matching indexes once it has caught up', async () => {
   commits = [9, 10]
   expect(await status()).toContain(CONSISTENT)
   expect(polls).toBe(2)

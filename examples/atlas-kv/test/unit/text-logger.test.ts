@@ -74,7 +74,7 @@ function readLogfmt(line: string): Record<string, string> {
 describe('machine-readable log formats', () => {
   const fields = { votes: 2, peer: 'node 2', none: undefined, to: [1, 2], error: new Error('no luck') }
 
-  it('json and logfmt lines have milliseconds and a time zone, and json keeps value types', () => {
+  it('log lines in the json and logfmt formats have timestamps with milliseconds and a time zone, and json preserves field types', () => {
     const time = expect.stringMatching(/^2026-01-15T10:00:00\.007[+-]\d\d:\d\d$/)
     const head = { time, level: 'info', source: 'raft', msg: 'Won election' }
     const json = JSON.parse(lineOf('json', 'Won election', fields))
@@ -97,7 +97,7 @@ describe('machine-readable log formats', () => {
     })
   })
 
-  it('any text round-trips through json and logfmt, on one line without control characters', () => {
+  it('any text logged in the json or logfmt format can be parsed back unchanged, and the log line contains no control characters', () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.string({ unit: fc.constantFrom('\\', '"', ' ', '=', '\n', '\u001b', '\u009b', 'n') }),
@@ -114,7 +114,7 @@ describe('machine-readable log formats', () => {
     )
   })
 
-  it('a value cannot break out of its quotes in the text format', () => {
+  it('the text log format escapes quotes and backslashes, so a field value cannot end its quoted string early', () => {
     expect(lineOf('text', 'm', { a: 'x\\" b=1', c: 'end \\' }).slice(20)).toBe(
       '[INFO] raft: m a="x\\\\\\" b=1" c="end \\\\"\n',
     )

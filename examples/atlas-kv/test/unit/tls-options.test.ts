@@ -24,7 +24,7 @@ describe('TLS flags', () => {
     })
   })
 
-  it('the warning about an exposed address distinguishes ports with and without TLS', () => {
+  it('the warning about listening on all interfaces mentions missing encryption only for ports that do not use TLS', () => {
     const open = ['--listen=0.0.0.0:6379', '--http=0.0.0.0:8080', ...pair, '--tls-ports=resp']
     expect(optionsOf(open).warnings).toEqual([
       '--listen 0.0.0.0:6379 is open to all interfaces without a password',
@@ -53,7 +53,7 @@ describe('TLS flags', () => {
     [['--tls-cert=a.crt'], /add --tls-key FILE/],
     [pair, /add --tls-ca FILE, or --tls-ports resp,http/],
     [[...pair, '--tls-ports=redis'], /--tls-ports holds "redis", but each item must be one of raft, resp, http/],
-  ])('the inconsistent flags %j are rejected', (args, message) => {
+  ])('the invalid TLS or Raft secret flags %j are rejected with an explanation', (args, message) => {
     expect(() => optionsOf(args)).toThrow(message)
   })
 })

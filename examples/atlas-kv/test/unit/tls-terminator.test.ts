@@ -113,7 +113,7 @@ function plain(port: number): Socket {
 }
 
 describe('Door', () => {
-  it('the TLS listener accepts TLS, sends its refusal text to plaintext clients, and rejects TLS 1.1', async () => {
+  it('the TLS listener accepts TLS connections, answers plaintext clients with an error message, and rejects TLS 1.1', async () => {
     const { port } = await open({})
     const long = 'x'.repeat(300_000)
     expect((await echo(await secure(port), long)).length).toBe(long.length)
@@ -123,7 +123,7 @@ describe('Door', () => {
     ).rejects.toThrow()
   })
 
-  it('with takesPlain set, the TLS listener also accepts plaintext connections, even ones that send nothing at first', async () => {
+  it('when plaintext is allowed (takesPlain), the TLS listener also accepts plaintext clients, even if they stay silent at first', async () => {
     const { port } = await open({ takesPlain: true })
     expect(await echo(plain(port), 'PING')).toBe('PING')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
@@ -133,7 +133,7 @@ describe('Door', () => {
     expect(await echo(late, 'PING')).toBe('PING')
   })
 
-  it('a connection that stays silent or stalls in the TLS handshake is closed after handshakeMs', async () => {
+  it('the TLS listener closes a connection that stays silent or stalls mid-handshake once the handshake timeout (handshakeMs) expires', async () => {
     const { port } = await open({ handshakeMs: 20 })
     for (const sent of ['', '\x16\x03\x01']) {
       const socket = plain(port)
@@ -160,7 +160,7 @@ describe('Door', () => {
     expect(await new Promise((resolve) => socket.once('data', (data) => resolve(String(data))))).toBe('PING')
   })
 
-  it('the oldest pending connection is closed when maxWaiting is exceeded', async () => {
+  it('the TLS listener closes the oldest connection awaiting a handshake when more than maxWaiting such connections are open', async () => {
     const { port } = await open({ maxWaiting: 2 })
     const oldest = [plain(port), plain(port), plain(port)][0]
     oldest?.on('error', () => {}).resume()
@@ -211,7 +211,7 @@ describe('Door', () => {
 })
 
 describe('Certificates', () => {
-  it('Certificates reloads once the certificate and key match, and keeps open connections', async () => {
+  it('changed TLS certificate files are reloaded only once they form a valid certificate and key pair, and open connections stay up', async () => {
     const mine = { ...files, cert: join(directory, 'mine.pem'), key: join(directory, 'mine.key') }
     copyFileSync(files.cert, mine.cert)
     copyFileSync(files.key, mine.key)
@@ -237,7 +237,7 @@ describe('Certificates', () => {
     expect(await echo(before, 'PING')).toBe('PING')
   })
 
-  it("certificateEnds returns the earliest expiry in the node's chain and the latest among the CAs", async () => {
+  it("certificateExpiry returns the earliest expiry date in the node's certificate chain, and the latest among the CA certificates", async () => {
     const soon = tempDirectory('atlas-door-soon-')
     await fillDirectory({ directory: soon, nodes: ['node-1'], days: 30, newKeys: false })
     const read = (file: string) => readFileSync(file, 'utf8')
@@ -249,7 +249,7 @@ describe('Certificates', () => {
     expect(certificateExpiry({ cert: own, key: '' })).toEqual({ cert: endOf(own), ca: null })
   })
 
-  it('Certificates rejects missing, mismatched or encrypted files at startup', () => {
+  it('loading TLS certificates at startup fails on a missing file, a key that does not match the certificate, or an encrypted key', () => {
     const logger = { debug() {}, info() {}, warn() {}, error() {} }
     const make = (changed: object) => () => new Certificates({ files: { ...files, ...changed }, logger })
     expect(make({ key: other.key })).toThrow(/do not belong together/)

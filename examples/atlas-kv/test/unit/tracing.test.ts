@@ -14,7 +14,7 @@ test.each([
   [{ OTEL_TRACES_EXPORTER: 'otlp', OTEL_SERVICE_NAME: 'atlas' }],
   [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_SDK_DISABLED: 'true' }],
   [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_TRACES_EXPORTER: 'none' }],
-])('tracing is disabled for the environment %j', async (environment) => {
+])('OpenTelemetry tracing stays disabled when the environment variables are %j', async (environment) => {
   expect(await open(environment)).toBeNull()
 })
 
@@ -25,8 +25,11 @@ test.each([
     { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' },
     /^OTEL_EXPORTER_OTLP_PROTOCOL specifies an unsupported protocol: use http\/protobuf/,
   ],
-])('the environment %j is rejected without showing the value', async (environment, message) => {
-  const error = await open(environment as never).catch((thrown: Error) => thrown)
-  expect(error).toBeInstanceOf(UsageError)
-  expect(error).toMatchObject({ message: expect.stringMatching(message) })
-})
+])(
+  'the invalid OpenTelemetry environment variables %j cause a usage error that names the variable',
+  async (environment, message) => {
+    const error = await open(environment as never).catch((thrown: Error) => thrown)
+    expect(error).toBeInstanceOf(UsageError)
+    expect(error).toMatchObject({ message: expect.stringMatching(message) })
+  },
+)

@@ -75,7 +75,7 @@ describe('MULTI over a socket', () => {
     await expect(client.get('k')).resolves.toBe('5')
   })
 
-  it("a transaction is aborted if WATCH could not read the key's version", async () => {
+  it('EXEC aborts the transaction if the preceding WATCH failed because the cluster had no leader', async () => {
     await client.set('k', '1')
     node.error = new RaftError('RAFT_NO_LEADER', 'x')
     await expect(client.watch('k')).rejects.toThrow('CLUSTERDOWN')

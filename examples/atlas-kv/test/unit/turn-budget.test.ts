@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { TurnBudget } from '../../src/node/turn-budget.js'
 
 describe('TurnBudget', () => {
-  it('TurnBudget shares event loop time among clients round-robin, even if one client has much more work', async () => {
+  it('the time budget per event loop turn (TurnBudget) is given to clients round-robin, even if one client has much more work', async () => {
     let clock = 0
     const turns = new TurnBudget({ now: () => clock })
     const order: string[] = []

@@ -56,7 +56,7 @@ describe('untrusted text', () => {
     }
   })
 
-  it('untrusted text stays on one line in a log dump', () => {
+  it('a dump of the Raft log prints a configuration entry on one line, even if the entry contains newlines or terminal control characters', () => {
     const entry = { index: 1, term: 1, type: 'configuration' as const, timestamp: 1e300 }
     const line = entryLine({ ...entry, data: encodeConfiguration(configuration) }, false)
     expect(line).toContain('1 1 configuration 1e+300 ms ')
@@ -66,7 +66,7 @@ describe('untrusted text', () => {
 
 describe('atlasctl against a server that is not a node', () => {
   it.each(['members list', 'members add n2 h:2', 'members remove n2', 'transfer-leader', 'snapshot', 'status'])(
-    'atlasctl %s reports that a server with an unexpected response is not an Atlas KV node',
+    'atlasctl %s fails with "not an Atlas KV node" when the server returns unexpected JSON',
     async (line) => {
       await expect(printed(line, '{"hello":"world"}')).rejects.toThrow(/is not an Atlas KV node: its answer lacks "/)
     },

@@ -77,7 +77,7 @@ const set: KvCommand = {
 
 describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
-    "with --raft-join, a standalone node's log (%s store) is archived if no client ever wrote to it",
+    'when a former standalone node starts with --raft-join, its old Raft log (%s store) is archived if no client ever wrote to it',
     async (store) => {
       await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
@@ -95,7 +95,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it("a bootstrapping node's log is not archived as unused if the node stopped before its peers stored any entry", async () => {
+  it('a node that bootstrapped with a peer keeps its Raft log instead of archiving it as unused, even if the peer never stored an entry', async () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
@@ -143,14 +143,17 @@ describe('leaveUnusedCluster', () => {
         await adding.catch(() => {})
       },
     ],
-  ])("a standalone node's log is not archived for joining a cluster if it has %s", async (_what, use) => {
-    await runStandalone(use)
-    await leave()
-    await leave('--raft-peers=node-2:127.0.0.1:7001')
-    expect(left()).toEqual([true, 0, [self]])
-  })
+  ])(
+    'a former standalone node that is told to join a cluster keeps its Raft log instead of archiving it if the log has %s',
+    async (_what, use) => {
+      await runStandalone(use)
+      await leave()
+      await leave('--raft-peers=node-2:127.0.0.1:7001')
+      expect(left()).toEqual([true, 0, [self]])
+    },
+  )
 
-  it("a standalone node's log is not archived while it is open, without a join flag, or for an unauthenticated remote join", async () => {
+  it("a standalone node's unused Raft log is not archived while it is open, if no join flag is given, or if joining a remote host without authentication", async () => {
     await runStandalone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
@@ -160,7 +163,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it("a node's log is not archived as unused if the node bootstrapped with peers or joined a cluster", async () => {
+  it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', async () => {
     await runStandalone()
     for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeBootstrapRecord(directory, founders)
@@ -169,7 +172,7 @@ describe('leaveUnusedCluster', () => {
     }
   })
 
-  it('when an unused standalone log is archived, a bootstrap record file in the log directory is archived with it', async () => {
+  it('when a standalone node archives its unused Raft log to join a cluster, the bootstrap record file in the same directory is archived too', async () => {
     await runStandalone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
@@ -178,7 +181,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('an unused standalone log is not archived if its directory also holds certificates or other files', async () => {
+  it('a standalone node told to join a cluster does not archive its unused Raft log if the log directory also holds other files, such as keys', async () => {
     await runStandalone()
     writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
     await leave()
@@ -193,7 +196,7 @@ describe('leaveUnusedCluster', () => {
   })
 
   it.each(['', sep])(
-    'an unused standalone log is not archived if its directory "raft%s" is a symlink, as the new log would be on another disk',
+    'a standalone node told to join a cluster does not archive its unused Raft log if the log directory "raft%s" is a symlink',
     async (end) => {
       await runStandalone()
       renameSync(join(directory, 'raft'), join(directory, 'disk'))
@@ -204,7 +207,7 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it('leaveUnusedCluster finishes archiving an unused log if a crash interrupted it after the log directory was renamed', async () => {
+  it('if a standalone node crashed partway through archiving its unused Raft log to join a cluster, the next startup completes the archiving', async () => {
     await runStandalone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()

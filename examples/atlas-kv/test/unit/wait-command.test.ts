@@ -21,7 +21,7 @@ describe('WAIT', () => {
     answer(3)
   })
 
-  it("WAIT waits for the connection's last write, and counts the other voters that have it", async () => {
+  it("the Redis WAIT command waits until the connection's last write is replicated, and returns how many other voters have that write", async () => {
     runner.session.lastWriteIndex = 41
     expect(await runner.ask('WAIT', '2', '500')).toBe(':2\r\n')
     expect(asked).toEqual([[41, 3, { timeoutMs: 500, signal: runner.client.closed }]])
@@ -36,7 +36,7 @@ describe('WAIT', () => {
     expect(blocked()).toBe('0')
   })
 
-  it('WAIT returns the current count on timeout', async () => {
+  it('when the Redis WAIT command times out, it returns the number of replicas that have the write so far', async () => {
     answer(2)
     expect(await runner.ask('WAIT', '9', '500')).toBe(':1\r\n')
     // This node's own disk may be the slow one, so the count may be too low, but never too high.
@@ -44,13 +44,13 @@ describe('WAIT', () => {
     expect(await runner.ask('WAIT', '9', '500')).toBe(':0\r\n')
   })
 
-  it('WAIT on a learner counts all voters that have the write, since the learner itself is not one of them', async () => {
+  it('the Redis WAIT command on a learner returns the full number of voters that have the write, without subtracting one for itself', async () => {
     answer(3, { ...STATUS, suffrage: 'learner' })
     expect(await runner.ask('WAIT', '3', '500')).toBe(':3\r\n')
     expect(asked[0]?.[1]).toBe(3)
   })
 
-  it('WAIT on a connection that has not written yet counts the other voters that have the first log entry', async () => {
+  it('the Redis WAIT command on a connection that has made no write returns how many other voters have the first log entry', async () => {
     expect(await runner.ask('WAIT', '0', '500')).toBe(':2\r\n')
     expect(asked[0]?.slice(0, 2)).toEqual([1, 1])
   })
@@ -89,8 +89,11 @@ describe('WAIT', () => {
     [new RaftError('RAFT_OVERLOADED', 'x'), 'BUSY too many clients wait for replicas'],
     [new RaftError('RAFT_STOPPED', 'x'), 'CLUSTERDOWN this node is shutting down'],
     [new Error('secret'), 'ERR internal error; see the log of this node'],
-  ])('WAIT maps %s to a RESP error', async (error, line) => {
-    answer(error)
-    expect(await runner.ask('WAIT', '1', '10')).toBe(`-${line}\r\n`)
-  })
+  ])(
+    'the Redis WAIT command returns the matching RESP error reply when waiting for replication fails with %s',
+    async (error, line) => {
+      answer(error)
+      expect(await runner.ask('WAIT', '1', '10')).toBe(`-${line}\r\n`)
+    },
+  )
 })

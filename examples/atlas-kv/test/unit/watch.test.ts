@@ -92,7 +92,7 @@ describe('GET /watch', () => {
     ])
   })
 
-  it('GET /watch starts at the time of the request, at ?from=, or after Last-Event-ID', async () => {
+  it('GET /watch streams only new changes by default, starts at the log index in ?from=, and resumes after a Last-Event-ID header', async () => {
     for (const key of ['a', 'b', 'c']) await node.propose(set(key))
     const now = await watch()
     await node.propose(set('d'))
@@ -101,7 +101,7 @@ describe('GET /watch', () => {
     expect((await (await watch('/watch?from=1', { 'Last-Event-ID': '2' })).next())?.id).toBe('3')
   })
 
-  it('GET /watch?prefix= sends only matching keys, and still advances the event id past other changes', async () => {
+  it("GET /watch?prefix= streams changes to matching keys only, but still advances the stream's last event id when other keys change", async () => {
     const events = await watch('/watch?prefix=user%3A')
     await node.propose(set('other'))
     await node.propose(set('user:1'))
@@ -114,7 +114,7 @@ describe('GET /watch', () => {
     expect((await next)?.id).toBe('4')
   })
 
-  it('GET /watch sends an entry with thousands of keys as one complete event', async () => {
+  it('GET /watch sends a single write of thousands of keys as one event that lists every matching key', async () => {
     const keys = Array.from({ length: 5_000 }, (_, i) => `key:${i}`)
     const events = await watch('/watch?prefix=key:')
     await node.propose({ type: 'setMany', pairs: [...keys, 'other'].map((key) => [key, Buffer.from('1')] as const) })
@@ -145,13 +145,13 @@ describe('GET /watch', () => {
     expect((await ask(`/watch?${query}`)).status).toBe(400)
   })
 
-  it('a watch stream ends when the server closes, so that the client can resume elsewhere', async () => {
+  it('a GET /watch event stream ends when the server shuts down, so that the client can resume on another node', async () => {
     const events = await watch()
     closing.abort()
     expect(await events.next()).toBe(null)
   })
 
-  it('GET /watch requires the read right, and ends when its password is revoked', async () => {
+  it("GET /watch requires read permission, and an open stream ends when its user's password is changed", async () => {
     const directory = tempDirectory('atlas-watch-')
     const usersFile = join(directory, 'users')
     writeFileSync(usersFile, 'root admin of root\nann read of ann\n', { mode: 0o600 })
@@ -221,7 +221,7 @@ describe('watch events', () => {
     )
   }
 
-  it('replaying the watch events reproduces the data, from the start or after a snapshot', async () => {
+  it('applying the change events for GET /watch in order reproduces the key-value data, also on a node restored from a snapshot', async () => {
     await fc.assert(
       fc.asyncProperty(arbLongLog, fc.nat(), async (log, place) => {
         const cut = place % (log.length + 1)
@@ -246,7 +246,7 @@ describe('watch events', () => {
 })
 
 describe('ChangeHistory', () => {
-  it('ChangeHistory omits the writes of a script that was rolled back', () => {
+  it('the change history behind GET /watch omits the writes of a Lua script that was rolled back', () => {
     const [state, history] = [new KvState(), new ChangeHistory()]
     state.follow(history)
     const write = (key: string, isKept: boolean): void =>
@@ -273,7 +273,7 @@ describe('ChangeHistory', () => {
     expect([historyBytes(4096 * MIB), historyBytes(128 * MIB)]).toEqual([64 * MIB, 8 * MIB])
   })
 
-  it('ChangeHistory evicts old entries at its size limit, and drops an entry that exceeds the limit alone', () => {
+  it('the change history behind GET /watch evicts its oldest entries at its size limit, and drops any single entry larger than the limit', () => {
     const history = new ChangeHistory(10_000)
     for (let index = 1; index <= 20_000; index++) {
       history.changed(change)

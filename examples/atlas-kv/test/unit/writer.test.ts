@@ -119,14 +119,14 @@ describe('Writer', () => {
   it.each([
     ['unknown', new RaftError('RAFT_LEADERSHIP_LOST', 'x', { outcome: 'unknown' })],
     ['final', new RaftError('RAFT_TOO_LARGE', 'x')],
-  ])('on the leader, Writer does not retry a failed write whose outcome is %s', async (_, error) => {
+  ])('on the leader, a client write that fails is not retried if the failure is classed as %s', async (_, error) => {
     node.isLeader = true
     node.proposeErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
     expect(node.log).toEqual(['increment'])
   })
 
-  it('writes forwarded in the same event loop turn share a session, but a timeout of one does not fail the others', async () => {
+  it('when a follower forwards several writes to the leader in one client session, a timeout of one write does not fail the other writes', async () => {
     await writer.write([INCR])
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(null, null, error)
@@ -147,14 +147,14 @@ describe('Writer', () => {
     ['commands', Array.from({ length: TURN_COMMANDS }, () => INCR)],
     ['bytes', [set('k', 'v'.repeat(TURN_BYTES))]],
   ])(
-    'Writer forwards further writes through another session once the current one has a full batch of %s',
+    "a follower forwards further writes to the leader in another client session once a session's batch reaches its limit on %s",
     async (_, commands) => {
       await Promise.all([[INCR], [INCR], commands, [INCR]].map((each) => writer.write(each)))
       expect(node.calls.map((line) => line.split(':')[0])).toEqual(['1', '1', '2', '3'])
     },
   )
 
-  it('concurrent forwarded writes that return a value use separate sessions, and share them beyond MAX_FORWARD_SESSIONS', async () => {
+  it('a follower forwards concurrent GETSET writes in separate client sessions, and shares sessions only once MAX_FORWARD_SESSIONS are open', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => (open = resolve))
     const writes = Array.from({ length: MAX_FORWARD_SESSIONS + 1 }, () => writer.write([GETSET]))
@@ -165,7 +165,7 @@ describe('Writer', () => {
     expect(node.log.filter((line) => line === `${MAX_FORWARD_SESSIONS}: set`)).toHaveLength(1)
   })
 
-  it('after a forwarded write times out with an unknown outcome, its session (opened with forgetAbandonedCalls) is reused', async () => {
+  it('a follower keeps using the same client session after a write that it forwarded to the leader times out with an unknown outcome', async () => {
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
@@ -174,7 +174,7 @@ describe('Writer', () => {
     expect(node.forgetsAbandonedCalls).toBe(true)
   })
 
-  it('Writer closes the session after a GETSET with an unknown outcome, because the session may have cached a large result', async () => {
+  it('a follower closes its client session after a forwarded GETSET has an unknown outcome, as the session may have cached a large result', async () => {
     node.sessionErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'unknown' })
     await writer.write([INCR])
@@ -188,7 +188,7 @@ describe('Writer', () => {
     expect(node.log).toEqual(['open 1', '1: set', '1: increment'])
   })
 
-  it('a write rejected because its session expired is retried in a new session, and equally old idle sessions are discarded', async () => {
+  it('a forwarded write that is rejected because its client session expired is retried in a new session, not in an equally old idle session', async () => {
     // The first write starts immediately, and the others together in one turn.
     await Promise.all([INCR, GETSET, GETSET].map((command) => writer.write([command])))
     node.log.splice(0)
@@ -203,7 +203,7 @@ describe('Writer', () => {
     expect(node.log).toEqual(['open 1', '1: increment', 'close 1'])
   })
 
-  it('if opening a client session times out, the write is reported as not applied, and the next write opens a new session', async () => {
+  it('if a follower times out opening a client session to forward a write, the write is reported as not applied, and the next write opens a new session', async () => {
     node.openErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([INCR])).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
     await writer.write([INCR])
@@ -222,7 +222,7 @@ describe('Writer', () => {
     [0, false],
     [1, true],
   ])(
-    'Writer closes a session only if its cached result exceeds MAX_KEPT_BYTES (%i bytes over, closed: %s)',
+    "a follower closes a client session used for forwarding only if a write's result exceeds MAX_KEPT_BYTES (%i bytes over, closed: %s)",
     async (beyond, isClosed) => {
       node.result = new Uint8Array(MAX_KEPT_BYTES + beyond)
       await writer.write([GETSET])
@@ -231,7 +231,7 @@ describe('Writer', () => {
     },
   )
 
-  it('on a follower, a write that returns a value ends its batch; a batch with such a write in the middle uses no session', async () => {
+  it('a follower forwards a batch of commands in a client session if GETSET comes last, but without a session if other commands follow GETSET', async () => {
     expect(writer.endsAppend(GETSET)).toBe(true)
     expect(writer.endsAppend(set('k', 'v'))).toBe(false)
     await writer.write([INCR, GETSET])

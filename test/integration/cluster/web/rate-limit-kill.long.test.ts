@@ -6,7 +6,7 @@ import { IDS, Processes } from './processes.js'
 const [LIMIT, REQUESTS, AT_ONCE] = [100, 1_000, 8]
 
 it.each(['the leader', 'a follower'])(
-  'a rate limit of 100 admits at most 100 of 1,000 requests when %s is killed',
+  'a cluster-wide rate limit of 100 admits at most 100 of 1,000 requests, even if %s is killed partway through',
   async (whom) => {
     const processes = new Processes(new URL('limited-server.mjs', import.meta.url))
     await processes.ready(...IDS)

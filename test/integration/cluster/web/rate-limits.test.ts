@@ -89,24 +89,27 @@ describe.each([
   it.each([
     ['a number', 5],
     ['a function', () => 5],
-  ])('the remaining count decreases across all processes when the limit is %s', async (_, limit) => {
-    const { visitor } = await siteWith(limit)
-    const seen: string[] = []
-    for (let count = 0; count < 7; count++) {
-      const { status, headers } = await visitor.open('/')
-      seen.push(`${status} ${headers.get('x-ratelimit-remaining')}`)
-    }
-    expect(seen).toEqual(['200 4', '200 3', '200 2', '200 1', '200 0', '429 0', '429 0'])
-  })
+  ])(
+    'the x-ratelimit-remaining header counts down across all processes when the rate limit is given as %s',
+    async (_, limit) => {
+      const { visitor } = await siteWith(limit)
+      const seen: string[] = []
+      for (let count = 0; count < 7; count++) {
+        const { status, headers } = await visitor.open('/')
+        seen.push(`${status} ${headers.get('x-ratelimit-remaining')}`)
+      }
+      expect(seen).toEqual(['200 4', '200 3', '200 2', '200 1', '200 0', '429 0', '429 0'])
+    },
+  )
 
-  it('exactly 100 of 300 concurrent requests pass a limit of 100, and a later one gets Retry-After', async () => {
+  it('a cluster-wide rate limit of 100 admits exactly 100 of 300 concurrent requests, and a later request gets a Retry-After header', async () => {
     const { visitor } = await siteWith(100)
     const pages = (await Promise.all(times(10, 0).map(() => visitor.statuses(...times(30, '/'))))).flat()
     expect([200, 429].map((status) => pages.filter((each) => each === status).length)).toEqual([100, 200])
     expect(Math.ceil(Number((await visitor.open('/')).headers.get('retry-after')) / 600)).toBe(6)
   })
 
-  it('each key is counted separately, whatever its length', async () => {
+  it('the rate limiter counts requests separately for each client key, including empty and very long keys', async () => {
     const { visitor } = await siteWith(1)
     const keys = ['', 'ada', '__proto__', `${'x'.repeat(5_000)}1`, `${'x'.repeat(5_000)}2`]
     const statuses: number[] = []
@@ -114,19 +117,19 @@ describe.each([
     expect(statuses).toEqual([...times(5, 200), ...times(5, 429)])
   })
 
-  it('a limit of 0 rejects every request', async () => {
+  it('a rate limit of 0 rejects every request with HTTP 429', async () => {
     expect(await (await siteWith(0)).visitor.statuses('/', '/')).toEqual([429, 429])
   })
 })
 
 describe('express-rate-limit', () => {
-  it("the store passes express-rate-limit's validation, even with two limiters on one request", async () => {
+  it("rateLimitStore triggers none of express-rate-limit's validation warnings, even when a request passes through two limiters", async () => {
     const { visitor, complaints } = await expressSite({ limit: 5, standardHeaders: 'draft-8' })
     expect(await visitor.statuses('/twice', '/twice')).toEqual([200, 200])
     expect(complaints).toEqual([])
   })
 
-  it('getKey and resetKey work from any process', async () => {
+  it("express-rate-limit's getKey and resetKey read and reset a client's cluster-wide request count from any process", async () => {
     const { visitor, limiters, settledStatuses } = await expressSite({ limit: 4, keyGenerator: () => 'ada' })
     expect(await limiters[0]!.getKey('ada')).toBeUndefined()
     await visitor.statuses('/', '/')
@@ -138,7 +141,7 @@ describe('express-rate-limit', () => {
     expect(await settledStatuses(...times(5, '/'))).toEqual([200, 200, 200, 200, 429])
   })
 
-  it('with skipSuccessfulRequests, only failed requests are counted', async () => {
+  it("with express-rate-limit's skipSuccessfulRequests, only failed requests count toward the rate limit", async () => {
     const { settledStatuses } = await expressSite({ limit: 2, skipSuccessfulRequests: true })
     expect(await settledStatuses(...times(7, '/'), ...times(3, '/wrong'), '/')).toEqual([
       ...times(7, 200),
@@ -149,7 +152,7 @@ describe('express-rate-limit', () => {
     ])
   })
 
-  it('with skipFailedRequests, rate-limited requests do not free up quota', async () => {
+  it("with express-rate-limit's skipFailedRequests, a request rejected with 429 does not give the client any quota back", async () => {
     const { settledStatuses } = await expressSite({ limit: 2, skipFailedRequests: true })
     expect(await settledStatuses(...times(4, '/wrong'), ...times(9, '/'))).toEqual([
       ...times(4, 401),
@@ -161,13 +164,13 @@ describe('express-rate-limit', () => {
 })
 
 describe('@fastify/rate-limit', () => {
-  it('a route with its own limit is counted separately, and routes with one groupId are counted together', async () => {
+  it('with @fastify/rate-limit, a route with its own limit has a separate request count, and routes with the same groupId share a count', async () => {
     const { visitor } = await fastifySite({ max: 1 })
     expect(await visitor.statuses('/own', '/own', '/own', '/other', '/', '/')).toEqual([200, 200, 429, 200, 200, 429])
     expect(await visitor.statuses('/send', '/resend', '/send')).toEqual([200, 200, 429])
   })
 
-  it('createRateLimit can read without counting, and refunds never take the count below zero', async () => {
+  it("with @fastify/rate-limit's createRateLimit, checking the remaining quota does not use any, and refunds never raise it above the limit", async () => {
     const { visitor } = await fastifySite({})
     const steps = ['read', 'count', 'count', 'read', 'read', 'refund', 'read', 'refund', 'refund', 'read']
     const remaining: string[] = []
@@ -179,7 +182,7 @@ describe('@fastify/rate-limit', () => {
     expect(await visitor.read('/manual/count', '/second/count')).toEqual(['2', '3'])
   })
 
-  it('a client that keeps exceeding the limit is banned on all processes', async () => {
+  it("with @fastify/rate-limit's ban option, a client that keeps exceeding the rate limit gets 403 from every process", async () => {
     const { visitor } = await fastifySite({ max: 1, ban: 2 })
     expect(await visitor.statuses(...times(3, '/'))).toEqual([200, 429, 429])
     await Promise.all(members.map((cluster) => cluster.sync()))

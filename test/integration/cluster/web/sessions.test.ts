@@ -131,7 +131,7 @@ describe.each([
 ])('%s', (_, siteWith) => {
   const forAnHour = { cookie: { maxAge: HOUR } }
 
-  it('each process sees the session that the previous request saved on another process', async () => {
+  it("each process sees the web session data that the visitor's previous request saved on another process", async () => {
     const { visitor } = await siteWith()
     const items = Array.from({ length: 30 }, (_, at) => `item${at}`)
     await visitor.read(...items.map((item) => `/add/${item}`))
@@ -144,15 +144,18 @@ describe.each([
     expect(await versionsIn(map)).toEqual([])
   })
 
-  it.each(['/logout', '/regenerate'])('the old cookie is invalid on every process after %s', async (path) => {
-    const { visitor } = await siteWith()
-    await visitor.read('/add/bolt')
-    const { cookie } = visitor
-    await visitor.read(path)
-    for (const _ of members) expect((await visitor.open('/basket', { cookie })).text).toBe('')
-    expect(await visitor.read('/add/nut', '/basket')).toEqual(['added', 'nut'])
-    expect(visitor.cookie).not.toBe(cookie)
-  })
+  it.each(['/logout', '/regenerate'])(
+    "after a request to %s, the visitor's old session cookie is no longer valid on any process",
+    async (path) => {
+      const { visitor } = await siteWith()
+      await visitor.read('/add/bolt')
+      const { cookie } = visitor
+      await visitor.read(path)
+      for (const _ of members) expect((await visitor.open('/basket', { cookie })).text).toBe('')
+      expect(await visitor.read('/add/nut', '/basket')).toEqual(['added', 'nut'])
+      expect(visitor.cookie).not.toBe(cookie)
+    },
+  )
 
   it('session.reload returns what another process saved during the request', async () => {
     const { visitor, slow } = await siteWith()
@@ -164,7 +167,7 @@ describe.each([
     expect((await reloaded).text).toBe('bolt,nut')
   })
 
-  it('an unchanged session is rewritten only after a tenth of its maxAge has passed', async () => {
+  it('the session store renews an unmodified web session only after a tenth of its maxAge has passed, not on every request', async () => {
     const { visitor, map } = await siteWith(forAnHour)
     later(0)
     await visitor.read('/add/bolt')
@@ -180,7 +183,7 @@ describe.each([
   it.each([
     ['maxAge', forAnHour, HOUR],
     ['a day if the cookie has no expiry', {}, 24 * HOUR],
-  ])('an active session stays alive, and an idle one expires after %s', async (_, options, ms) => {
+  ])('a web session stays alive while it is in use, and an idle session expires after %s', async (_, options, ms) => {
     const { visitor } = await siteWith(options)
     await visitor.read('/add/bolt')
     for (const _ of members) {
@@ -191,7 +194,7 @@ describe.each([
     expect(await visitor.read('/basket')).toEqual([''])
   })
 
-  it('setting maxAge for the first time is saved immediately, even if it barely changes the expiry', async () => {
+  it('the session store saves a web session as soon as its cookie is first given a maxAge, even if the expiry time barely changes', async () => {
     const { visitor, map } = await siteWith()
     await visitor.read('/add/bolt')
     const [first] = await versionsIn(map)
@@ -199,7 +202,7 @@ describe.each([
     expect(await versionsIn(map)).toEqual([Number(first) + 1])
   })
 
-  it('a shorter maxAge takes effect immediately', async () => {
+  it("shortening a session cookie's maxAge makes the stored web session expire at the new, earlier time", async () => {
     const { visitor } = await siteWith(forAnHour)
     await visitor.read('/add/bolt', '/max-age/60000')
     later(60_000)
@@ -239,7 +242,7 @@ describe('a slow express-session request that does not modify the session', () =
   it.each([
     ['does not shorten', 0.8],
     ['does not expire', 1.2],
-  ])('a slow streaming response %s a session that was renewed in the meantime', async (_, hours) => {
+  ])('a slow streaming response %s a web session that other requests renewed in the meantime', async (_, hours) => {
     const { visitor, slow } = await expressSite({ cookie: { maxAge: HOUR }, rolling: true })
     await visitor.read('/add/bolt')
     const stream = visitor.open('/stream')
@@ -272,7 +275,7 @@ describe('sessionStore', () => {
     })
   }
 
-  it('ids, length, all and clear cover the sessions of all processes and skip expired ones', async () => {
+  it("the session store's ids(), length(), all() and clear() include sessions saved by any process, and expired sessions are not listed", async () => {
     const [a, b, c] = storesOf()
     await a!.set('one', { user: 'ada', cookie: {} })
     await b!.set('two', { since: new Date(0), cookie: { path: '/' } })
@@ -287,7 +290,7 @@ describe('sessionStore', () => {
     expect([await b!.length(), await c!.get('one')]).toEqual([0, null])
   })
 
-  it('saving a session with a past expiry destroys it', async () => {
+  it('the session store deletes a web session that is saved with an expiry date in the past', async () => {
     const [a, b] = storesOf()
     await a!.set('one', { cookie: {} })
     await b!.set('one', { cookie: { expires: new Date(Date.now() - 1) } })
@@ -304,7 +307,7 @@ describe('sessionStore', () => {
     expect(await a!.ids()).toEqual(['two', 'three'])
   })
 
-  it('set passes an error to its callback for an unstorable session, and get returns null for unusual ids', async () => {
+  it("the session store's set() reports an error for a session that is unserializable or too large, and get() returns null for empty or oversized ids", async () => {
     const [a] = storesOf()
     await expect(a!.set('one', { big: 1n })).rejects.toThrow(/BigInt/)
     await expect(a!.set('one', { text: 'x'.repeat(1_000_000) })).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })

@@ -122,14 +122,14 @@ class Sale {
 
 const RIGHT = { sold: 20, left: 0, mails: 20, mailedTwice: 0, loginsLost: 0, failedElsewhere: 0 }
 
-it('the shop sells exactly 20 bolts to 30 buyers when the leader is killed', async () => {
+it('the example shop sells exactly its stock of 20 items to 30 competing buyers, even if the leader is killed during the sale', async () => {
   const sale = await Sale.open()
   const leader = await sale.processes.leader()
   await sale.rush(USERS, () => sale.processes.end('kill', leader))
   expect(await sale.figures('the leader killed')).toMatchObject(RIGHT)
 })
 
-it('the shop sells exactly 20 bolts to 30 buyers during a rolling deployment, and runs no job twice', async () => {
+it('the example shop sells exactly its stock of 20 items to 30 competing buyers during a rolling restart, and runs no job twice', async () => {
   const sale = await Sale.open()
   // Bolts are left until the last process is restarted.
   const waves = [USERS.slice(0, 7), USERS.slice(7, 14), USERS.slice(14)]
@@ -142,7 +142,7 @@ it('the shop sells exactly 20 bolts to 30 buyers during a rolling deployment, an
   expect(await sale.figures('a rolling deployment')).toMatchObject({ ...RIGHT, repeatedKeys: 0 })
 }, 180_000)
 
-it('the shop streams a sale to browsers on all processes, closes cluster-wide, and shuts down with a stream open', async () => {
+it('the example shop streams stock updates to browsers on all processes, and an admin request to stop sales takes effect on every process', async () => {
   const sale = await Sale.open()
   const { urls } = sale.processes
   const streams = await Promise.all(IDS.map(async (id) => (await fetch(`${urls.get(id)}/news`)).body!.getReader()))

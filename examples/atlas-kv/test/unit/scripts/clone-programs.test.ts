@@ -32,21 +32,24 @@ function look(): unknown {
 }
 
 describe('bundled Atlas KV programs in a clone', () => {
-  it('the bundled Atlas KV programs are used when they are newer than the last compilation and the last npm install', () => {
+  it('a source checkout runs the bundled Atlas KV executables if the bundle is newer than the last compilation and the last npm install', () => {
     for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
     plant(MARK, 1_001)
     expect(look()).toEqual({ areJoined: true, canBeJoined: false })
   })
 
-  it.each([...BUILDS, INSTALL])('the bundled Atlas KV programs must be rebuilt after %s changes', (changed) => {
-    for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
-    plant(MARK, 1_001)
-    plant(changed, 1_002)
-    expect(look()).toEqual({ areJoined: false, canBeJoined: true })
-  })
+  it.each([...BUILDS, INSTALL])(
+    'in a source checkout, the bundled Atlas KV executables count as outdated after %s changes',
+    (changed) => {
+      for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
+      plant(MARK, 1_001)
+      plant(changed, 1_002)
+      expect(look()).toEqual({ areJoined: false, canBeJoined: true })
+    },
+  )
 
   it.each(BUILDS)(
-    'the bundled Atlas KV programs are neither used nor rebuilt when the compiler output %s is missing',
+    'in a source checkout, the bundled Atlas KV executables are neither used nor rebuilt if the compiler output %s is missing',
     (missing) => {
       for (const file of BUILDS) if (file !== missing) plant(file, 1_000)
       plant(MARK, 1_001)

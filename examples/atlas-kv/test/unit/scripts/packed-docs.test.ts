@@ -9,7 +9,7 @@ import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 const root = fileURLToPath(new URL('../../../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 
-it('packDocs includes every page reachable from the README, with no broken links', () => {
+it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', () => {
   const stage = tempDirectory('packed-docs-')
   for (const name of ['README.md', 'deploy', 'configs'])
     cpSync(join(source, name), join(stage, name), { recursive: true })
