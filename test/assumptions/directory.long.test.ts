@@ -88,7 +88,7 @@ describe('failed-lock', () => {
     expect(await writeInBoth(20)).toBe(`shared${',first'.repeat(20)}`)
   })
 
-  it('a node fails to start with RAFT_CORRUPTION if two processes have written to its log directory at the same time', async () => {
+  it('a node fails to start with RAFT_CORRUPTION if its log contains a mix of writes from two processes that shared the directory', async () => {
     expect(await writeInBoth(1)).toBe('RAFT_CORRUPTION')
   })
 
