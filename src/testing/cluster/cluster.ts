@@ -258,7 +258,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       .map(({ id }) => id)
   }
 
-  /** Calls `act` once, right after the next node reaches `moment`. */
+  /** Calls `act` once, right after any node next reaches the point named by `moment`. */
   onNext(moment: Trigger, act: (id: NodeId) => void): void {
     this.#triggers.set(moment, act)
   }

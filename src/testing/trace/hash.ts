@@ -27,7 +27,7 @@ export class RunningHash {
   }
 
   /**
-   * Hashes any plain value of the core, including maps, sets and bytes, in field order. `undefined` fields are skipped.
+   * Hashes plain data from the core, including maps, sets and bytes, in field order. `undefined` fields are skipped.
    */
   value(value: unknown): void {
     if (typeof value === 'number') return this.number(value)

@@ -6,7 +6,7 @@ import type { Store } from './store.js'
 interface MoveOptions {
   /** Whether the job goes ahead of all others with the same priority. */
   readonly isFirst?: boolean
-  /** The previous stage, as reported in the event. */
+  /** The job's previous state, as reported in the event. */
   readonly from?: string
 }
 
