@@ -54,7 +54,7 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Checks that another call fits. Call it before assigning the call's sequence.
+   * Checks that the session's limits allow another call. Call it before assigning the call's sequence number.
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED
    */
   checkCapacity(sizeBytes: number): void {

@@ -156,7 +156,7 @@ export class FileSink implements SnapshotSink {
     await rm(this.#path, { force: true }).catch(() => undefined)
   }
 
-  /** Frees the store's sink slot, only once, because another sink may hold it later. */
+  /** Lets the store open another sink. Runs only once, or it could release the store from a later sink. */
   #release(): void {
     if (this.#released) return
     this.#released = true

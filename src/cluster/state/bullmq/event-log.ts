@@ -38,7 +38,7 @@ export class EventLog {
     else while (own !== undefined && own.size > keep) own.shift()
   }
 
-  /** Returns up to `count` events of the queue with a number greater than `number`. */
+  /** Returns up to `count` of the queue's events that follow the sequence number `number`. */
   after(queue: string, number: number, count: number): readonly BullEvent[] {
     return this.#byQueue.get(queue)?.after(number, count) ?? []
   }
