@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { afterAll, expect, it } from 'vitest'
+import { afterEach, expect, it } from 'vitest'
 import { cleanUp } from '../atlas-process.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { hasMachines, Machine, Network, stopMachines } from './machine.js'
@@ -15,7 +15,7 @@ const hasRedisCli = await execute('redis-cli', ['--version']).then(
   () => false,
 )
 
-afterAll(async () => {
+afterEach(async () => {
   await stopMachines()
   await cleanUp()
 })

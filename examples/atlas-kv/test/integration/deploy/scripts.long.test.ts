@@ -1,7 +1,7 @@
 // Tests the scripts that start, stop and show the status of three background nodes, and the Makefile.
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, expect, it } from 'vitest'
+import { afterEach, expect, it } from 'vitest'
 import { cleanUp } from '../atlas-process.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { deployFolder, hasMachines, Machine, Network, programFolder, stopMachines } from './machine.js'
@@ -22,8 +22,9 @@ function machineWithProject(): Machine {
   return new Machine({ network, name: 'here', folders: { '/project': project } })
 }
 
-afterAll(async () => {
+afterEach(async () => {
   await machine?.run(script('stop'))
+  machine = undefined
   await stopMachines()
   await cleanUp()
 })
