@@ -2,7 +2,7 @@
 // lockfile versions that the tests ran with. Prints it, or writes it to FILE. npm generates it in a temporary folder
 // without workspaces or dev dependencies.
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -29,10 +29,19 @@ function npm(...args) {
   })
 }
 
+/** npm keeps a nested workspace that the lockfile lists, and then reports its dependencies as missing. */
+function lockfileWithoutWorkspaces() {
+  const lockfile = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'))
+  const packages = Object.entries(lockfile.packages).filter(
+    ([path, { link }]) => !link && !path.startsWith('examples/'),
+  )
+  return { ...lockfile, packages: Object.fromEntries(packages) }
+}
+
 try {
   mkdirSync(folder)
   writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
-  cpSync(join(root, 'package-lock.json'), join(folder, 'package-lock.json'))
+  writeFileSync(join(folder, 'package-lock.json'), JSON.stringify(lockfileWithoutWorkspaces()))
   npm('install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error')
   const sbom = npm('sbom', '--sbom-format=cyclonedx', '--sbom-type=library')
   const names = new Set(JSON.parse(sbom).components.map(({ name }) => name))
