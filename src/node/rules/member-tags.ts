@@ -56,7 +56,10 @@ export function withoutTags(member: Member): Readonly<Record<string, string>> {
 
 export function hasTags(member: Member, tags: MemberTags): boolean {
   const held = tagsOf(member)
-  return held !== null && NAMES.every((name) => storedFormOf(held)[name] === storedFormOf(tags)[name])
+  if (held === null) return false
+  const current = storedFormOf(held)
+  const wanted = storedFormOf(tags)
+  return NAMES.every((name) => current[name] === wanted[name])
 }
 
 function storedFormOf(tags: MemberTags): Omit<MemberTags, 'leadership'> & { readonly leads: string | undefined } {
