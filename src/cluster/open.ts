@@ -7,10 +7,13 @@ import type { Logger } from '../interfaces/logger.js'
 import type { Transport } from '../interfaces/transport.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
+import { HEALING } from '../node/options/healing.js'
+import { AbandonedError } from '../node/peers/store-identity.js'
 import { systemClock } from '../node/platform/system-clock.js'
+import { ignore } from '../node/platform/promises.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
-import { Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
+import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withTags } from '../node/rules/member-tags.js'
@@ -26,6 +29,11 @@ import { StartupLogger } from './startup/startup-logger.js'
 
 /** Name of the cluster layer's state machine, which is combined with the application's states. */
 const PART = 'cluster'
+/**
+ * How long an initial member with an empty disk waits to be dialled before it creates a cluster, in ms. A cluster that
+ * lists it redials at least once a second.
+ */
+const BOOTSTRAP_DELAY_MS = 1_500
 /** A global flag that marks a worker thread that runs queue jobs. Set by queues/thread-program.ts. */
 const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
@@ -94,20 +102,23 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   try {
     await node.start()
   } catch (error) {
-    if (disk === null || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
-    const aside = await disk.setAside(error, membership)
-    if (wasRestored() && Object.keys(states).length > 0) throw restartRequiredError(error, aside)
+    if (disk === null) throw error
+    if (error instanceof AbandonedError) await disk.setAbandonedAside()
+    else if (isRaftError(error, 'RAFT_CORRUPTION')) {
+      const aside = await disk.setAside(error, membership)
+      if (wasRestored() && Object.keys(states).length > 0) throw restartRequiredError(error, aside)
+    } else throw error
     // The stores are opened before the transport starts, so the transport is still unused and can be reused.
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, startupLogger)
   }
   await disk?.afterStart(node, membership, logger)
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.
-  if (clock === systemClock) await replay(node)
+  if (clock === systemClock) await replay(node).then(() => awaitLoneBootstrap(node, membership))
   engine.begin()
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
-  if (resolved.entrance === 'alone') logJoinAddress(node, logger)
+  if (resolved.entrance === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
   const finish = typeof signals === 'function' ? signals : undefined
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
@@ -115,11 +126,13 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
 }
 
 /** Returns the node options for joining or bootstrapping the cluster. */
-export async function membershipOptionsOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
+export async function membershipOptionsOf(options: ResolvedClusterOptions): Promise<MembershipOptions> {
   const { id, entrance, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withTags(tags) } as const
-  const common = { id, ...storage, transport, joinAs }
+  // A transport without `answersAt` has no addresses, and runs in the same process as its peers.
+  const bootstrapDelayMs = options.hasFreePort || transport.answersAt === undefined ? 0 : BOOTSTRAP_DELAY_MS
+  const common = { id, ...storage, transport, joinAs, [HEALING]: { bootstrapDelayMs } }
   if (typeof entrance === 'object' && 'members' in entrance) {
     const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
       // Preset the default tags, so that initial members with default settings need no log entry to set them.
@@ -137,6 +150,13 @@ export async function membershipOptionsOf(options: ResolvedClusterOptions): Prom
   const address = node.addresses?.[id] ?? options.address ?? (await ownAddress(options))
   if (entrance === 'alone') return { ...common, bootstrap: [{ id, address, metadata: joinAs.metadata }] }
   return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
+}
+
+/** Waits out the bootstrap delay of a single initial member, so that it doesn't count against the first call's timeout. */
+async function awaitLoneBootstrap(node: RaftNode, { bootstrap, [HEALING]: healing }: MembershipOptions): Promise<void> {
+  const timeoutMs = healing?.bootstrapDelayMs ?? 0
+  if (bootstrap?.length !== 1 || timeoutMs === 0) return
+  await node.waitFor(({ configuration }) => configuration.members.length > 0, { timeoutMs }).catch(ignore)
 }
 
 /** Returns the address to advertise when none is configured: the listen address. */
@@ -161,13 +181,17 @@ function isTcp(transport: Transport): transport is TcpTransport {
  * Logs the address of a single-process cluster: other processes need it to join, and until they do, no failure is
  * tolerated.
  */
-function logJoinAddress(node: RaftNode, logger: Logger): void {
+async function logJoinAddress(node: RaftNode, logger: Logger, signal: AbortSignal): Promise<void> {
+  // With an empty disk, it isn't known yet whether this process creates a cluster or returns to one.
+  if (node.status().configuration.members.length === 0)
+    await node.ready({ timeoutMs: Number.POSITIVE_INFINITY, signal })
   const { configuration, address } = node.status()
-  if (configuration.members.length > 1) return
-  const text = `This process is the whole cluster, at ${address}. Others can join with join: '${address}', and an id of their own`
+  if (configuration.members.length > 1 || configuration.members[0]?.id !== node.id) return
   logger.warn(
     { node: node.id },
-    `${text}. If other instances of this program log this too, each runs every job: give each an id, and list all of them in members`,
+    `This process is the whole cluster, at ${address}. Others can join with join: '${address}', and an id of their own; then give this ` +
+      'process join with their addresses, so that it finds them if it loses its disk. If other instances of this program log this too, each ' +
+      'runs every job: give each an id, and list all of them in members',
   )
 }
 

@@ -18,9 +18,16 @@ export interface TransportLocal {
   readonly hello: Uint8Array<ArrayBuffer>
   /**
    * Validates a peer's hello and returns the peer's id. The transport is responsible for binding that id to a
-   * credential. If this throws (RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION), close the connection.
+   * credential. If this throws (RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION), close the connection. If the error
+   * has a string `hint`, at most 448 ASCII characters, first send that to the peer for its `refused`.
    */
   accept(hello: Uint8Array): NodeId
+  /**
+   * Delivers the hint with which an authenticated peer has refused this node's hello. Never throws. Without hints, a
+   * member that has lost its disk is added again only if it or the leader dials the other.
+   * @param address - the address that this side dialled, if it did
+   */
+  refused?(hint: string, address?: string): void
   /**
    * Delivers a message to the node, which takes ownership of it. Never throws. `from` must be the id that `accept`
    * returned, never one that the peer claims later.
@@ -80,7 +87,8 @@ export interface Transport {
   /**
    * Resolves to the id of the node at `address`, taken from its handshake; no messages are exchanged. Rejects with a
    * human-readable reason if there is no response or either side refuses the other; the text includes the refusal's
-   * code. A node needs this to join a cluster when it knows only an address. It must also work if the remote node has
+   * code. The error must be a RaftError RAFT_TIMEOUT if a node may be there all the same, as after a timeout or a
+   * temporary DNS failure, because an initial member takes other errors as proof that no cluster is. A node needs this to join a cluster when it knows only an address. It must also work if the remote node has
    * this node's id, because a node started from a cloned disk uses it to detect that the original is still running.
    */
   whoIsAt?(address: string): Promise<NodeId>

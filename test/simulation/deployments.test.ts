@@ -21,7 +21,8 @@ describe('the deployments profile', () => {
   it.each([
     ['diskless-gets-vote', 'voter-may-vote'],
     ['close-does-not-wait-for-spare', 'vote-handed-over'],
-    ['damaged-disks-found-anew', 'log-matching'],
+    ['damaged-disks-found-anew', 'one-cluster'],
+    ['silence-taken-for-absence', 'one-cluster'],
     ['copy-speaks-first', 'copy-stays-out'],
   ] as const)(
     'the simulation of deployments, in which processes join and leave, detects the injected bug %s',

@@ -1,6 +1,7 @@
 // Quarantines a folder with a corrupt log or snapshot; the process then rejoins as if it had lost its disk (H88).
 // Nothing is ever deleted. A process with a quarantined folder never bootstraps a cluster, because if every member's
-// folder were corrupt, the new cluster would be empty.
+// folder were corrupt, the new cluster would be empty. The folder of an abandoned second cluster is set aside in the
+// same way (H49).
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
@@ -11,26 +12,36 @@ import { fileFailure } from '../../stores/files/directory.js'
 import { type Folders, systemFolders } from './folders.js'
 
 const MARK = '.damaged-'
+const ABANDONED_MARK = '.abandoned-'
 
 /** The node options that determine how the node joins or bootstraps its cluster. */
-type MembershipOptions = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
+export type MembershipOptions = Partial<RaftNodeOptions> & { readonly [HEALING]?: Partial<Healing> }
+
+/** A path for each kind of folder that was set aside; null if there is none. */
+interface SetAside {
+  readonly aside: string | null
+  readonly abandoned: string | null
+}
 
 /** The data folder of one process, and its quarantined predecessor, if any. */
 export class Quarantine {
   readonly folder: string
   /** The quarantined folder that existed when this start began, or null. */
   readonly #aside: string | null
+  /** Likewise, the folder of an abandoned cluster. */
+  readonly #abandoned: string | null
   readonly #folders: Folders
 
-  private constructor(folder: string, aside: string | null, folders: Folders) {
+  private constructor(folder: string, { aside, abandoned }: SetAside, folders: Folders) {
     this.folder = folder
     this.#folders = folders
     this.#aside = aside
+    this.#abandoned = abandoned
   }
 
   /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
   static async of(folder: string, folders: Folders = systemFolders): Promise<Quarantine> {
-    return new Quarantine(folder, await findQuarantined(folder, folders), folders)
+    return new Quarantine(folder, await findSetAside(folder, folders), folders)
   }
 
   /**
@@ -39,20 +50,24 @@ export class Quarantine {
    * @throws RaftError RAFT_STORAGE
    */
   async hasChanged(): Promise<boolean> {
-    return (await findQuarantined(this.folder, this.#folders)) !== this.#aside
+    const { aside, abandoned } = await findSetAside(this.folder, this.#folders)
+    return aside !== this.#aside || abandoned !== this.#abandoned
   }
 
   /**
-   * Returns the node's membership options. If a corrupt data folder has been quarantined, the `bootstrap` member list
+   * Returns the node's membership options. If a data folder has been set aside, the `bootstrap` member list
    * is removed, so that the node can't start a new cluster; the members' addresses are kept.
    */
   adjustMembership(membership: MembershipOptions): MembershipOptions {
     const healing = {
       ...membership,
-      [HEALING]: { checksLog: membership.join !== undefined, hasLostData: this.#aside !== null },
+      [HEALING]: {
+        ...membership[HEALING],
+        ...{ checksLog: membership.join !== undefined, hasLostData: this.#aside !== null, setsAside: true },
+      },
     }
     const { bootstrap, ...rest } = healing
-    if (this.#aside === null || bootstrap === undefined) return healing
+    if ((this.#aside ?? this.#abandoned) === null || bootstrap === undefined) return healing
     const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
     return { ...rest, addresses: { ...listed, ...membership.addresses } }
   }
@@ -62,7 +77,15 @@ export class Quarantine {
    * @throws RaftError RAFT_CORRUPTION, after stopping the node, if there is no peer to join
    */
   async afterStart(node: AnyRaftNode, membership: MembershipOptions, logger: Logger): Promise<void> {
-    if (this.#aside === null || node.status().configuration.members.length > 0) return
+    if (node.status().configuration.members.length > 0) return
+    if (this.#abandoned !== null) {
+      logger.warn(
+        { node: node.id },
+        `The second cluster that this process had created is in '${this.#abandoned}'. It starts empty, creates no cluster, and joins the older ` +
+          'one: as soon as that dials it, or through join. To begin an empty cluster instead, move that folder elsewhere',
+      )
+    }
+    if (this.#aside === null) return
     const [folder, aside] = [`'${this.folder}'`, `'${this.#aside}'`]
     if (membership.join === undefined) {
       await node.stop()
@@ -93,8 +116,26 @@ export class Quarantine {
     }
   }
 
+  /**
+   * Durably renames the folder after a start has found that its cluster was abandoned.
+   * @throws RaftError RAFT_LOCKED if another process now holds the folder, RAFT_STORAGE
+   */
+  async setAbandonedAside(): Promise<void> {
+    const rename = async (): Promise<void> => {
+      const names = await this.#folders.namesIn(dirname(this.folder))
+      let number = 1
+      while (names.includes(basename(this.folder) + ABANDONED_MARK + number)) number += 1
+      await this.#folders.rename(this.folder, this.folder + ABANDONED_MARK + number)
+    }
+    try {
+      await this.#folders.holding(this.folder, rename)
+    } catch (error) {
+      throw fileFailure(`The folder '${this.folder}' of an abandoned cluster can't be set aside`, error)
+    }
+  }
+
   async #rename(damage: RaftError): Promise<string> {
-    const earlier = await findQuarantined(this.folder, this.#folders)
+    const { aside: earlier } = await findSetAside(this.folder, this.#folders)
     if (earlier !== null) throw damagedAgainError(damage, { folder: this.folder, aside: earlier })
     const aside = `${this.folder}${MARK}1`
     try {
@@ -132,11 +173,15 @@ export function restartRequiredError(damage: RaftError, aside: string): RaftErro
   })
 }
 
-async function findQuarantined(folder: string, folders: Folders): Promise<string | null> {
+async function findSetAside(folder: string, folders: Folders): Promise<SetAside> {
   const parent = dirname(folder)
   try {
-    const name = (await folders.namesIn(parent)).find((each) => each.startsWith(basename(folder) + MARK))
-    return name === undefined ? null : join(parent, name)
+    const names = await folders.namesIn(parent)
+    const find = (mark: string): string | null => {
+      const name = names.find((each) => each.startsWith(basename(folder) + mark))
+      return name === undefined ? null : join(parent, name)
+    }
+    return { aside: find(MARK), abandoned: find(ABANDONED_MARK) }
   } catch (error) {
     throw fileFailure(`The directory '${parent}' can't be read`, error)
   }

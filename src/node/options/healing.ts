@@ -1,4 +1,4 @@
-// Internal options that `openCluster` sets on a node whose directory it will quarantine if it is corrupt (H88). Not
+// Internal options that `openCluster` sets on a node that recovers from a lost or corrupt disk by itself (H49, H88). Not
 // part of the public API: a plain `RaftNode` doesn't repair itself.
 
 /** Key of `Healing` in the options of a RaftNode. */
@@ -12,8 +12,14 @@ export interface Healing {
   readonly checksLog: boolean
   /** Whether a directory was quarantined, which means that a cluster exists even if the store knows of none. */
   readonly hasLostData: boolean
+  /** Whether a directory that the node can't start from will be quarantined. */
+  readonly setsAside: boolean
+  /** How long a node with an empty store waits to be dialled by an existing cluster before it creates one, in ms. */
+  readonly bootstrapDelayMs: number
 }
 
+const NO_HEALING: Healing = { checksLog: false, hasLostData: false, setsAside: false, bootstrapDelayMs: 0 }
+
 export function healingOf(options: object): Healing {
-  return (options as { readonly [HEALING]?: Healing })[HEALING] ?? { checksLog: false, hasLostData: false }
+  return { ...NO_HEALING, ...(options as { readonly [HEALING]?: Partial<Healing> })[HEALING] }
 }

@@ -1,27 +1,33 @@
 // Bootstraps a cluster. Every listed node connects to the others until all are present with empty stores. Then one of
-// them, the bootstrapping node, creates the cluster, and the others wait to be added. Ends when this node has a
-// configuration, from any source.
+// them, the bootstrapping node, creates the cluster unless an earlier one may exist, and the others wait to be added.
+// Ends when this node has a configuration, from any source.
 import { findMember } from '../../core/configuration.js'
 import { votersOf } from '../../core/membership-change.js'
 import type { Message } from '../../core/messages.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
-import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { AddressBook } from './address-book.js'
+import type { EarlierCluster, Finding } from './earlier-cluster.js'
 import type { Identity } from './identity.js'
+import type { SplitBrainGuard } from './split-brain-guard.js'
 import { bootstrapNodeOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
-type AddressLookup = Pick<AddressBook, 'candidatesOf'>
+interface Context {
+  readonly identity: Identity
+  readonly addresses: Pick<AddressBook, 'candidatesOf'>
+  readonly earlier: EarlierCluster
+  readonly guard: Pick<SplitBrainGuard, 'onCreated'>
+}
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
 const CONNECT_PROBE: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 /** Interval between probes of the `join` addresses, in ms. */
-const PROBE_INTERVAL_MS = 2_000
+const PROBE_INTERVAL_MS = 1_000
 
 const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
@@ -29,12 +35,14 @@ const IN_PROGRESS_TEXT =
 export class Bootstrap {
   readonly #runtime: PeersRuntime
   readonly #identity: Identity
-  readonly #addresses: AddressLookup
+  readonly #context: Context
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
   #hasBootstrapped = false
-  /** Whether this node may create the cluster. False until the `join` addresses have had a first chance to respond. */
-  #mayBootstrap = false
+  /** The result of the last probe of the `join` addresses; null until the first has ended. */
+  #findings: readonly Finding[] | null = null
+  /** Until this time, an earlier cluster gets the chance to dial this node. */
+  #listensUntil = 0
   #nextProbeAt = Number.NEGATIVE_INFINITY
   #isClosed = true
   #wasHidden = false
@@ -42,18 +50,19 @@ export class Bootstrap {
   #isFirstStart: boolean
   #lastLogged: string | null = null
 
-  constructor(runtime: PeersRuntime, identity: Identity, addresses: AddressLookup) {
+  constructor(runtime: PeersRuntime, context: Context) {
     this.#runtime = runtime
-    this.#identity = identity
-    this.#addresses = addresses
+    this.#identity = context.identity
+    this.#context = context
     this.#isDone = wasBootstrapped(runtime.options.id, runtime.state)
     this.#isFirstStart = runtime.state.log.lastIndex === 0
   }
 
   begin(): void {
+    const { clock, healing } = this.#runtime.options
     this.#isClosed = false
-    this.#dialMembers()
-    this.#bootstrapOrWait()
+    this.#listensUntil = clock.now() + this.#runtime.rules.bootstrapDelayMs(healing.bootstrapDelayMs)
+    this.#poll()
   }
 
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
@@ -67,7 +76,7 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (this.isInProgress) return this.#explainInProgress()
     if (list === null) return null
-    const { peersInCluster: founded } = this.#identity
+    const { members: founded, redirect } = this.#context.earlier
     const bootstrapNode = bootstrapNodeOf({ members: list })
     if (founded.length > 0) {
       // If those peers belong to the very cluster that the bootstrapping node is creating with this node, the bootstrap
@@ -77,12 +86,37 @@ export class Bootstrap {
       const belong = founded.length === 1 ? 'belongs' : 'belong'
       return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
     }
+    if (redirect !== null)
+      return `Waiting to be added: the cluster exists already, at ${redirect}. ${rejoinAdvice(this.#runtime.options)}`
+    const doubt = this.#explainDoubt()
+    if (doubt !== null) return doubt
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(bootstrapNode)?.hasList === false) {
       return `Waiting for ${bootstrapNode} to create the cluster: it was started without the bootstrap list, start it again with that list`
     }
-    const waitedFor = missing.length > 0 ? missing.join(', ') : bootstrapNode
-    return `Waiting for ${waitedFor} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
+    if (missing.length > 0)
+      return `Waiting for ${missing.join(', ')} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
+    if (list.length === 1) return 'This node has an empty store, and creates a cluster unless it finds an existing one'
+    return `All ${list.length} initial members are present: ${bootstrapNode} is creating the cluster`
+  }
+
+  /** Explains why an earlier cluster can't be ruled out, although none of its members is known; null if it can. */
+  #explainDoubt(): string | null {
+    const { earlier } = this.#context
+    const [damaged] = earlier.peersWithLostData
+    if (damaged !== undefined) {
+      return (
+        `No new cluster is created, because '${damaged}' has set the data of an earlier one aside: start a majority of that cluster, or ` +
+        'recover it. To begin an empty one, move the folders that were set aside elsewhere, and start all processes again'
+      )
+    }
+    const finding = this.#findings?.find((each) => earlier.forbidsBootstrap(each))
+    if (finding === undefined) return null
+    const found = finding.type === 'node' ? `'${finding.id}' belongs to one` : finding.reason
+    return (
+      `No new cluster is created while one may exist at ${finding.address} (${found}). This node keeps trying that address. ` +
+      'If there is none, take the address out of join'
+    )
   }
 
   /**
@@ -162,68 +196,72 @@ export class Bootstrap {
     return this.#connected.has(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
   }
 
-  #dialMembers(): void {
+  #poll(): void {
     const { id: own, clock, settings, transport } = this.#runtime.options
     const list = this.#awaitedMembers
     if (list === null || this.#isClosed) return
     for (const member of list) {
       if (member.id !== own && !this.#connected.has(member.id))
-        transport.send(this.#addresses.candidatesOf(member), CONNECT_PROBE)
+        transport.send(this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
     }
-    if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses(list)
-    this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#dialMembers())
+    if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
+    const nextAt = clock.now() + settings.heartbeatIntervalMs
+    const isListening = clock.now() < this.#listensUntil
+    this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
+    this.#bootstrapOrWait()
   }
 
   /**
    * Probes the `join` addresses to find out whether the cluster already exists. If all of its initial members have been
-   * replaced, no node would dial this one. Either a handshake or a refusal from a `join` address reveals the cluster; a
-   * refusal means that this node has lost its disk but is still listed as a member.
+   * replaced, no node would dial this one.
    */
-  async #probeJoinAddresses(list: readonly Member[]): Promise<void> {
-    const { join, clock, transport } = this.#runtime.options
-    const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
-    let isRefused = false
-    const greet = async (name: string): Promise<void> => {
-      const addresses = (await transport.addressesOf?.(name)) ?? [name]
-      const answers = await Promise.allSettled(
-        addresses.filter(isUnlisted).map(async (address) => transport.whoIsAt?.(address)),
-      )
-      isRefused ||= answers.some((answer) => answer.status === 'rejected' && isRefusal(answer.reason))
-    }
-    const names = join.filter(isUnlisted)
+  async #probeJoinAddresses(): Promise<void> {
+    const { earlier } = this.#context
     this.#nextProbeAt = Number.POSITIVE_INFINITY
-    this.#mayBootstrap ||= names.length === 0
-    if (names.length === 0) return
-    await Promise.allSettled(names.map(greet))
-    this.#nextProbeAt = clock.now() + PROBE_INTERVAL_MS
-    this.#mayBootstrap = !isRefused
+    if (earlier.unlistedJoinNames.length === 0) {
+      this.#findings = []
+      return
+    }
+    this.#findings = await earlier.probeJoinAddresses()
+    this.#nextProbeAt = this.#runtime.clock.now() + PROBE_INTERVAL_MS
     if (!this.#isClosed) this.#bootstrapOrWait()
+  }
+
+  /** Whether everything that could reveal an earlier cluster has been tried, and nothing did. */
+  get #isFirstCluster(): boolean {
+    const { earlier } = this.#context
+    const hasListened = this.#runtime.clock.now() >= this.#listensUntil
+    return hasListened && this.#findings !== null && !earlier.isKnown && this.#explainDoubt() === null
   }
 
   #bootstrapOrWait(): void {
     const { id: own, logger } = this.#runtime.options
-    const identity = this.#identity
     const list = this.#awaitedMembers
     if (list === null || this.#hasBootstrapped) return
     const isInitialMember = bootstrapNodeOf({ members: list }) === own
-    // Don't create a cluster if any peer already belongs to one, even a peer outside the bootstrap list: a node added
-    // later may be the only survivor of this node's former cluster.
-    const isFree = this.#mayBootstrap && identity.peersInCluster.length === 0
-    if (isInitialMember && isFree && list.every(({ id }) => this.#isPresent(id))) {
-      this.#hasBootstrapped = true
-      const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
-      this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
+    if (isInitialMember && list.every(({ id }) => this.#isPresent(id)) && this.#isFirstCluster) {
+      this.#bootstrap(list)
       return
     }
     const text = this.explanation
     if (text !== null && text !== this.#lastLogged) logger.info({ node: own }, text)
     this.#lastLogged = text
   }
-}
 
-/** Whether `whoIsAt` failed because the remote node refused this one. Unknown peers are only given the error code. */
-export function isRefusal(error: unknown): boolean {
-  return textOf(error).includes('RAFT_IDENTITY')
+  #bootstrap(list: readonly Member[]): void {
+    const { id: node, logger } = this.#runtime.options
+    const { identity, earlier, guard } = this.#context
+    this.#hasBootstrapped = true
+    const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
+    this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
+    guard.onCreated()
+    if (earlier.unlistedJoinNames.length === 0) return
+    logger.warn(
+      { node, join: earlier.unlistedJoinNames.join() },
+      'Creating a new, empty cluster, because none is running at the addresses in join. That is right at a first start. Otherwise stop ' +
+        'the initial members, move their new directories elsewhere, and start the existing cluster first',
+    )
+  }
 }
 
 /** Returns advice for a node that has no data but may still be a member. */

@@ -9,6 +9,7 @@ import { RaftError } from '../../errors.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import { isUnspecified } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
+import { helloIn } from './handshakes.js'
 import { identityError, runOf } from './store-identity.js'
 
 type Options = Pick<FixedOptions, 'id' | 'transport' | 'logger'>
@@ -51,6 +52,7 @@ export class CloneCheck {
         return node.hello
       },
       accept: (hello) => this.#accept(hello),
+      refused: (hint, address) => node.refused?.(hint, address),
       receive: (from, message) => {
         if (isPeer(from)) node.receive(from, message)
       },
@@ -133,13 +135,4 @@ export class CloneCheck {
  */
 function isSameStore(one: Hello, other: Hello): boolean {
   return one.nodeId === other.nodeId && one.storeId === other.storeId && one.nonce === other.nonce
-}
-
-/** Decodes a hello. Returns null if it is malformed, leaving the node to reject it. */
-function helloIn(bytes: Uint8Array): Hello | null {
-  try {
-    return decodeHello(bytes)
-  } catch {
-    return null
-  }
 }

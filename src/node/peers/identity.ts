@@ -4,21 +4,24 @@ import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
-import type { NodeId } from '../../core/types.js'
+import type { Member, NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
 import { type Run, CloneGuard } from './clone-guard.js'
+import { HelloRefusal } from './refusal-hint.js'
 import {
+  ABANDONED,
   LOST_DATA,
   storeCreatedAt,
   makeIncarnationToken,
-  bootstrapNodeOf,
   nonceOf,
   identityError,
+  type PeerTraits,
   runOf,
+  traitsOf,
 } from './store-identity.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -27,7 +30,9 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
 
 /** The contents of a peer's latest hello. */
-export interface PeerHello extends Run {
+export interface PeerHello extends Run, PeerTraits {
+  /** When it was received, on the monotonic clock. */
+  readonly at: number
   readonly clusterId: string
   /** The bootstrap nonce of the peer's cluster; '' if it has none. */
   readonly nonce: string
@@ -63,7 +68,7 @@ export class Identity {
     this.#identity = identity
     this.#offeredNonce = identity.nonce
     this.#cloneGuard = new CloneGuard(runtime)
-    this.#run = makeIncarnationToken(runtime.clock)
+    this.#run = makeIncarnationToken(runtime.options)
     this.#hello = helloOf(runtime.options, identity, this.#run)
   }
 
@@ -86,10 +91,10 @@ export class Identity {
   }
 
   /** Peers that already belong to a cluster with this id, whether or not they are in the bootstrap list. */
-  get peersInCluster(): readonly NodeId[] {
+  get peersInCluster(): readonly (readonly [NodeId, PeerHello])[] {
     const belongs = ({ clusterId, nonce }: PeerHello): boolean =>
       clusterId === this.#identity.clusterId && !this.#runtime.rules.isEmptyStore(nonce)
-    return [...this.#hellos].filter(([, each]) => belongs(each)).map(([id]) => id)
+    return [...this.#hellos].filter(([, each]) => belongs(each))
   }
 
   /** Returns the peer's latest hello; null if it never sent one. */
@@ -112,31 +117,15 @@ export class Identity {
 
   /**
    * Makes this node, which has no cluster yet, part of the cluster of the leader that contacted it. Returns the new
-   * identity, which must be durable before any message is acknowledged; null if the leader's cluster can't be
-   * determined.
+   * identity, which must be durable before any message is acknowledged.
    */
-  adoptFrom(leader: NodeId): StoreIdentity | null {
-    const peerHello = this.#hellos.get(leader)
-    if (peerHello === undefined) return null
-    const nonce = peerHello.nonce || this.#inferNonce(peerHello)
-    return nonce === '' ? null : this.#become({ clusterId: peerHello.clusterId, nonce, bootstrapDigest: '' })
+  adopt(leader: NodeId, nonce: string): StoreIdentity {
+    return this.#become({ clusterId: this.#hellos.get(leader)?.clusterId ?? '', nonce, bootstrapDigest: '' })
   }
 
-  /**
-   * Infers the random cluster id (nonce) of a leader that connected before it had one. Prefers the nonce of another
-   * peer that is already in the cluster, which the leader must have adopted since. The fallback is the nonce proposed
-   * by the leader or by the node that creates the cluster. That is less reliable, because a creating node that lost its
-   * disk proposes a new nonce that is never used.
-   */
-  #inferNonce({ clusterId, offeredNonce }: PeerHello): string {
-    const made = new Set<string>()
-    for (const each of this.#hellos.values())
-      if (each.nonce !== '' && each.clusterId === clusterId) made.add(each.nonce)
-    const [known = ''] = made
-    if (made.size > 0) return made.size === 1 ? known : ''
-    const { bootstrap } = this.#runtime.options
-    const bootstrapNode = bootstrap === null ? undefined : this.#hellos.get(bootstrapNodeOf(bootstrap))
-    return offeredNonce || bootstrapNode?.offeredNonce || ''
+  /** Marks this node's cluster as abandoned, so that the store never starts again. Returns the identity to persist. */
+  abandoned(): StoreIdentity {
+    return this.#become({ nonce: ABANDONED + this.#identity.nonce, bootstrapDigest: '' })
   }
 
   /**
@@ -188,8 +177,10 @@ export class Identity {
    * to expect. Its connection stays open, but its votes and acknowledgements are ignored.
    */
   hasLaterStore(peer: NodeId): boolean {
-    const [storeId, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
+    const [member, peerHello] = [findMember(this.#runtime.configuration, peer), this.#hellos.get(peer)]
+    const storeId = member?.storeId
     if (storeId === undefined || peerHello === undefined || !this.hasOtherStore(peer)) return false
+    if (!mayReplace(member, peerHello)) return false
     return peerHello.nonce === '' || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
   }
 
@@ -235,7 +226,8 @@ export class Identity {
       const waiting = theirs === '' && ours !== '' ? peer.nodeId : ours === '' && theirs !== '' ? id : null
       const advice =
         waiting === null ? '' : `; to let '${waiting}' join, start it without a bootstrap list, then add it`
-      throw identityError(
+      throw new HelloRefusal(
+        'otherCluster',
         `peer '${peer.nodeId}' belongs to cluster '${peer.clusterId}' and '${id}' to '${cluster}': ` +
           `check the addresses and the bootstrap lists of both${advice}`,
       )
@@ -259,14 +251,16 @@ export class Identity {
     const own = this.#identity
     const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
     if (differ(theirs, ours)) {
-      throw identityError(
+      throw new HelloRefusal(
+        'otherCluster',
         `peer '${peer.nodeId}' has bootstrap id '${theirs}' of cluster '${own.clusterId}' and '${id}' has '${ours}': one of ` +
           'them belongs to another cluster, or is left over from before a recovery, and must be wiped and added again',
       )
     }
     const [digest, ownDigest] = [peer.bootstrapDigest, own.bootstrapDigest ?? '']
     if (digest === LOST_DATA && ownDigest !== '') {
-      throw identityError(
+      throw new HelloRefusal(
+        'lostData',
         `peer '${peer.nodeId}' has set the damaged data of a cluster aside, so '${id}' will not create a new one with it: start a majority of ` +
           'that cluster, or recover it. To begin an empty one, move the damaged folders elsewhere and start their processes again',
       )
@@ -284,15 +278,24 @@ export class Identity {
    * cluster. An empty or older store is refused (H19).
    */
   #checkStore(peer: Hello): void {
-    const storeId = findMember(this.#runtime.configuration, peer.nodeId)?.storeId
+    const member = findMember(this.#runtime.configuration, peer.nodeId)
+    const storeId = member?.storeId
     const heard = this.#hellos.get(peer.nodeId)
     const isOther = storeId !== undefined && !this.#runtime.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
-      const hasAutopilot = tagsOf(findMember(this.#runtime.configuration, peer.nodeId)) !== null
-      const advice = hasAutopilot
-        ? 'the leader adds it again as a new one'
-        : `remove '${peer.nodeId}' from the cluster and add it again`
-      throw identityError(
+      if (!mayReplace(member, traitsOf(peer))) {
+        throw new HelloRefusal(
+          'idTaken',
+          `a process that can't vote comes with the id of the member '${peer.nodeId}', which may only be restarting: give that process ` +
+            `an id of its own, or remove '${peer.nodeId}' from the cluster first`,
+        )
+      }
+      const advice =
+        tagsOf(member) === null
+          ? `remove '${peer.nodeId}' from the cluster and add it again`
+          : 'the leader adds it again as a new one'
+      throw new HelloRefusal(
+        'lostStore',
         `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +
           `or replaced, and its votes are lost with it; ${advice}`,
       )
@@ -335,6 +338,8 @@ export class Identity {
       run: runOf(peer),
       maxMessageBytes,
       maxVersion,
+      ...traitsOf(peer),
+      at: this.#runtime.clock.now(),
     })
   }
 
@@ -368,6 +373,14 @@ export function isVoteOrAck({ type }: Message): boolean {
     default:
       return false
   }
+}
+
+/**
+ * Whether a process with an empty store may take the place of the member whose id it has. One that can't vote never
+ * replaces a voter, and one without a disk never replaces a member that has one.
+ */
+function mayReplace(member: Member | null, { mayVote, isDiskless }: PeerTraits): boolean {
+  return (mayVote || member?.suffrage !== 'voter') && (!isDiskless || tagsOf(member)?.votes === 'diskless')
 }
 
 function helloOf(

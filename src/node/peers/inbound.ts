@@ -3,20 +3,19 @@
 import type { Message } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import type { NodeId, Term } from '../../core/types.js'
-import { decodeHello } from '../../codec/hello.js'
-import { isRaftError, type RaftError } from '../../errors.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
-import { BoundedMap } from '../platform/bounded-map.js'
-import type { PeersRuntime, RefusedHello } from '../runtime/runtime.js'
+import type { PeersRuntime } from '../runtime/runtime.js'
 import type { AddressBook } from './address-book.js'
 import type { AddressClaims } from './address-claims.js'
+import type { Adoption } from './adoption.js'
 import type { Bootstrap } from './bootstrap.js'
 import { type Identity, isVoteOrAck } from './identity.js'
 import type { Joining } from './joining.js'
 import type { MessageSpans } from './message-spans.js'
+import type { Handshakes } from './handshakes.js'
 import { HeartbeatLatency } from './round-trip.js'
-import { nonceOf } from './store-identity.js'
+import type { SplitBrainGuard } from './split-brain-guard.js'
 
 /**
  * How far a peer's term may be ahead of this node's. Without a limit, a faulty or hostile peer could push the term to
@@ -29,12 +28,12 @@ const MAX_TERM_LEAD: number = 2 ** 32
  */
 const MAX_FIRST_TERM: number = 2 ** 52
 
-/** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
-const MAX_REMEMBERED_REFUSALS = 128
-
 /** The collaborators that inspect or intercept an incoming message before it reaches the core. */
 interface InboundContext {
   readonly identity: Identity
+  readonly handshakes: Pick<Handshakes, 'accept' | 'onRefused'>
+  readonly adoption: Pick<Adoption, 'nonceOf'>
+  readonly guard: Pick<SplitBrainGuard, 'onPeerUp'>
   readonly addresses: Pick<AddressBook, 'heard'>
   readonly founding: Pick<Bootstrap, 'onPeerStatus'>
   readonly joining: Pick<Joining, 'intercepts'>
@@ -47,28 +46,12 @@ interface InboundContext {
 export class Inbound {
   readonly #runtime: PeersRuntime
   readonly #context: InboundContext
-  #lastRefusal: string | null = null
-  readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
   readonly #upSince = new Map<NodeId, number>()
   readonly #heartbeatLatency = new HeartbeatLatency()
 
   constructor(runtime: PeersRuntime, context: InboundContext) {
     this.#runtime = runtime
     this.#context = context
-  }
-
-  /** Reason for the most recent peer refusal; null if there was none. */
-  get lastRefusal(): string | null {
-    return this.#lastRefusal
-  }
-
-  /**
-   * Returns the last refusal of a node claiming the id `peer`; null if it is older than `withinMs`, or a node with that
-   * id was accepted since.
-   */
-  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
-    const refusal = this.#refusals.get(peer)
-    return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
   }
 
   /** A peer's shortest recent heartbeat round trip, in ms; null for none. */
@@ -92,7 +75,7 @@ export class Inbound {
   }
 
   get local(): TransportLocal {
-    const { identity } = this.#context
+    const { identity, handshakes } = this.#context
     return {
       id: this.#runtime.options.id,
       get clusterId() {
@@ -102,7 +85,8 @@ export class Inbound {
       get hello() {
         return identity.hello
       },
-      accept: (hello) => this.#accept(hello),
+      accept: (hello) => handshakes.accept(hello),
+      refused: (hint, address) => handshakes.onRefused(hint, address),
       receive: (from, message) => this.#receive(from, message),
       peerStatus: (peer, status) => this.#onPeerStatus(peer, status),
     }
@@ -110,17 +94,18 @@ export class Inbound {
 
   #receive(from: NodeId, message: Message): void {
     const { nodeLogger, state, isClosed } = this.#runtime
-    const { identity, addresses, traced, log } = this.#context
+    const { identity, adoption, addresses, traced, log } = this.#context
     const counts = isVoteOrAck(message)
     if (isClosed || identity.isFromOtherCluster(from, counts || isJoinRequest(from, message))) return
     identity.cloneGuard.heard(from)
     addresses.heard(from, message)
     traced?.received(from, message)
     if (!identity.isFounded && isFromLeader(message) && !this.#isBootstrapping) {
-      const adopted = identity.adoptFrom(from)
+      const nonce = adoption.nonceOf(from)
       // Drop the message if the leader's cluster can't be determined: this node must not acknowledge anything before it
       // has adopted that cluster.
-      if (adopted === null) return
+      if (nonce === '') return
+      const adopted = identity.adopt(from, nonce)
       nodeLogger.onAdopted(adopted.clusterId, from)
       log.writeIdentity(adopted)
     }
@@ -144,36 +129,15 @@ export class Inbound {
 
   #onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (this.#runtime.isClosed) return
-    const { identity, founding } = this.#context
+    const { identity, founding, guard } = this.#context
     this.#runtime.nodeLogger.onPeerStatus(peer, status)
     identity.cloneGuard.onPeerStatus(peer, status)
     if (status !== 'up') this.#upSince.delete(peer)
     else if (!this.#upSince.has(peer)) this.#upSince.set(peer, this.#runtime.clock.now())
+    if (status === 'up') guard.onPeerUp(peer)
     const storeId = status === 'up' ? identity.heardOf(peer)?.storeId : undefined
     this.#runtime.push({ type: 'peerStatus', peer, status, storeId })
     founding.onPeerStatus(peer, status)
-  }
-
-  #accept(hello: Uint8Array): NodeId {
-    try {
-      const peer = this.#context.identity.accept(hello)
-      this.#refusals.delete(peer)
-      return peer
-    } catch (error) {
-      if (isRaftError(error)) {
-        this.#lastRefusal = error.message
-        // Remember which peer was refused, unless its handshake is corrupt and so doesn't identify it.
-        if (error.code !== 'RAFT_CORRUPTION') this.#remember(hello, error)
-        this.#runtime.nodeLogger.onRefusal(error.code, error.message)
-      }
-      throw error
-    }
-  }
-
-  #remember(hello: Uint8Array, error: RaftError): void {
-    const peerHello = decodeHello(hello)
-    const { nodeId, storeId } = peerHello
-    this.#refusals.set(nodeId, { error, storeId, isEmpty: nonceOf(peerHello) === '', at: this.#runtime.clock.now() })
   }
 }
 

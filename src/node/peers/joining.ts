@@ -10,9 +10,12 @@ import { findMember } from '../../core/configuration.js'
 import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
-import { rejoinAdvice, isRefusal } from './bootstrap.js'
+import { tagsOf } from '../rules/member-tags.js'
+import { rejoinAdvice } from './bootstrap.js'
+import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { Identity } from './identity.js'
+import type { Identity, PeerHello } from './identity.js'
+import { identityError } from './store-identity.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
@@ -20,10 +23,20 @@ const LONGEST_PAUSE_MS = 5_000
 const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const REQUEST_TIMEOUTS = 15
+/** Every release with this protocol version or a later one redirects a non-member to the leader. */
+const REDIRECTS_SINCE = 3
 /** Maximum number of redirects from member to member before starting over. */
 const MAX_HOPS = 5
+/** Election timeouts without a leader after which a diskless process may conclude that its cluster was replaced. */
+const ORPHAN_TIMEOUTS = 5
 
 type Endpoint = Pick<Member, 'id' | 'address'>
+
+interface Context {
+  readonly identity: Identity
+  readonly earlier: EarlierCluster
+  readonly boot: number
+}
 
 interface OpenRequest {
   readonly number: number
@@ -47,6 +60,7 @@ type Outcome = JoinFailure | null
 export class Joining {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
+  readonly #earlier: EarlierCluster
   /** Boot number of this incarnation of the node. */
   readonly #boot: number
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
@@ -58,11 +72,18 @@ export class Joining {
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isActive = false
+  /** The address that the last refusal named. It is kept, because no member dials this node after removing it. */
+  #redirect: string | null = null
   #problem: string | null = null
+  /** The addresses in `join` during the current attempt, with each name resolved. */
+  #joinAddresses: readonly string[] = []
+  /** One of those at which another cluster has answered, with a leader; null if none has. */
+  #otherClusterAt: string | null = null
 
-  constructor(runtime: NodeRuntime, identity: Identity, boot: number) {
+  constructor(runtime: NodeRuntime, { identity, earlier, boot }: Context) {
     this.#runtime = runtime
     this.#identity = identity
+    this.#earlier = earlier
     this.#boot = boot
   }
 
@@ -70,7 +91,7 @@ export class Joining {
   get explanation(): string | null {
     const { state } = this.#runtime
     if (!this.#isActive || state.log.configurations.length > 0 || this.#isInitialMember) return null
-    const places = this.#runtime.options.join.join(', ')
+    const places = this.#runtime.options.join.join(', ') || (this.#redirect ?? '')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, and keeps retrying${problem}`
   }
@@ -90,6 +111,25 @@ export class Joining {
     this.#numberAsMember = nextNumber
     this.#isActive = true
     void this.#run()
+  }
+
+  /**
+   * Called when a member has refused this node's empty store and said where to ask. A node whose membership is managed
+   * automatically starts asking even without `join`.
+   */
+  onRedirect(): void {
+    const { options, configuration } = this.#runtime
+    this.#redirect = this.#earlier.redirect
+    if (this.#isActive || configuration !== null || tagsOf(options.joinAs) === null) return
+    if (options.transport.whoIsAt === undefined) return
+    this.#isActive = true
+    // Pause first, because the transport must never be called from inside one of its own callbacks (H99).
+    void this.#pause(0).then(() => this.#run())
+  }
+
+  /** Called when a node of another cluster, which has a leader, has refused this node at `address`. */
+  onOtherCluster(address: string): void {
+    if (this.#joinAddresses.includes(address)) this.#otherClusterAt = address
   }
 
   /** Handles the response to the pending join request. Returns false for any other message. */
@@ -158,6 +198,7 @@ export class Joining {
         break
       }
       const { address: member, reason, toldBy } = failure
+      if (toldBy !== 'leader' && toldBy !== 'busy') this.#endIfOrphaned()
       // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
       const isTransient = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
       const level = isTransient || this.#isInDoubt ? 'debug' : 'warn'
@@ -169,9 +210,23 @@ export class Joining {
     this.#isActive = false
   }
 
+  /**
+   * Fails a diskless process whose cluster was replaced, as by a restore. It can't join the new one with the state that
+   * it holds, and loses nothing durable by ending.
+   */
+  #endIfOrphaned(): void {
+    const { options, state, clock, settings } = this.#runtime
+    if (this.#otherClusterAt === null || tagsOf(options.joinAs)?.votes !== 'diskless' || this.#leader !== null) return
+    if (clock.now() - state.leaderContactAt < ORPHAN_TIMEOUTS * settings.electionTimeoutMs) return
+    const text = `the cluster of this process has no leader, and ${this.#otherClusterAt} in join now leads to another one, as after a restore`
+    this.#runtime.fail(
+      identityError(`${text}. Its data is outdated: start the process again, and it joins that cluster`),
+    )
+  }
+
   /** Whether this node has a bootstrap list and no peer has reported belonging to a cluster. */
   get #isInitialMember(): boolean {
-    return this.#runtime.options.bootstrap !== null && this.#identity.peersInCluster.length === 0
+    return this.#runtime.options.bootstrap !== null && !this.#earlier.isKnown && this.#redirect === null
   }
 
   /** Whether this node is in the bootstrap list and the cluster doesn't seem to exist yet. */
@@ -206,6 +261,7 @@ export class Joining {
         `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
       )
     }
+    this.#otherClusterAt = null
     const leader = this.#leader
     if (leader !== null) return this.#ask(leader, own)
     const addresses = await this.#addressesBesides(own)
@@ -228,14 +284,20 @@ export class Joining {
     return failure ?? noResponse(`it knows no other address than its own, ${own}: give join that of a member`)
   }
 
-  /** The addresses in `join`, with each name resolved to all its current addresses, and those of the members that this node knows. */
+  /**
+   * The addresses in `join`, with each name resolved to all its current addresses, the one that a refusal named, and
+   * those of the members that this node knows.
+   */
   async #addressesBesides(own: string): Promise<readonly string[]> {
     const { id, join, transport } = this.#runtime.options
     const given = await Promise.all(join.map(async (address) => (await transport.addressesOf?.(address)) ?? [address]))
     const known = (this.#runtime.configuration?.members ?? []).flatMap((member) =>
       member.id === id ? [] : member.address,
     )
-    return [...new Set([...given.flat(), ...known])].filter((address) => address !== own)
+    this.#joinAddresses = given.flat()
+    return [...new Set([...this.#joinAddresses, this.#redirect ?? [], ...known].flat())].filter(
+      (address) => address !== own,
+    )
   }
 
   async #probe(address: string): Promise<Endpoint | JoinFailure> {
@@ -272,7 +334,7 @@ export class Joining {
       const leader = findMember(answer.configuration, answer.member)
       hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === place.id)
-      if (isLost) return failure('member', explainLost(place.id, hasRoute))
+      if (isLost) return failure('member', explainLost(place.id, hasRoute, this.#identity.heardOf(place.id)))
       place = leader ?? place
       term = answer.term
     }
@@ -372,8 +434,14 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
   }
 }
 
-function explainLost(asked: NodeId, hasRoute: boolean): string {
-  if (hasRoute) return `'${asked}' knows no leader that could add this node`
+function explainLost(asked: NodeId, hasRoute: boolean, hello: PeerHello | null): string {
+  if (!hasRoute && hello?.nonce === '') {
+    return hello.hasList
+      ? `the cluster has not been created yet: '${asked}' is waiting for the other initial members`
+      : `'${asked}' belongs to no cluster yet, and is waiting to be added too`
+  }
+  if (hasRoute || (hello?.maxVersion ?? 0) >= REDIRECTS_SINCE)
+    return `'${asked}' knows no leader that could add this node`
   return (
     `'${asked}' does not lead its cluster, and runs a release that is too old to say who does: give the address of the leader, or ` +
     'upgrade the members first'

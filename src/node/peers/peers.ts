@@ -8,19 +8,23 @@ import type { TransportLocal } from '../../interfaces/transport.js'
 import type { NodeLog } from '../log/node-log.js'
 import { AddressClaims } from './address-claims.js'
 import { AddressBook } from './address-book.js'
+import { Adoption } from './adoption.js'
 import { Bootstrap } from './bootstrap.js'
+import { EarlierCluster } from './earlier-cluster.js'
+import { Handshakes } from './handshakes.js'
 import { Identity } from './identity.js'
 import { Joining } from './joining.js'
 import { Inbound } from './inbound.js'
 import { MessageSpans } from './message-spans.js'
 import { Outbound } from './outbound.js'
+import { SplitBrainGuard } from './split-brain-guard.js'
 import { bootNumber } from './store-identity.js'
 import type { PeersRuntime, RefusedHello, Component } from '../runtime/runtime.js'
 
 /** Election timeouts within which a reachable voter is expected to answer a candidate. */
 export const VOTE_RESPONSE_TIMEOUTS: number = 5
 
-type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
+type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity' | 'writeIdentityAndWait'>
 
 /** What `status()` needs to know about a refusal. */
 interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
@@ -66,6 +70,8 @@ export class Peers implements Component {
   readonly #addresses: AddressBook
   readonly #bootstrap: Bootstrap
   readonly #joining: Joining
+  readonly #guard: SplitBrainGuard
+  readonly #handshakes: Handshakes
   readonly #inbound: Inbound
   readonly #outbound: Outbound
   /** Records a tracing span for each message; null unless per-message tracing is on. */
@@ -78,8 +84,12 @@ export class Peers implements Component {
     const boot = bootNumber(stored)
     const identity = new Identity(runtime, stored)
     const addresses = new AddressBook(runtime, boot)
-    const founding = new Bootstrap(runtime, identity, addresses)
-    const joining = new Joining(runtime, identity, boot)
+    const earlier = new EarlierCluster(runtime, identity)
+    const guard = new SplitBrainGuard(runtime, { identity, earlier, log })
+    const founding = new Bootstrap(runtime, { identity, addresses, earlier, guard })
+    const joining = new Joining(runtime, { identity, earlier, boot })
+    const handshakes = new Handshakes(runtime, { identity, earlier, guard, joining })
+    const adoption = new Adoption(runtime, identity, addresses)
     const claims = new AddressClaims(runtime)
     this.#runtime = runtime
     this.#log = log
@@ -88,7 +98,12 @@ export class Peers implements Component {
     this.#addresses = addresses
     this.#bootstrap = founding
     this.#joining = joining
-    this.#inbound = new Inbound(runtime, { identity, addresses, founding, joining, claims, log, traced })
+    this.#guard = guard
+    this.#handshakes = handshakes
+    this.#inbound = new Inbound(runtime, {
+      ...{ identity, handshakes, adoption, guard },
+      ...{ addresses, founding, joining, claims, log, traced },
+    })
     this.#outbound = new Outbound(runtime, { identity, addresses, cache: log.cache, reader: log.reader, traced })
   }
 
@@ -131,7 +146,7 @@ export class Peers implements Component {
       bootstrapId: this.#identity.bootstrapId,
       founding: this.#joining.explanation ?? this.#bootstrap.explanation,
       hidesLeader: this.hidesLeader,
-      lastRefusal: this.#inbound.lastRefusal,
+      lastRefusal: this.#handshakes.lastRefusal,
       connected: this.connected,
       longConnected: this.#bootstrap.isFirstStart
         ? []
@@ -163,6 +178,7 @@ export class Peers implements Component {
   begin(): void {
     this.#bootstrap.begin()
     this.#joining.begin()
+    this.#guard.begin()
   }
 
   /** @param nextNumber - returns the next request number that this node uses as a member */
@@ -201,7 +217,7 @@ export class Peers implements Component {
 
   /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
-    return this.#inbound.refusalOf(peer, withinMs)
+    return this.#handshakes.refusalOf(peer, withinMs)
   }
 
   /** Returns the largest message that the peer accepts; Infinity if it hasn't reported a limit. */
@@ -217,6 +233,7 @@ export class Peers implements Component {
   close(): void {
     this.#bootstrap.close()
     this.#joining.close()
+    this.#guard.close()
     this.#outbound.close()
     this.#traced?.close()
   }

@@ -1,12 +1,12 @@
 // The node and cluster identity kept in a store: how it is created and updated, and how to distinguish two stores, or
 // two incarnations of a node on one store.
 import type { Hello } from '../../codec/hello.js'
-import type { Clock } from '../../interfaces/clock.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { isSameMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
 import type { FixedOptions } from '../options/options.js'
+import { tagsOf } from '../rules/member-tags.js'
 
 /** Number of leading hex digits in a store id that hold its creation time (wall clock, ms). */
 const TIME_DIGITS = 12
@@ -36,13 +36,35 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
   return Math.max(identity.bootCount + 1, ageSeconds)
 }
 
+/** Position of the flags in an incarnation token, and their bits. Older releases send a token without flags. */
+const FLAGS_AT = 16
+const NEVER_VOTES = 1
+const DISKLESS = 2
+
 /**
  * Returns a token that distinguishes this process from a clone with the same boot count. It is made of the wall clock
  * and the monotonic clock, whose sub-microsecond resolution makes a collision unlikely. Random bytes would make
- * simulations nondeterministic.
+ * simulations nondeterministic. A byte of flags follows. They must not change while the process runs, because older
+ * releases compare the whole token.
  */
-export function makeIncarnationToken(clock: Clock): Uint8Array {
-  return new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer)
+export function makeIncarnationToken({ clock, joinAs }: Pick<FixedOptions, 'clock' | 'joinAs'>): Uint8Array {
+  const { votes = 'may' } = tagsOf(joinAs) ?? {}
+  const flags = (votes === 'may' ? 0 : NEVER_VOTES) | (votes === 'diskless' ? DISKLESS : 0)
+  return Uint8Array.of(...new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer), flags)
+}
+
+/** What the flags of a hello say about its sender. */
+export interface PeerTraits {
+  readonly mayVote: boolean
+  readonly isDiskless: boolean
+  /** Whether it understands the hint that goes with a refusal. */
+  readonly readsHints: boolean
+}
+
+export function traitsOf({ auth }: Pick<Hello, 'auth'>): PeerTraits {
+  const flags = auth?.[FLAGS_AT]
+  const has = (flag: number): boolean => ((flags ?? 0) & flag) !== 0
+  return { mayVote: !has(NEVER_VOTES), isDiskless: has(DISKLESS), readsHints: flags !== undefined }
 }
 
 /** Returns the incarnation token in a hello as a comparable string; '' if there is none. */
@@ -60,6 +82,41 @@ export function storeCreatedAt({ storeId }: Pick<StoreIdentity, 'storeId'>): num
 export function randomId(): string {
   const bytes = globalThis.crypto.getRandomValues(new Uint8Array(16))
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
+
+/** Number of trailing digits that the nonce of a bootstrapped cluster shares with the store that created it. */
+const CREATOR_DIGITS = 8
+
+function makeNonce(storeId: string, random: string): string {
+  return random.slice(0, 32 - CREATOR_DIGITS) + storeId.slice(-CREATOR_DIGITS)
+}
+
+/** Whether this store created its cluster by bootstrap. False after a recovery or a restore, which draw a new nonce. */
+export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 'nonce'>): boolean {
+  return nonce.endsWith(storeId.slice(-CREATOR_DIGITS))
+}
+
+/** Prefix of the stored nonce of an abandoned cluster. It is kept in the nonce because every log store persists that. */
+export const ABANDONED = 'abandoned-'
+
+/** RAFT_IDENTITY: the store holds a second cluster, which its only member has abandoned. */
+export class AbandonedError extends RaftError {
+  constructor(cause: string, { healing }: Pick<FixedOptions, 'healing'>) {
+    const rejoin = healing.setsAside
+      ? 'At its next start it sets its folder aside and joins the older cluster'
+      : 'To join the older cluster, move its directory elsewhere, start it with join instead of a bootstrap list, and have it added again'
+    const text = `${cause}. It has stopped serving the second one. Its store keeps the writes that it accepted meanwhile`
+    super('RAFT_IDENTITY', `${text}. ${rejoin}. To keep the second cluster instead, run recoverCluster on that store`)
+  }
+}
+
+/** @throws AbandonedError if the store's cluster was abandoned */
+export function checkNotAbandoned(identity: StoreIdentity | null, options: FixedOptions): void {
+  if (identity?.nonce.startsWith(ABANDONED) !== true) return
+  throw new AbandonedError(
+    `This node had created a second cluster '${identity.clusterId}' beside an older one`,
+    options,
+  )
 }
 
 const OFFSET_BASIS = 0xcbf29ce484222325n
@@ -139,8 +196,8 @@ export function identityAtStart(
   const isInitialMember = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
   if (identity === null) {
     const storeId = makeStoreId(options.clock.wallTime(), makeId())
-    const begins = { clusterId, nonce: isInitialMember ? makeId() : '', storeId, bootCount: 1, leasePromiseMs: 0 }
-    return { ...begins, nodeId, bootstrapDigest: digest }
+    const nonce = isInitialMember ? makeNonce(storeId, makeId()) : ''
+    return { clusterId, nonce, storeId, bootCount: 1, leasePromiseMs: 0, nodeId, bootstrapDigest: digest }
   }
   checkOwner(identity, options)
   const bootCount = nextBootCount(identity, options.clock.wallTime())
@@ -157,7 +214,7 @@ export function identityAtStart(
   // The cluster isn't created yet, so an edited bootstrap list may make another node its creator. Reuse the stored
   // nonce (random cluster id) only if it can't already belong to a cluster, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
-  const nonce = isInitialMember ? offered || makeId() : ''
+  const nonce = isInitialMember ? offered || makeNonce(identity.storeId, makeId()) : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
 }
 

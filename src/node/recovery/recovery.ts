@@ -5,7 +5,7 @@ import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { identityAtStart, isStillBootstrapping } from '../peers/store-identity.js'
+import { checkNotAbandoned, identityAtStart, isStillBootstrapping } from '../peers/store-identity.js'
 import type { Internals } from '../rules/internals.js'
 import type { FixedOptions } from '../options/options.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -47,6 +47,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
   try {
     check()
     for (const warning of logStore.storePlace?.warnings ?? []) options.logger.warn({ node: options.id }, warning)
+    checkNotAbandoned(opened.identity, options)
     checkTerms(opened)
     checkConfigurations(opened)
     const latest = await restoreLatest(options, opened, check)

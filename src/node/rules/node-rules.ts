@@ -88,6 +88,14 @@ export interface NodeRules {
    * Whether a peer's store belongs to no cluster yet, judging by the cluster nonce (random id) in the peer's handshake.
    */
   isEmptyStore(nonce: string): boolean
+  /** How long a node with an empty store waits to be dialled by an existing cluster before it creates one (H49). */
+  bootstrapDelayMs(configuredMs: number): number
+  /** Whether a failed probe of a `join` address shows that no cluster is there (H49). */
+  showsAbsence(finding: 'absent' | 'refused' | 'unknown'): boolean
+  /** Whether a node with an empty store may take its cluster's nonce from a peer other than the leader (H49). */
+  trustsBystanders(): boolean
+  /** Whether a node abandons its cluster when it meets an older one with the same id (H49, H120). */
+  abandonsCluster(node: { readonly isCreator: boolean; readonly isAlone: boolean }): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
   checksForOriginal(): boolean
   /**
@@ -139,6 +147,10 @@ export const NODE_RULES: NodeRules = Object.freeze({
   asksFirst: (isCostly: boolean) => isCostly,
   isMembersStore: (expected: string, said: string) => expected === said,
   isEmptyStore: (nonce: string) => nonce === '',
+  bootstrapDelayMs: (configuredMs: number) => configuredMs,
+  showsAbsence: (finding: string) => finding === 'absent',
+  trustsBystanders: () => false,
+  abandonsCluster: ({ isCreator, isAlone }: { isCreator: boolean; isAlone: boolean }) => isCreator && isAlone,
   checksForOriginal: () => true,
   keepsToEarlierRun: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,

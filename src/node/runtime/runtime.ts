@@ -148,7 +148,7 @@ export interface SnapshotLogger {
 export interface RefusedHello {
   readonly error: RaftError
   readonly storeId: string
-  /** Whether the peer's store belongs to no cluster. */
+  /** Whether the peer has a member's id and an empty store, and may take that member's place. */
   readonly isEmpty: boolean
   /** Time of the refusal on the monotonic clock, in ms. */
   readonly at: number

@@ -28,6 +28,36 @@ export const IDENTITY_BUGS: BugTable = {
     profile: 'deployments',
     internals: { nodeRules: { keepsToEarlierRun: () => false } },
   },
+  'silence-taken-for-absence': {
+    description: 'an empty initial member creates a cluster after a timeout or a failed lookup of a `join` address',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { showsAbsence: (finding) => finding !== 'refused' } },
+  },
+  'bootstrap-without-listening': {
+    description: 'an empty initial member creates a cluster before the existing one has had time to dial it',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { bootstrapDelayMs: () => 0 } },
+  },
+  'identity-from-bystander': {
+    description: "an initial member adopts the bootstrap id of a peer from an earlier cluster instead of its leader's",
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { trustsBystanders: () => true } },
+  },
+  'second-cluster-stays': {
+    description: 'the only member of a second cluster keeps serving after it has met the first',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { abandonsCluster: () => false } },
+  },
+  'grown-cluster-abandoned': {
+    description: 'the creator of a cluster abandons it for a bystander, although it has other members',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { abandonsCluster: ({ isCreator }) => isCreator } },
+  },
   'founded-twice': {
     description: 'an initial member bootstraps a cluster although other stores already belong to one',
     hazard: 'H112',

@@ -134,6 +134,8 @@ export type Check =
   | 'write-kept'
   /** A clone of a member sent messages although it could reach the original, or was admitted alongside it. */
   | 'copy-stays-out'
+  /** A node with an empty disk created a second cluster, or such a cluster kept running after it met the first. */
+  | 'one-cluster'
   /** A process didn't detect its corrupt log at startup, and exited later when it read the corrupt entry. */
   | 'damage-healed'
   /** A quarantined data folder has disappeared. */

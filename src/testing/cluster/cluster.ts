@@ -298,6 +298,8 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       coverage,
       onRole: (id, role) => this.#onRole(id, role),
       onStep: (id, event, state) => {
+        if (event.type === 'found' && this.wasBootstrapped)
+          invariants.fail('one-cluster', `${id} creates a second cluster (H49)`)
         if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
         if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#fireTrigger('installed', id)
         const trailingBytes = shape.options?.snapshot?.trailingBytes

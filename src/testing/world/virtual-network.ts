@@ -3,7 +3,9 @@
 // altered or fabricated.
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
+import { refusalHintOf } from '../../transports/refusal-hint.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { copyMessage } from './copy-message.js'
 import { type AddressFault, HEALTHY_LINKS, type LinkFaults } from './link-faults.js'
@@ -209,14 +211,15 @@ export class VirtualNetwork {
   }
 
   /**
-   * @internal Returns the id of the node that `from` would reach at this address, or null if none is reachable.
-   * @throws if either of the two nodes rejects the other's handshake
+   * @internal Returns the id of the node that `from` would reach at this address, or null if none listens there.
+   * @throws if that node can't be reached, or either of the two nodes rejects the other's handshake
    */
   reachedAt(from: VirtualTransport, address: string): NodeId | null {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)
     if (target === undefined || from.local === null || target.local === null) return null
     const isCut = this.isCut(from.id, target.id) || this.isCut(target.id, from.id)
-    if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null) return null
+    if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null)
+      throw new RaftError('RAFT_TIMEOUT', 'nobody answers there')
     if (this.#accepts(target, from) && this.#accepts(from, target)) return target.id
     throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
   }
@@ -328,6 +331,8 @@ export class VirtualNetwork {
       return isKnown
     } catch (error) {
       watch?.onHello?.(by, other, error)
+      const hint = refusalHintOf(error)
+      if (hint !== null) other.local?.refused?.(hint, VirtualNetwork.addressOf(by.id))
       return false
     }
   }

@@ -7,6 +7,7 @@ import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import { monotonicNow } from '../../timers.js'
+import { refusalHintOf } from '../refusal-hint.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
 
@@ -89,8 +90,10 @@ export class MemoryTransport implements Transport {
   async whoIsAt(address: string): Promise<NodeId> {
     const peer = this.#exchange.started.get(address)
     const { links } = this.#exchange
-    const isThere = peer !== undefined && links.reaches(this.#id, address) && links.reaches(address, this.#id)
-    if (!this.#isRunning || !isThere) throw new Error(`no node '${address}' answers on this network`)
+    const noAnswer = `no node '${address}' answers on this network`
+    if (!this.#isRunning || peer === undefined) throw new Error(noAnswer)
+    if (!links.reaches(this.#id, address) || !links.reaches(address, this.#id))
+      throw new RaftError('RAFT_TIMEOUT', noAnswer)
     if (!peer.#accepts(this) || !this.#accepts(peer))
       throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
     return address
@@ -162,8 +165,10 @@ export class MemoryTransport implements Transport {
     if (hello === undefined || this.#local === null) return false
     try {
       return this.#local.accept(hello.slice()) === peer.#id
-    } catch {
+    } catch (error) {
       // The node reports the reason itself. For the transport, the handshake has simply failed.
+      const hint = refusalHintOf(error)
+      if (hint !== null) peer.#local?.refused?.(hint, this.#id)
       return false
     }
   }

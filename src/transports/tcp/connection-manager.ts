@@ -24,7 +24,7 @@ import { MAX_ACCEPTED, SWEEP_MS } from './limits.js'
 import { type HostPort, parseHostPort } from './options.js'
 import { Peer } from './peer.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
-import { probe, type ProbeResult } from './probe.js'
+import { probe, probeError, type ProbeResult } from './probe.js'
 import type { Gate } from './security/gate.js'
 import { ModeFallback } from './security/mode-fallback.js'
 
@@ -94,7 +94,7 @@ export class ConnectionManager implements ConnectionOwner {
     const answer = await this.#probe({ id: null, address, lane: 'control' }).finally(() => (this.#probeCount -= 1))
     if (answer.id !== null) return answer.id
     if (answer.reason === ITSELF) return this.#context.local.id
-    throw new Error(answer.reason)
+    throw probeError(answer)
   }
 
   /** Admits an accepted socket, or closes it if a connection limit is reached. */
@@ -202,6 +202,10 @@ export class ConnectionManager implements ConnectionOwner {
       this.onEnded(other, { status: 'reset', counter: null, reason: 'another start or store uses its id' })
       other.abandon()
     }
+  }
+
+  onHint({ dialled }: Connection, hint: string): void {
+    if (!this.#isStopped) this.#context.local.refused?.(hint, dialled?.address)
   }
 
   onEstablished(connection: Connection): void {

@@ -6,6 +6,7 @@ import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
+import { refusalHintOf } from '../refusal-hint.js'
 import type { TcpCounters } from './counters.js'
 import { type FrameKind, FrameParser, makeFrame } from './frame.js'
 import { HELLO_SWEEPS, MAX_QUEUED_BEFORE_PONG_BYTES, PING_SWEEPS, SILENT_SWEEPS, STOP_GRACE_MS } from './limits.js'
@@ -41,6 +42,8 @@ export interface ConnectionOwner {
   ownHello(): Uint8Array
   /** Validates a peer's hello and returns its id. Throws to refuse the connection. */
   accept(connection: Connection, hello: Uint8Array): NodeId
+  /** Called when the peer has refused our hello and sent a hint for the node. */
+  onHint(connection: Connection, hint: string): void
   onEstablished(connection: Connection): void
   onMessage(connection: Connection, message: Message): void
   /** Called once, whichever side ended the connection, but not after `shutdown` or `abandon`. */
@@ -358,13 +361,17 @@ export class Connection {
     this.#owner.onEstablished(this)
   }
 
-  /** Refuses a hello. Sends only the error code, so that an unknown client learns nothing about this node. */
+  /**
+   * Refuses a hello. Sends only the error code, so that an unknown client learns nothing about this node. The node's
+   * hint follows on a second line: it is given only for a hello that has passed authentication.
+   */
   #refuse(error: unknown): void {
     const isOwn = error instanceof OwnHelloError
     const code = isOwn ? ITSELF : isRaftError(error) ? error.code : 'RAFT_IDENTITY'
     const reason = textOf(error)
     this.#state = 'ended'
-    this.#socket.write(makeFrame('refused', new TextEncoder().encode(code)))
+    const hint = refusalHintOf(error)
+    this.#socket.write(makeFrame('refused', new TextEncoder().encode(hint === null ? code : `${code}\n${hint}`)))
     this.#socket.destroySoon()
     const ending: CloseReason = { status: 'closed', counter: isOwn ? null : 'rejectedHellos', reason }
     this.#owner.onEnded(this, error instanceof Refusal ? endingOf(error) : ending)
@@ -374,11 +381,13 @@ export class Connection {
     // On an incoming connection, a refusal frame at this point is a protocol error, because this node hasn't sent a
     // hello that could be refused.
     if (this.dialled === null && this.#state === 'hello') return this.#reject('a refusal came before the hello')
-    const code = new TextDecoder().decode(payload).replace(/[^A-Z_]/g, '?')
+    const [text = '', hint] = new TextDecoder().decode(payload).split('\n', 2)
+    const code = text.replace(/[^A-Z_]/g, '?')
     if (code === CREDENTIALS_CHANGED) return this.#onPeerCredentialsChanged()
     if (code === ITSELF && this.dialled?.id === null)
       return this.close({ status: 'closed', counter: null, reason: code })
     const reason = `it refused our hello with ${code}; its log says why, and what to do`
+    if (hint !== undefined) this.#owner.onHint(this, hint)
     this.close({ status: 'closed', counter: 'refusedByPeers', reason })
   }
 

@@ -1,11 +1,14 @@
 // Identifies the node at an address. Both sides exchange hellos, and the connection closes before the peer starts using
 // it, so a probe never affects the connections that carry messages.
 import type { NodeId } from '../../core/types.js'
-import { Connection, type ConnectionOwner, type DialTarget } from './connection.js'
+import { RaftError } from '../../errors.js'
+import { type CloseReason, Connection, type ConnectionOwner, type DialTarget } from './connection.js'
 import type { TcpSocket } from './platform.js'
 
 /** The result of a probe. `reason` explains why no node responded, or why it isn't the expected one. */
-export type ProbeResult = { readonly id: NodeId } | { readonly id: null; readonly reason: string }
+export type ProbeResult =
+  | { readonly id: NodeId }
+  | { readonly id: null; readonly reason: string; readonly counter?: CloseReason['counter'] }
 
 export interface Probe {
   readonly connection: Connection
@@ -24,14 +27,25 @@ export function probe(socket: TcpSocket, target: DialTarget, owner: ConnectionOw
     maxPayloadBytes: owner.maxPayloadBytes,
     ownHello: () => owner.ownHello(),
     accept: (each, hello) => owner.accept(each, hello),
+    onHint: (each, hint) => owner.onHint(each, hint),
     onEstablished: (each) => {
       if (each.peer !== null) answer = { id: each.peer }
       each.close({ status: 'closed', counter: null, reason: 'the question is answered' })
     },
     onMessage: () => undefined,
-    onEnded: (_, { reason }) => {
-      if (answer.id === null) answer = { id: null, reason }
+    onEnded: (_, { reason, counter }) => {
+      if (answer.id === null) answer = { id: null, reason, counter }
     },
   })
   return { connection, answer: new Promise((resolve) => socket.once('close', () => resolve(answer))) }
+}
+
+/** The only failures that prove that no node is at an address: the name doesn't exist, or nothing listens there. */
+const ABSENT: ReadonlySet<string> = new Set(['ENOTFOUND', 'ECONNREFUSED'])
+
+/** Returns the error with which `Transport.whoIsAt` reports a failed probe. */
+export function probeError({ reason, counter = null }: Extract<ProbeResult, { readonly id: null }>): Error {
+  if (ABSENT.has(reason)) return new Error(reason)
+  const isSilent = counter === null || counter === 'failedDials' || counter === 'lateHellos'
+  return new RaftError(isSilent ? 'RAFT_TIMEOUT' : 'RAFT_IDENTITY', reason)
 }

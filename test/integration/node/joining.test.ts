@@ -1,7 +1,16 @@
 // Nodes that join a running cluster knowing only an address.
-import { memoryStorage, MemoryNetwork, type Message, RaftNode, type RaftNodeOptions, type Transport } from 'helios-raft'
+import {
+  memoryStorage,
+  MemoryNetwork,
+  type Message,
+  RaftNode,
+  type RaftNodeOptions,
+  type Transport,
+  type TransportLocal,
+} from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
+import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { Counter } from '../../support/counter.js'
 
 type Node = RaftNode<number, number>
@@ -210,10 +219,15 @@ describe('joining a cluster', () => {
   })
 })
 
-/** Makes a transport respond like older releases, which sent no leader hint. */
+/** Makes a transport respond like older releases, which spoke protocol version 2 and sent no leader hint. */
 function withoutLeaderHints(transport: Transport): Transport {
   const send = transport.send.bind(transport)
+  const start = transport.start.bind(transport)
   return Object.assign(transport, {
+    start: (local: TransportLocal) =>
+      start(
+        Object.create(local, { hello: { get: () => encodeHello({ ...decodeHello(local.hello), maxVersion: 2 }) } }),
+      ),
     send: (to: Parameters<Transport['send']>[0], message: Message) => {
       const isHint = message.type === 'membershipResponse' && message.outcome === 'notLeader'
       send(to, isHint ? { ...message, member: '', configuration: null } : message)

@@ -6,10 +6,12 @@ import { Application } from '../cluster-profile/application.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
+import { emptyFounders } from './empty-founders.js'
 import { FaultBudget } from './fault-budget.js'
 import { Fleet } from './fleet.js'
 import { DeploymentFaults } from './faults.js'
 import { Operator } from './operator.js'
+import { greetFromEarlierCluster, meetSecondCluster } from './other-clusters.js'
 import { isReady } from './pod.js'
 import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
@@ -28,6 +30,10 @@ const AT_REST = 0.25
 const LONG_REST_RATIO = 0.1
 /** Fraction of runs that end with the loss of all initial members' disks. */
 const TOTAL_LOSS_RATIO = 0.15
+/** Fraction of the other runs that end with empty initial members beside processes that joined later. */
+const EMPTY_FOUNDERS_RATIO = 0.25
+/** Fraction of runs in which a node of an earlier cluster greets an initial member during the bootstrap. */
+const BYSTANDER_RATIO = 0.1
 
 /** Runs one seed, and returns the cluster with the checkers' findings. */
 export async function runDeployments(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
@@ -49,7 +55,7 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 }
 
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
-  await bootstrapFleet(fleet)
+  await bootstrapFleet(fleet, random.fork('bystander'))
   const checker = new VotesChecker(fleet)
   fleet.onEvent = () => checker.look()
   const writer = new Writer(fleet, random.fork('writer'))
@@ -61,14 +67,25 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   writer.end()
   await expectApplication(fleet, checker)
   await expectService(fleet, writer)
-  const loss = random.fork('loss')
-  if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, loss)
+  if (!fleet.hasFailed) await threatenSecondCluster(fleet, random.fork('loss'))
   await stopAll(fleet.cluster)
   return fleet.cluster
 }
 
-async function bootstrapFleet(fleet: Fleet): Promise<void> {
+/** Ends some runs with a situation that could lead to two clusters. */
+async function threatenSecondCluster(fleet: Fleet, random: SimulationRandom): Promise<void> {
+  if (random.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, random)
+  else if (random.chance(EMPTY_FOUNDERS_RATIO)) await emptyFounders(fleet, random)
+  else await meetSecondCluster(fleet, random)
+}
+
+async function bootstrapFleet(fleet: Fleet, random: SimulationRandom): Promise<void> {
   while (fleet.pods.size < fleet.settings.shape.voters) await fleet.add('may')
+  // Spare the first member: if it hears of an earlier cluster, it rightly creates none.
+  if (fleet.pods.size > 1 && random.chance(BYSTANDER_RATIO)) {
+    await fleet.run(1, () => greetFromEarlierCluster(fleet, `n${fleet.pods.size}`))
+    fleet.cluster.coverage.count('deployments.bystander')
+  }
   if (await fleet.poll(SETTLING, () => unsettled(fleet) === null && fleet.running.every(isReady))) return
   fleet.cluster.invariants.fail('liveness', `no liveness: the founders are not ready: ${unsettled(fleet)}`)
 }

@@ -21,6 +21,8 @@ export const LONG_GONE = 60
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
   ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
+  ...['bystander', 'secondCluster'],
+  ...['failingDns', 'rejoined', 'slowCluster', 'withoutJoin'].map((name) => `emptyFounders.${name}`),
 ].map((name) => `deployments.${name}`)
 
 /** Coverage buckets for the `churn` profile. */

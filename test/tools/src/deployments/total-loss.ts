@@ -1,5 +1,5 @@
 // The final phase of some runs: all processes are killed, and the initial members restart with corrupt or empty disks.
-// They must wait for an operator; the first entry of a second cluster would fail `log-matching`. At least one disk is
+// They must wait for an operator; a second bootstrap would fail `one-cluster`. At least one disk is
 // corrupt, because initial members that are all empty are indistinguishable from those of a new cluster.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { Bootstrap } from '../../../../src/node/peers/bootstrap.js'
+import { EarlierCluster } from '../../../../src/node/peers/earlier-cluster.js'
 import type { PeerHello, Identity } from '../../../../src/node/peers/identity.js'
 import { TestClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
@@ -29,10 +30,15 @@ function createBootstrap(id: string, bootstrap: typeof LIST | null = LIST) {
     storeId: `store-${id}`,
     heardOf: (peer: string) => heard.get(peer) ?? null,
     get peersInCluster() {
-      return [...heard].filter(([, { nonce }]) => nonce !== '').map(([peer]) => peer)
+      return [...heard].filter(([, { nonce }]) => nonce !== '')
     },
   }
-  const founding = new Bootstrap(runtime, identity as unknown as Identity, new AddressBook(runtime, 1))
+  const founding = new Bootstrap(runtime, {
+    identity: identity as unknown as Identity,
+    addresses: new AddressBook(runtime, 1),
+    earlier: new EarlierCluster(runtime, identity as unknown as Identity),
+    guard: { onCreated: () => {} },
+  })
   const up = (peer: string, nonce = '', hasList = nonce === '') => {
     heard.set(peer, { nonce, storeId: `store-${peer}`, hasList, offeredNonce: `offer-${peer}` })
     founding.onPeerStatus(peer, 'up')
@@ -48,13 +54,13 @@ describe('Bootstrap.explanation', () => {
     up('a')
     expect(founding.explanation).toBe('Waiting for c to create the cluster (2 of 3 members present)')
     up('c')
-    expect(founding.explanation).toBe('Waiting for a to create the cluster (3 of 3 members present)')
+    expect(founding.explanation).toBe('All 3 initial members are present: a is creating the cluster')
     founding.onPeerStatus('c', 'reset')
     founding.onPeerStatus('c', 'closed')
     expect(said).toEqual([
       'Waiting for a, c to create the cluster (1 of 3 members present)',
       'Waiting for c to create the cluster (2 of 3 members present)',
-      'Waiting for a to create the cluster (3 of 3 members present)',
+      'All 3 initial members are present: a is creating the cluster',
       'Waiting for c to create the cluster (2 of 3 members present)',
     ])
   })

@@ -23,10 +23,12 @@ function createNodeWithPeer(transport: object = {}) {
     transport: { ...NO_TRANSPORT, answersAt, whoIsAt, ...transport },
   })
   runtime.configuration = voters('a', 'b')
-  const nobody = { heard: () => {}, onPeerStatus: () => {}, intercepts: () => false }
+  const nobody = { heard: () => {}, onPeerUp: () => {}, onPeerStatus: () => {}, intercepts: () => false }
+  const identity = new Identity(runtime, memberIdentity)
+  const handshakes = { accept: (hello: Uint8Array) => identity.accept(hello), onRefused: () => {} }
   const { local: node } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    ...{ identity: new Identity(runtime, memberIdentity), log: { writeIdentity: () => {} } },
+    ...{ identity, handshakes, adoption: { nonceOf: () => '' }, guard: nobody, log: { writeIdentity: () => {} } },
   })
   const check = new CloneCheck(runtime.options, node)
   const { local } = check

@@ -172,44 +172,15 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
   })
 })
 
-describe('adoptFrom', () => {
-  const bootstrap = list('c', 'b', '0')
-  const digest = digestOf('c', 'b', '0')
-  const listed = () =>
-    identityOf({ ...waitingIdentity, bootstrapDigest: digest }, { bootstrap: [...bootstrap, ...list('a')] })
-  const said = (changes: Partial<Hello>): Hello => ({ ...hello, bootstrapDigest: digest, ...changes })
-
+describe('adopt', () => {
   test("a joining node adopts the leader's cluster id and bootstrap id, and sends both in its later handshakes", () => {
     const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, member)
     expect(own.isFounded).toBe(false)
-    expect(own.adoptFrom('b')).toEqual({ ...waitingIdentity, nonce: 'first', bootstrapDigest: '' })
+    expect(own.adopt('b', 'first')).toEqual({ ...waitingIdentity, nonce: 'first', bootstrapDigest: '' })
     expect(own.isFounded).toBe(true)
     expect(own.clusterId).toBe('blue')
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
-  })
-
-  test("a joining node adopts the bootstrap id from its handshake with the cluster's creator, even if that handshake took place before the cluster existed", () => {
-    const own = listed()
-    hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
-    expect(own.isFounded).toBe(false)
-    expect(own.adoptFrom('0')?.nonce).toBe('offered')
-  })
-
-  test("if the leader's handshake carried no bootstrap id, a joining node adopts the id from its handshake with the node that created the cluster", () => {
-    const own = listed()
-    hears(own, said({}))
-    hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
-    expect(own.adoptFrom('b')?.nonce).toBe('offered')
-  })
-
-  test("a joining node adopts no cluster identity from a leader until a handshake has identified the leader's cluster", () => {
-    const own = listed()
-    expect(own.adoptFrom('b')).toBeNull()
-    hears(own, said({}))
-    expect(own.adoptFrom('b')).toBeNull()
-    expect(own.isFounded).toBe(false)
-    expect(decodeHello(own.hello).nonce).toBe('')
   })
 })
 
@@ -220,7 +191,7 @@ describe('isFromOtherCluster', () => {
     hears(own, { ...member, nodeId: 'late', storeId: 'store-late', nonce: 'second' })
     hears(own, member)
     expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isFromOtherCluster(id, false))).toEqual([])
-    own.adoptFrom('b')
+    own.adopt('b', 'first')
     expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isFromOtherCluster(id, false))).toEqual([
       'red',
       'late',
@@ -244,7 +215,7 @@ describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49
     const waits = identityOf(waitingIdentity)
     hears(waits, offers)
     expect(waits.isFromOtherCluster('b', false)).toBe(false)
-    expect(waits.adoptFrom('b')?.nonce).toBe('its own')
+    waits.adopt('b', 'its own')
     expect(waits.isFromOtherCluster('b', false)).toBe(false)
   })
 })
@@ -256,7 +227,7 @@ describe('isSeenAsForeign', () => {
     const own = new Identity(runtime, identity)
     hears(own, member)
     const before = own.isSeenAsForeign
-    own.adoptFrom('b')
+    own.adopt('b', 'first')
     runtime.configuration = voters(...known)
     return [before, own.isSeenAsForeign]
   }

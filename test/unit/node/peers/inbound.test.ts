@@ -8,15 +8,17 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
-function createInbound(identity: Partial<Identity>) {
+function createInbound(identity: Partial<Identity>, leaderNonce = '') {
   const [pushed, adopted]: [string[], unknown[]] = [[], []]
-  const told = { isFounded: true, isFromOtherCluster: () => false, hasOtherStore: () => false, adoptFrom: () => null }
+  const told = { isFounded: true, isFromOtherCluster: () => false, hasOtherStore: () => false }
   const runtime = new FakeRuntime()
   runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
   const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
   const { local } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
+    ...{ handshakes: { accept: () => 'b', onRefused: () => {} }, guard: { onPeerUp: () => {} } },
+    adoption: { nonceOf: () => leaderNonce },
     log: { writeIdentity: (each) => void adopted.push(each) },
   })
   return { local, pushed, adopted }
@@ -58,7 +60,7 @@ describe('Inbound.receive', () => {
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])
     const identity = { clusterId: 'blue' } as ReturnType<Identity['founded']>
-    const { local, pushed, adopted } = createInbound({ isFounded: false, adoptFrom: () => identity })
+    const { local, pushed, adopted } = createInbound({ isFounded: false, adopt: () => identity }, 'first')
     local.receive('b', { type: 'requestVote', term: 1 } as Message)
     expect(adopted).toEqual([])
     local.receive('b', heartbeat)

@@ -85,7 +85,7 @@ describe('identityAtStart with an empty store', () => {
     const late = { identity: { ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, configuration: null }
     const joiner = identityAtStart(options({ clusterId: 'red' }), late)
     expect(joiner).toMatchObject({ clusterId: 'red', bootstrapDigest: digestOf('a', 'b') })
-    expect(joiner.nonce).toMatch(/^[0-9a-f]{32}$/)
+    expect(joiner.nonce).toMatch(/^[0-9a-f]{24}store-a$/)
   })
 })
 

@@ -1,0 +1,133 @@
+// Collects evidence that the cluster which a node with an empty store is about to create exists already (H49). Only a
+// definite answer counts as absence: a timeout or a temporary DNS failure leaves the question open.
+import type { NodeId } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
+import type { Transport } from '../../interfaces/transport.js'
+import { BoundedMap } from '../platform/bounded-map.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+import type { Identity, PeerHello } from './identity.js'
+
+/**
+ * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats either
+ * at least every five seconds.
+ */
+const FRESH_MS = 12_000
+/** More than a cluster has members. */
+const MAX_TRACKED = 128
+/** Node's error codes for failures that say nothing about the other side. A custom transport may pass them on. */
+const INCONCLUSIVE = /\b(EAI_AGAIN|ESERVFAIL|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
+
+/** What a probe found at one address. */
+export type Finding =
+  /** A node answered, and its hello was accepted. */
+  | { readonly type: 'node'; readonly address: string; readonly id: NodeId }
+  /** `absent`: the name doesn't exist, or nothing listens there. `refused`: one side refused the other's hello. */
+  | { readonly type: 'absent' | 'refused' | 'unknown'; readonly address: string; readonly reason: string }
+
+export class EarlierCluster {
+  readonly #runtime: NodeRuntime
+  readonly #identity: Identity
+  /** Peers that have quarantined the data of a cluster. An entry stays until that peer is accepted. */
+  readonly #withLostData = new BoundedMap<NodeId, true>(MAX_TRACKED)
+  #redirect: { readonly address: string; readonly at: number } | null = null
+
+  constructor(runtime: NodeRuntime, identity: Identity) {
+    this.#runtime = runtime
+    this.#identity = identity
+  }
+
+  /**
+   * The peers that belong to a cluster with this id, whether or not they are in the bootstrap list. One with a disk
+   * counts even after it has gone, because its store may be the only survivor. A diskless one counts while it runs.
+   */
+  get members(): readonly NodeId[] {
+    const { bootstrap } = this.#runtime.options
+    // A diskless process dials only when it has no leader. If this node was its only voter, it would never get one.
+    const countsDiskless = (bootstrap?.members.length ?? 0) > 1
+    const counts = ({ isDiskless, at }: PeerHello): boolean => !isDiskless || (countsDiskless && this.#isFresh(at))
+    return this.#identity.peersInCluster.flatMap(([id, hello]) => (counts(hello) ? id : []))
+  }
+
+  /** Where to ask to be added, according to a member that has recently refused this node's empty store; or null. */
+  get redirect(): string | null {
+    return this.#redirect !== null && this.#isFresh(this.#redirect.at) ? this.#redirect.address : null
+  }
+
+  /** Whether a member of the cluster has been heard from. */
+  get isKnown(): boolean {
+    return this.redirect !== null || this.members.length > 0
+  }
+
+  get peersWithLostData(): readonly NodeId[] {
+    return [...this.#withLostData].map(([id]) => id)
+  }
+
+  onRedirect(address: string): void {
+    this.#redirect = { address, at: this.#runtime.clock.now() }
+  }
+
+  onLostData(peer: NodeId): void {
+    this.#withLostData.set(peer, true)
+  }
+
+  onAccepted(peer: NodeId): void {
+    this.#withLostData.delete(peer)
+  }
+
+  /** Probes the addresses in `join`, each name at all of its addresses. Skips those of the initial members. */
+  async probeJoinAddresses(): Promise<readonly Finding[]> {
+    return (await Promise.all(this.unlistedJoinNames.map((name) => this.#probeName(name)))).flat()
+  }
+
+  get unlistedJoinNames(): readonly string[] {
+    return this.#runtime.options.join.filter((name) => this.#isUnlisted(name))
+  }
+
+  /** Whether a finding shows a node that belongs to a cluster, or leaves that open. */
+  forbidsBootstrap(finding: Finding): boolean {
+    const { rules, options } = this.#runtime
+    if (finding.type !== 'node') return !rules.showsAbsence(finding.type)
+    return finding.id !== options.id && !rules.isEmptyStore(this.#identity.heardOf(finding.id)?.nonce ?? '')
+  }
+
+  async #probeName(name: string): Promise<readonly Finding[]> {
+    const { transport } = this.#runtime.options
+    const resolve = async (): Promise<readonly string[]> => (await transport.addressesOf?.(name)) ?? [name]
+    const probeAll = (addresses: readonly string[]): Promise<readonly Finding[]> =>
+      Promise.all(addresses.filter((each) => this.#isUnlisted(each)).map((each) => probe(transport, each)))
+    try {
+      const addresses = await resolve()
+      const findings = await probeAll(addresses)
+      if (!addresses.includes(name)) return findings
+      // If the lookup was slow, the dial has resolved the name and tried only one address, perhaps this node's own.
+      return [...findings, ...(await probeAll((await resolve()).filter((each) => each !== name)))]
+    } catch (error) {
+      return [{ type: 'unknown', address: name, reason: textOf(error) }]
+    }
+  }
+
+  #isUnlisted(address: string): boolean {
+    return (this.#runtime.options.bootstrap?.members ?? []).every((member) => member.address !== address)
+  }
+
+  #isFresh(at: number): boolean {
+    return this.#runtime.clock.now() - at < FRESH_MS
+  }
+}
+
+/** Whether `whoIsAt` failed because the remote node refused this one. */
+export function isRefusal(error: unknown): boolean {
+  return textOf(error).includes('RAFT_IDENTITY')
+}
+
+async function probe(transport: Transport, address: string): Promise<Finding> {
+  try {
+    return { type: 'node', address, id: (await transport.whoIsAt?.(address)) ?? '' }
+  } catch (error) {
+    const reason = textOf(error)
+    if (isRefusal(error) || isRaftError(error, 'RAFT_IDENTITY')) return { type: 'refused', address, reason }
+    const code = (error as { readonly code?: unknown } | null | undefined)?.code
+    const isOpen = isRaftError(error) || INCONCLUSIVE.test(`${reason} ${typeof code === 'string' ? code : ''}`)
+    return { type: isOpen ? 'unknown' : 'absent', address, reason }
+  }
+}

@@ -1,0 +1,135 @@
+// Both directions of a refused handshake: records and logs the hellos that this node refuses, gives each refused peer a
+// hint, and acts on the hints that this node gets. The checks themselves are in `identity.ts`.
+import { decodeHello, type Hello } from '../../codec/hello.js'
+import { findMember } from '../../core/configuration.js'
+import type { NodeId } from '../../core/types.js'
+import { isRaftError, type RaftError } from '../../errors.js'
+import { isUnspecified } from '../options/member-spec.js'
+import { BoundedMap } from '../platform/bounded-map.js'
+import { tagsOf } from '../rules/member-tags.js'
+import type { PeersRuntime, RefusedHello } from '../runtime/runtime.js'
+import type { EarlierCluster } from './earlier-cluster.js'
+import type { Identity } from './identity.js'
+import type { Joining } from './joining.js'
+import { decodeHint, encodeHint, HelloRefusal, type RefusalHint } from './refusal-hint.js'
+import type { SplitBrainGuard } from './split-brain-guard.js'
+import { LOST_DATA, nonceOf, traitsOf } from './store-identity.js'
+
+/** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
+const MAX_REMEMBERED_REFUSALS = 128
+
+interface Context {
+  readonly identity: Identity
+  readonly earlier: EarlierCluster
+  readonly guard: SplitBrainGuard
+  readonly joining: Pick<Joining, 'onRedirect' | 'onOtherCluster'>
+}
+
+export class Handshakes {
+  readonly #runtime: PeersRuntime
+  readonly #context: Context
+  #lastRefusal: string | null = null
+  readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
+
+  constructor(runtime: PeersRuntime, context: Context) {
+    this.#runtime = runtime
+    this.#context = context
+  }
+
+  /** Reason for the most recent peer refusal; null if there was none. */
+  get lastRefusal(): string | null {
+    return this.#lastRefusal
+  }
+
+  /**
+   * Returns the last refusal of a node claiming the id `peer`; null if it is older than `withinMs`, or a node with that
+   * id was accepted since.
+   */
+  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
+    const refusal = this.#refusals.get(peer)
+    return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
+  }
+
+  /** Validates a peer's hello and returns its id. @throws RaftError, as `Identity.accept` does */
+  accept(bytes: Uint8Array): NodeId {
+    const { identity, earlier } = this.#context
+    try {
+      const peer = identity.accept(bytes)
+      this.#checkLostData(decodeHello(bytes))
+      this.#refusals.delete(peer)
+      earlier.onAccepted(peer)
+      return peer
+    } catch (error) {
+      if (isRaftError(error)) {
+        this.#lastRefusal = error.message
+        this.#runtime.nodeLogger.onRefusal(error.code, error.message)
+        // A corrupt hello, or one in a newer format, doesn't identify its sender.
+        const hello = helloIn(bytes)
+        if (hello !== null) this.#onRefusal(hello, error)
+      }
+      throw error
+    }
+  }
+
+  /** Handles the hint with which a peer has refused this node's hello. */
+  onRefused(text: string, address: string | undefined): void {
+    const { identity, earlier, guard, joining } = this.#context
+    const hint = this.#runtime.isClosed ? null : decodeHint(text)
+    if (hint?.type === 'join' && !identity.isFounded) {
+      earlier.onRedirect(hint.address)
+      joining.onRedirect()
+    } else if (hint?.type === 'otherCluster' && identity.bootstrapId !== '') {
+      guard.onForeignNode(hint)
+      if (hint.hasLeader && address !== undefined) joining.onOtherCluster(address)
+    }
+  }
+
+  /** @throws HelloRefusal if the peer's quarantined data shows that this node has created a second cluster */
+  #checkLostData({ nodeId, bootstrapDigest }: Hello): void {
+    if (bootstrapDigest !== LOST_DATA || !this.#context.guard.onLostData(nodeId)) return
+    throw new HelloRefusal('lostData', `peer '${nodeId}' has set the damaged data of an older cluster aside`)
+  }
+
+  #onRefusal(hello: Hello, error: RaftError): void {
+    const { identity, earlier, guard } = this.#context
+    const { nodeId, storeId } = hello
+    const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
+    const why = error instanceof HelloRefusal ? error.why : null
+    const isEmpty = nonce === '' && why !== 'idTaken'
+    this.#refusals.set(nodeId, { error, storeId, isEmpty, at: this.#runtime.clock.now() })
+    if (!(error instanceof HelloRefusal) || this.#runtime.isClosed) return
+    const hasSameClusterId = hello.clusterId === identity.clusterId
+    const areTwoClusters = why === 'otherCluster' && nonce !== '' && identity.bootstrapId !== ''
+    const hint = why === 'lostStore' ? this.#joinHint() : areTwoClusters ? this.#clusterHint(hasSameClusterId) : null
+    if (hint !== null && readsHints) error.hint = encodeHint(hint)
+    if (why === 'lostData') earlier.onLostData(nodeId)
+    if (areTwoClusters) guard.onForeignNode({ nodeId, storeId, nonce, hasSameClusterId, isDiskless })
+  }
+
+  /** Names the leader. Without one, a node with a disk names itself, since it will know the next leader. */
+  #joinHint(): RefusalHint | null {
+    const { state, configuration, options } = this.#runtime
+    const { address } = findMember(configuration, state.leaderId ?? (this.#isDiskless ? '' : options.id)) ?? {}
+    return address === undefined || isUnspecified(address) ? null : { type: 'join', address }
+  }
+
+  #clusterHint(hasSameClusterId: boolean): RefusalHint {
+    const { state, options } = this.#runtime
+    const { storeId, bootstrapId: nonce } = this.#context.identity
+    const traits = { hasSameClusterId, isDiskless: this.#isDiskless, hasLeader: state.leaderId !== null }
+    return { type: 'otherCluster', nodeId: options.id, storeId, nonce, ...traits }
+  }
+
+  get #isDiskless(): boolean {
+    return tagsOf(this.#runtime.options.joinAs)?.votes === 'diskless'
+  }
+}
+
+/** Decodes a hello. Returns null if it is malformed. */
+export function helloIn(bytes: Uint8Array): Hello | null {
+  try {
+    return decodeHello(bytes)
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,169 @@
+// A process that returns with an empty disk, over TCP and with real files (H49).
+import dns from 'node:dns'
+import { readdir, rm, truncate } from 'node:fs/promises'
+import { createServer, type Socket } from 'node:net'
+import { join } from 'node:path'
+import type { RaftError } from 'helios-raft'
+import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { freeAddresses } from '../../support/free-addresses.js'
+import { poll } from '../../support/poll.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+const PATIENT = { timeoutMs: 60_000 }
+const running = new Map<string, Cluster>()
+let failures: RaftError[]
+let logged: string[]
+let directory: string
+let at: Record<'a' | 'b' | 'c' | 'spare', string>
+
+beforeEach(async () => {
+  const [a = '', b = '', c = '', spare = ''] = await freeAddresses(4)
+  at = { a, b, c, spare }
+  directory = tempDirectory('helios-one-cluster-')
+  failures = []
+  logged = []
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await kill(...running.keys())
+})
+
+async function start(id: string, options: ClusterOptions): Promise<Cluster> {
+  const log = (_: object, text?: string): void => void logged.push(`${id}: ${text}`)
+  const logger = { debug: () => {}, info: () => {}, warn: log, error: log }
+  const node = { electionTimeoutMs: 500, heartbeatIntervalMs: 100, logger }
+  const secret = 'known to the processes of these tests'
+  const cluster = await openCluster({ id, directory, secret, node, aliveMs: 2_000, ...options })
+  cluster.node.on('fatal', (error) => void failures.push(error))
+  running.set(id, cluster)
+  return cluster
+}
+
+async function kill(...ids: string[]): Promise<void> {
+  await Promise.all(ids.map((id) => running.get(id)?.node.stop({ transferMs: 0 })))
+  for (const id of ids) running.delete(id)
+}
+
+const wipe = (id: string) => rm(join(directory, `node-${id}`), { recursive: true })
+const explains = ({ node }: Cluster, text: string) =>
+  poll(() => node.status().explanation?.includes(text) === true, PATIENT)
+
+/** Grows a cluster from 'a' alone to three voters, of which 'b' leads, and writes one value. */
+async function growFromOne(): Promise<void> {
+  const a = await start('a', { listen: at.a })
+  await a.map('m').set('colour', 'green')
+  const b = await start('b', { listen: at.b, join: at.a })
+  const c = await start('c', { listen: at.c, join: at.a })
+  await poll(() => [a, b, c].every((each) => each.health().faultTolerance === 1), PATIENT)
+  await a.node.transferLeadership('b')
+}
+
+async function expectRejoined(cluster: Cluster): Promise<void> {
+  await cluster.node.waitFor(
+    ({ suffrage, ready, configuration }) => suffrage === 'voter' && ready && configuration.members.length === 3,
+    PATIENT,
+  )
+  await cluster.sync(PATIENT)
+  expect(cluster.map('m').get('colour')).toBe('green')
+}
+
+test('a first process that restarts empty, without join, is dialled by its cluster and rejoins it', async () => {
+  await growFromOne()
+  await kill('a')
+  await wipe('a')
+  logged = []
+  await expectRejoined(await start('a', { listen: at.a }))
+  expect([failures, logged.filter((line) => line.includes('the whole cluster'))]).toEqual([[], []])
+})
+
+test('a second cluster, created while the first was down, stops when that returns; after a restart its folder is kept and it rejoins', async () => {
+  await growFromOne()
+  await kill('a', 'b', 'c')
+  await wipe('a')
+  await (await start('a', { listen: at.a })).map('m').set('colour', 'red')
+  await start('b', { listen: at.b, join: at.a })
+  await start('c', { listen: at.c, join: at.a })
+  await poll(() => failures.length > 0, PATIENT)
+  expect(failures[0]?.message).toContain('At its next start it sets its folder aside')
+  await poll(() => logged.some((line) => /^[bc]: Two clusters with the same id have met/.test(line)), PATIENT)
+  await kill('a')
+  await expectRejoined(await start('a', { listen: at.a }))
+  expect((await readdir(directory)).sort()).toEqual(['node-a', 'node-a.abandoned-1', 'node-b', 'node-c'])
+})
+
+test('an empty initial member at a new address waits while the lookup of join fails temporarily, and then rejoins', async () => {
+  await growFromOne()
+  await kill('a')
+  await wipe('a')
+  const lookup = dns.lookup as (...args: unknown[]) => void
+  let code: string | null = 'EAI_AGAIN'
+  vi.spyOn(dns, 'lookup').mockImplementation(((host: string, options: object, done: (error: Error) => void) => {
+    if (host === 'service.test' && code !== null) setImmediate(done, Object.assign(new Error(code), { code }))
+    else lookup('127.0.0.1', options, done)
+  }) as never)
+  const a = await start('a', { members: { a: at.spare }, join: at.c.replace('127.0.0.1', 'service.test') })
+  await explains(a, '(EAI_AGAIN)')
+  code = null
+  await expectRejoined(a)
+})
+
+test('an empty initial member creates its cluster if the name in join does not exist', async () => {
+  const lookup = dns.lookup as (...args: unknown[]) => void
+  vi.spyOn(dns, 'lookup').mockImplementation(((host: string, options: object, done: (error: Error) => void) => {
+    if (host === 'service.test') setImmediate(done, Object.assign(new Error('unknown'), { code: 'ENOTFOUND' }))
+    else lookup('127.0.0.1', options, done)
+  }) as never)
+  const a = await start('a', { members: { a: at.a }, join: ['service.test:7100', at.b] })
+  await a.map('m').set('colour', 'green')
+  expect(a.node.isLeader).toBe(true)
+})
+
+test('an empty initial member waits while something at a join address accepts connections and stays silent', async () => {
+  const sockets: Socket[] = []
+  const frozen = createServer((socket) => void sockets.push(socket.on('error', () => {})))
+  await new Promise<void>((done) => frozen.listen(Number(at.b.split(':')[1]), '127.0.0.1', done))
+  try {
+    const a = await start('a', { members: { a: at.a }, join: at.b })
+    await explains(a, 'no hello arrived in time')
+    expect(a.node.status().configuration.members).toEqual([])
+  } finally {
+    for (const socket of sockets) socket.destroy()
+    frozen.close()
+  }
+})
+
+test('a member that returns empty at a new address is added again although join names only a follower', async () => {
+  await growFromOne()
+  await kill('c')
+  await wipe('c')
+  await expectRejoined(await start('c', { listen: at.spare, join: at.a }))
+})
+
+test.each(['with join', 'without join'])(
+  'an empty first process %s serves no empty cluster beside two damaged members',
+  async (how) => {
+    await growFromOne()
+    await kill('a', 'b', 'c')
+    await wipe('a')
+    for (const id of ['b', 'c'] as const) {
+      const wal = join(directory, `node-${id}`, 'wal')
+      await truncate(join(wal, (await readdir(wal)).filter((name) => name.endsWith('.wal')).sort()[0] ?? ''), 200)
+    }
+    if (how === 'without join') await (await start('a', { listen: at.a })).node.ready()
+    const b = await start('b', { listen: at.b, join: [at.a, at.c] })
+    await start('c', { listen: at.c, join: [at.a, at.b] })
+    if (how === 'with join')
+      await explains(
+        await start('a', { members: { a: at.a }, join: [at.b, at.c] }),
+        'has set the data of an earlier one aside',
+      )
+    else
+      await poll(
+        () => failures.some(({ message }) => message.includes('has set the damaged data of an older one aside')),
+        PATIENT,
+      )
+    expect(b.node.status().configuration.members).toEqual([])
+    expect(logged.filter((line) => line.includes('too old'))).toEqual([])
+  },
+)

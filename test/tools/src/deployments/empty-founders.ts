@@ -1,0 +1,57 @@
+// The final phase of some runs: all initial members restart with empty disks, while processes that joined later survive.
+// No second cluster may be created, even if the survivors are slow to answer or the name in `join` can't be resolved for
+// a while. If the survivors have a quorum, the initial members must rejoin (H49).
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
+import type { Fleet } from './fleet.js'
+import type { Pod } from './pod.js'
+
+/** How long the survivors stay hidden, in ms: well beyond the time that an initial member waits to be dialled. */
+const HIDDEN_MS = 3_000
+/** Time allowed for the initial members to rejoin, as a multiple of `aliveMs`. */
+const REJOINED = 30
+
+/** Does nothing if no process with a disk would survive. */
+export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {
+  const { cluster, configuration } = fleet
+  const founders = [...fleet.pods.values()].filter(({ id }) => cluster.isListed(id))
+  const survivors = fleet.running.filter((pod) => !founders.includes(pod))
+  if (survivors.every(({ tags }) => tags.votes === 'diskless')) return
+  const hasQuorum = isQuorumOf(configuration, (id) => survivors.some((pod) => pod.id === id))
+  const areListed = founders.every(({ id }) => configuration.members.some((member) => member.id === id))
+  fleet.recordEvent('world', 'emptyFounders')
+  fleet.onEvent = () => {}
+  for (const pod of founders) {
+    if (pod.state !== 'down') fleet.kill(pod)
+    cluster.process(pod.id)?.wipe()
+  }
+  if (hasQuorum && areListed && random.chance(0.5)) await restartWithoutJoin(fleet, founders)
+  else await restartHidden(fleet, { founders, survivors, random })
+  const areBack = (): boolean => founders.every((pod) => pod.heardAtMs !== null && fleet.isSound(pod))
+  if (!hasQuorum) await fleet.run(1)
+  else if (await fleet.poll(REJOINED, areBack)) cluster.coverage.count('deployments.emptyFounders.rejoined')
+  else cluster.invariants.fail('liveness', 'no liveness: the initial members have not rejoined with their empty disks')
+}
+
+/** The initial members know no other address, so they depend on being dialled by the leader. */
+async function restartWithoutJoin(fleet: Fleet, founders: readonly Pod[]): Promise<void> {
+  const { cluster } = fleet
+  await fleet.poll(REJOINED, () => cluster.leader !== null)
+  fleet.foundersHaveJoin = false
+  for (const pod of founders) await fleet.start(pod)
+  cluster.coverage.count('deployments.emptyFounders.withoutJoin')
+}
+
+async function restartHidden(
+  fleet: Fleet,
+  { founders, survivors, random }: { founders: readonly Pod[]; survivors: readonly Pod[]; random: SimulationRandom },
+): Promise<void> {
+  const hindrance = random.pick(['cut', 'pause'] as const)
+  for (const pod of survivors) fleet.isolate(pod, hindrance)
+  fleet.isDnsFailing = random.chance(0.5)
+  fleet.cluster.coverage.count(`deployments.emptyFounders.${fleet.isDnsFailing ? 'failingDns' : 'slowCluster'}`)
+  for (const pod of random.shuffle(founders)) await fleet.start(pod)
+  await fleet.run(HIDDEN_MS / fleet.settings.aliveMs)
+  fleet.isDnsFailing = false
+  for (const pod of survivors) fleet.isolate(pod, null)
+}
