@@ -44,6 +44,8 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
   /** Whether the role has been logged. A node starts as a follower without any role change event. */
   #hasLoggedRole = false
+  /** Whether the latest output ended a leadership transfer with the election that this node had asked for. */
+  #hasHandedOver = false
   #lastIndex: LogIndex
   /** Heartbeat deadline at the last check for lost messages, so that the check runs once per round. */
   #checkedDeadline = 0
@@ -93,6 +95,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     const { id } = this.#options
     // Check for a process pause first, so that it is logged before the events that it caused.
     this.#pauses.onTurn(state.now)
+    this.#hasHandedOver = hardState !== undefined && output.transfers.some(wasHandedOver)
     this.#logRejectedVotes(output.messages)
     this.#logRejectedVotes(output.messagesAfterPersist)
     this.#logLostMessages(output, state)
@@ -121,7 +124,10 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     const node = this.#options.id
     this.#hasLoggedRole = true
     this.#progress.onRole()
-    if (previous === 'leader') this.#logger.warn({ node, term, reason }, 'Stepping down')
+    if (previous === 'leader') {
+      const isPlanned = this.#hasHandedOver || !votersIn(state.quorum).has(node)
+      this.#logger[isPlanned ? 'info' : 'warn']({ node, term, reason }, 'Stepping down')
+    }
     switch (role) {
       case 'preCandidate':
         this.#logger.debug({ node, term: term + 1, reason }, 'Asking for pre-votes')
@@ -131,7 +137,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
         this.#logger.info({ node, term }, 'Starting election')
         return
       case 'leader':
-        this.#logger.info({ node, votes: state.grants.size, term }, 'Won election')
+        this.#logger.info({ node, votes: state.grants.size, term }, wonElectionText(state))
         this.#logger.info({ node, term }, 'Became leader')
         this.#logger.info({ term }, `Node ${node} is the LEADER`)
         return
@@ -206,7 +212,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
 
   #logMissingQuorum(quorum: CoreView['quorum'], connected: readonly NodeId[]): void {
     const node = this.#options.id
-    const voters = new Set([...quorum.incoming, ...quorum.outgoing])
+    const voters = votersIn(quorum)
     const reached = new Set([node, ...connected].filter((id) => voters.has(id)))
     if (hasQuorum(quorum, reached) || this.#hasJustWoken || !this.#throttle.allows('quorum')) return
     this.#logger.info({ node }, `Waiting for quorum: ${reached.size} of ${voters.size} nodes reachable`)
@@ -315,6 +321,23 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     if (!this.#throttle.allows(`term ${peer}`)) return
     this.#logger.warn({ node: this.#options.id, peer, term }, 'Message with an implausible term dropped')
   }
+}
+
+/**
+ * The node that creates a cluster is elected alone, but reports it only once the others vote too. Its single vote would
+ * then look like a leader without a majority.
+ */
+function wonElectionText({ quorum, grants }: CoreView): string {
+  if (hasQuorum(quorum, grants)) return 'Won election'
+  return 'Won election as the only voter of the new cluster, then made the other initial members voters'
+}
+
+function votersIn({ incoming, outgoing }: CoreView['quorum']): ReadonlySet<NodeId> {
+  return new Set([...incoming, ...outgoing])
+}
+
+function wasHandedOver(transfer: Output['transfers'][number]): boolean {
+  return transfer.type === 'ended' && transfer.reason === 'steppedDown' && transfer.wasTold
 }
 
 function grantsVote({ message }: Envelope): boolean {

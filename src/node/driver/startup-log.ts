@@ -2,10 +2,11 @@
 import type { Configuration, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
+import { bootstrapDigest } from '../peers/store-identity.js'
 import { tagsOf } from '../rules/member-tags.js'
 
 /** @param inForce - the active configuration according to the node's stores; null if there is none */
-export function logStartup(options: FixedOptions, inForce: Configuration | null): void {
+export function logStartup(options: FixedOptions, inForce: Configuration | null, clusterId: string): void {
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
@@ -16,7 +17,7 @@ export function logStartup(options: FixedOptions, inForce: Configuration | null)
   else logger.info({ members: members.length }, `Node ${id} started on ${describeAddress(options, own)}`)
   if (inForce === null) return
   if (own !== undefined) warnOfOtherPort(options, own.address)
-  warnOfOtherList(options, inForce)
+  logOtherList(options, inForce, clusterId)
 }
 
 function describeAddress({ ownAddress }: FixedOptions, own: Member | undefined): string {
@@ -45,17 +46,35 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
   )
 }
 
-/** Warns that an edited bootstrap list is ignored, because the stored configuration takes precedence. */
-function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
+/**
+ * Logs that the stored configuration differs from the bootstrap list. That is normal once members have been added or
+ * removed, so it is a warning only if the list looks edited in order to change the members.
+ */
+function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration, clusterId: string): void {
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
-  // Don't warn under `openCluster`, where members come and go automatically and the bootstrap list names only the
+  // Log nothing under `openCluster`, where members come and go automatically and the bootstrap list names only the
   // initial ones.
   if (listed === held || bootstrap.members.some((member) => tagsOf(member) !== null)) return
+  // By default, a cluster's id is the digest of the list that it was created with.
+  if (bootstrapDigest(bootstrap) === clusterId || hasOnlyGrown(bootstrap, members)) {
+    logger.info(
+      { node: id },
+      `The members of this cluster are now ${held}; the bootstrap list (${listed}) can stay as it is`,
+    )
+    return
+  }
   logger.warn(
     { node: id },
-    `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember`,
+    `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember, or make the list match`,
   )
+}
+
+/** Whether every listed node is a member, and every other member was added after the cluster was created. */
+function hasOnlyGrown(list: Configuration, members: readonly Member[]): boolean {
+  const listed = new Set(list.members.map(({ id }) => id))
+  const others = members.filter(({ id }) => !listed.has(id))
+  return members.length - others.length === listed.size && others.every(({ addedAt = 0 }) => addedAt > 1)
 }
 
 function idsOf(members: readonly Member[]): string {

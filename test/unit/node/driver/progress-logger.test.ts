@@ -79,6 +79,25 @@ test('heartbeats are logged once a second on both the leader and the followers',
     expect(linesOf('Heartbeat received').filter(({ node }) => node === id)).toHaveLength(5)
 })
 
+test('stepping down is logged at info level after a leadership transfer, and as a warning after a lost quorum', async () => {
+  const { leader, followers, clock, network } = await begin()
+  const successor = followers[0]!
+  await cluster.settled(leader.transferLeadership(successor.id))
+  network.isolate(successor.id)
+  await clock.run(1_000)
+  expect(linesOf('Stepping down')).toMatchObject([
+    { level: 'info', node: leader.id },
+    { level: 'warn', node: successor.id },
+  ])
+})
+
+test('a leader that removes itself logs stepping down at info level', async () => {
+  const { leader, clock } = await begin()
+  await cluster.settled(leader.removeMember(leader.id))
+  await clock.run(1_000)
+  expect(linesOf('Stepping down')).toMatchObject([{ level: 'info', node: leader.id }])
+})
+
 test('a won election is logged with its vote count, and a node that rejects a pre-vote logs it', async () => {
   const { leader, followers, clock, network } = await begin()
   expect(linesOf('Won election')).toMatchObject([{ level: 'info', node: leader.id, fields: { votes: 2, term: 1 } }])
