@@ -2,7 +2,7 @@
 import type { Member, NodeId } from '../core/types.js'
 import { findingsOf } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
-import { duration, type CurrentFinding, formatIds } from '../node/diagnosis/finding.js'
+import type { CurrentFinding } from '../node/diagnosis/finding.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
@@ -48,12 +48,12 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
   const leader = evidence?.leader ?? null
   const nodes = [...(evidence?.nodes.values() ?? [])]
   const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
-  const findings = findingsOf(statuses)
-  const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
   // A refused connection doesn't tell which member it was for. So silent members are marked as refusing connections
   // only if there are at least as many refusals as silent members.
   const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))
   const isRefused = answers !== null && answers.refusals >= Math.max(1, unanswered.length)
+  const findings = findingsOf(statuses, isRefused ? unanswered.map(({ id }) => id) : [])
+  const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
   const known = { leaderId, isAsked: answers !== null, isRefused, missed }
   const members = evidence === null ? [] : membersOf(evidence, known)
   return {
@@ -62,28 +62,11 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
     leaderId,
     term: leader?.currentTerm ?? Math.max(0, ...nodes.map(({ currentTerm }) => currentTerm)),
     isWorking: leaderId !== null,
-    findings: findings.map((finding) => aboutSilence(finding, members)),
+    findings,
     members,
     isAlone: answers === null,
     problem: answers?.problem ?? null,
   }
-}
-
-/**
- * Rewords a `down` finding for members that are merely silent. `diagnose` treats every unresponsive member as down, but
- * the page does so only if the process is known to be gone.
- */
-function aboutSilence(finding: CurrentFinding, members: readonly MemberView[]): CurrentFinding {
-  const concerned = members.filter(({ member }) => finding.members.includes(member.id))
-  if (finding.kind !== 'down' || !concerned.some(({ standing }) => standing.kind === 'silent')) return finding
-  const [who, peer] = [formatIds(finding.members), concerned[0]?.peer ?? null]
-  const [is, it] = concerned.length === 1 ? ['is', 'It'] : ['are', 'They']
-  const since = typeof peer?.lastContactMs === 'number' ? `for ${duration(peer.lastContactMs)}` : 'since the election'
-  const cause =
-    peer === null
-      ? `There is no leader, because ${who} ${is} silent and the other voters are not a majority.`
-      : `${who} is silent: the leader has not heard from it ${since}.`
-  return { ...finding, cause: `${cause} ${it} may be frozen, unreachable or no longer running.` }
 }
 
 /**

@@ -130,15 +130,27 @@ function down(evidence: Evidence, silent: SilentPeer): CurrentFinding {
   const { id, address, suffrage } = member
   const since = peer.lastContactMs === null ? 'since it became leader' : `for ${duration(peer.lastContactMs)}`
   const reach = `If it runs, check that the others reach it at ${address}.`
+  const { state, doubt, condition } = absenceOf([id], evidence)
   const fix =
     suffrage === 'voter' && hasAutopilot(evidence)
       ? `${successionText(id, evidence)} ${reach}`
-      : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is permanently lost, remove it and add another one.`
+      : `Start '${id}'${condition}: if it stopped by itself, its log says why. ${reach} If it is permanently lost, remove it and add another one.`
   return finding('down', 'warning', {
-    cause: `'${id}' is down: '${leader.id}' leads and has not heard from it ${since}.`,
+    cause: `'${id}' ${state}: '${leader.id}' leads and has not heard from it ${since}.${doubt}`,
     fix: fix + marginText(silent),
     members: [id],
   })
+}
+
+/** Returns the words for unresponsive members. They are called down only if all of them are known not to be running. */
+function absenceOf(ids: readonly NodeId[], { stopped }: Evidence): Record<'state' | 'doubt' | 'condition', string> {
+  const [is, subject] = ids.length === 1 ? ['is', 'It'] : ['are', 'They']
+  if (ids.every((id) => stopped.has(id))) return { state: `${is} down`, doubt: '', condition: '' }
+  return {
+    state: `${is} silent`,
+    doubt: ` ${subject} may be frozen, unreachable or no longer running.`,
+    condition: ` unless ${subject.toLowerCase()} ${is} running`,
+  }
 }
 
 /**
@@ -179,13 +191,14 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   const needed = Math.floor(voters.length / 2) + 1
   if (failureTolerance(voters, isThere) < 0) {
     const unheard = voters.filter((id) => !isThere(id))
+    const { state, doubt, condition } = absenceOf(unheard, evidence)
     const noSpare = hasAutopilot(evidence)
       ? " Other processes can't take over: votes move only while there is a majority."
       : ''
     return [
       finding('down', 'error', {
-        cause: `There is no leader, because ${formatIds(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
-        fix: `Start ${formatIds(unheard)}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`,
+        cause: `There is no leader, because ${formatIds(unheard)} ${state}: ${needed} of ${voters.length} voters are needed.${doubt}`,
+        fix: `Start ${formatIds(unheard)}${condition}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`,
         members: unheard,
       }),
     ]

@@ -1,4 +1,5 @@
 // Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
+import type { NodeId } from '../../core/types.js'
 import type { RaftStatus } from '../driver/status.js'
 import { withDeprecatedFinding } from '../rules/deprecated.js'
 import { distantVoters, evenVoters, largeMessageFindings, leaderless, peerFindings } from './cluster-findings.js'
@@ -18,7 +19,7 @@ const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice'
 /**
  * Lists the problems of a cluster, most severe first. The list is empty for a healthy cluster.
  * @param statuses - the results of `status()` from the nodes that respond, taken at about the same time. A member that is not among them
- *   and that no node hears from counts as down. One node's status is enough to start with; the leader's is the most informative
+ *   and that no node hears from gets a `down` finding, although it may only be frozen or unreachable. One node's status is enough to start with; the leader's is the most informative
  * @example
  * import { diagnose } from 'helios-raft'
  *
@@ -29,8 +30,12 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   return findingsOf(statuses).map(withDeprecatedFinding)
 }
 
-export function findingsOf(statuses: readonly RaftStatus[]): readonly CurrentFinding[] {
-  const evidence = evidenceOf(statuses)
+/** @param refusing - members that refused the connection when they were asked for their status */
+export function findingsOf(
+  statuses: readonly RaftStatus[],
+  refusing: readonly NodeId[] = [],
+): readonly CurrentFinding[] {
+  const evidence = evidenceOf(statuses, refusing)
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
   const found = [

@@ -16,10 +16,15 @@ export interface Evidence {
   /** The members in the latest configuration known to the best-informed node, `reference`. */
   readonly members: readonly Member[]
   readonly configuration: Configuration
+  /** Members known not to be running. Silence doesn't prove that: a silent member may be frozen or partitioned. */
+  readonly stopped: ReadonlySet<NodeId>
 }
 
-/** Builds the evidence from the statuses. Returns null if there are none. */
-export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
+/**
+ * Builds the evidence from the statuses. Returns null if there are none.
+ * @param refusing - members that refused the connection when they were asked for their status
+ */
+export function evidenceOf(statuses: readonly RaftStatus[], refusing: readonly NodeId[] = []): Evidence | null {
   const reference = [...statuses].sort(
     (a, b) => weightOf(b, statuses) - weightOf(a, statuses) || compareProgress(b, a),
   )[0]
@@ -33,6 +38,7 @@ export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
     leader: isLeading(reference) ? reference : null,
     members: configuration.members,
     configuration,
+    stopped: new Set([...refusing, ...own.filter((status): boolean => !isRunning(status)).map(({ id }) => id)]),
   }
 }
 

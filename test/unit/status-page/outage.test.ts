@@ -115,7 +115,9 @@ describe('a missing member', () => {
       others: () => [...running(cluster), request()],
       timeoutMs: 1,
     })
-    expect(words).toMatch(/Warning: 'b' is silent: the leader has not heard from it for 2\.\d s\. It may be frozen, /)
+    expect(words).toMatch(
+      /Warning: 'b' is silent: 'a' leads and has not heard from it for 2\.\d s\. It may be frozen, /,
+    )
     expect(words).toMatch(/ b b:1 State Silent voter /)
     expect(words).not.toMatch(/\bdown\b/i)
   })
@@ -126,6 +128,7 @@ describe('a missing member', () => {
       others: () => [...running(cluster), Promise.reject(error)],
     })
     expect(words).toMatch(/ b b:1 State Down voter /)
+    expect(words).toContain("Warning: 'b' is down: 'a' leads")
     expect(words).not.toMatch(/silent/i)
   })
 

@@ -49,7 +49,7 @@ describe('status page content', () => {
     expect(words).toContain(
       "The cluster is working, but needs attention 'a' leads in term 1, and 2 of 3 members take part.",
     )
-    expect(words).toContain("Warning: 'b' is silent: the leader has not heard from it for 1.0 s.")
+    expect(words).toContain("Warning: 'b' is silent: 'a' leads and has not heard from it for 1.0 s.")
     expect(words).toMatch(/ b b:1 State Silent voter /)
     expect(words).toMatch(/Voters that may fail 0 /)
     expect(words).toContain("'b' stopped answering")

@@ -67,7 +67,7 @@ describe('atlasctl on a running cluster', () => {
     const { code, text } = await atlasctl(`doctor ${addr}`)
     expect(code).toBe(1)
     expect(text).toMatch(
-      new RegExp(`warning: '${gone}' is down: '.*' leads and has not heard from it for .*\\n  Start '${gone}'`),
+      new RegExp(`warning: '${gone}' is silent: '.*' leads and has not heard from it for .*\\n  Start '${gone}'`),
     )
   }, 180_000)
 

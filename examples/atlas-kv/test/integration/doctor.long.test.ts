@@ -120,7 +120,7 @@ describe('atlasctl doctor', () => {
   it("atlasctl doctor reports a member that is down, and also detects a node of another cluster running at that member's address", async () => {
     const id = await follower()
     await cluster.kill(id)
-    await waitForFinding('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
+    await waitForFinding('down', new RegExp(`^'${id}' is silent: '.*' leads and has not heard from it`))
     const stranger = await startStandalone(id, cluster.node(id))
     await waitForFinding('otherCluster', new RegExp(`^'${id}' belongs to another cluster, '`))
     await stranger.kill()

@@ -121,7 +121,7 @@ describe('atlasctl doctor', () => {
     closes.push(() => server.close())
     const doctor = await serve(['a', 'b', 'c'], (_, status) => status, 'c')
     const { text } = await doctor('table')
-    expect(text).toMatch(/^warning: 'c' is down: .*\n.* Add its HTTP address to --addr, after a comma/)
+    expect(text).toMatch(/^warning: 'c' is silent: .*\n.* Add its HTTP address to --addr, after a comma/)
     const { text: more } = await doctor('simple', `127.0.0.1:${(server.address() as AddressInfo).port}`)
     expect(more).toBe(
       "error: The address of 'c' is wrong: the members look for it at c:1, and it is at c:2, in a cluster of its own.",

@@ -16,8 +16,19 @@ type Broken = readonly [
 
 const BROKEN: readonly Broken[] = [
   [
-    'a member that is down',
+    'a member whose own status shows that it has stopped',
     "'b' is down: 'a' leads and has not heard from it for 1.0 s.",
+    'down',
+    async () => {
+      const cluster = await startCluster()
+      await cluster.node('b').stop({ transferMs: 0 })
+      await cluster.clock.run(1_000)
+      return findingsOf(cluster.node('a'), cluster.node('b'), cluster.node('c'))
+    },
+  ],
+  [
+    'a member that is silent',
+    "'b' is silent: 'a' leads and has not heard from it for 1.0 s. It may be frozen, unreachable or no longer running.",
     'down',
     async () => {
       const cluster = await startCluster()

@@ -32,7 +32,9 @@ test('diagnose reports a lost majority as a single error, not one finding per no
   const [finding, ...rest] = findingsOf(left)
   expect(rest).toEqual([])
   expect(finding).toMatchObject({ kind: 'down', severity: 'error' })
-  expect(finding!.cause).toMatch(/^There is no leader, because '.' and '.' are down: 2 of 3 voters are needed\.$/)
+  expect(finding!.cause).toMatch(
+    /^There is no leader, because '.' and '.' are silent: 2 of 3 voters are needed\. They may be frozen, /,
+  )
 })
 
 test('diagnose also reports unreachable outgoing voters in a joint configuration', async () => {
