@@ -25,10 +25,21 @@ interface Manifest {
   }
 }
 
+interface Probe {
+  readonly httpGet: { readonly path: string; readonly port: string }
+}
+
 interface Container {
   readonly command: readonly string[]
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[]
-  readonly readinessProbe: { readonly httpGet: { readonly path: string; readonly port: string } }
+  readonly env: readonly {
+    readonly name: string
+    readonly valueFrom: { readonly fieldRef: { readonly fieldPath: string } }
+  }[]
+  readonly resources: { readonly limits: { readonly memory: string } }
+  readonly startupProbe: Probe & { readonly periodSeconds: number; readonly failureThreshold: number }
+  readonly livenessProbe: Probe
+  readonly readinessProbe: Probe
   readonly lifecycle?: { readonly preStop: { readonly sleep: { readonly seconds: number } } }
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }
@@ -56,6 +67,7 @@ class Pod {
   readonly machine: Machine
   readonly name: string
   readonly #container: Container
+  readonly #environment: Record<string, string> = {}
 
   constructor({ spec }: Manifest, name: string) {
     this.name = name
@@ -65,12 +77,15 @@ class Pod {
       const isOwn = spec.volumeClaimTemplates?.some((claim) => claim.metadata.name === volume) === true
       folders[mountPath] = join(network.directory, isOwn ? name : 'shared', volume)
     }
-    this.machine = new Machine({ network, name, folders })
+    this.machine = new Machine({ network, name, folders, environment: this.#environment })
     // The program hard-codes its directory paths.
     writeFileSync(join(program, name, 'app.mjs'), this.machine.withLocalPaths(blockOf('js')))
   }
 
   start(): void {
+    // Like the downward API, gives an empty value for a label that the pod lacks.
+    for (const { name, valueFrom } of this.#container.env)
+      this.#environment[name] = valueFrom.fieldRef.fieldPath === 'status.podIP' ? this.machine.address : ''
     this.machine.start(this.#container.command)
   }
 
@@ -172,6 +187,22 @@ async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
   }
 }
 
+/** A restarted container keeps its pod's address, so it joins under a new id at the address of a dead member. */
+async function restartContainer(pod: Pod): Promise<void> {
+  await pod.machine.stop('SIGKILL')
+  await started([pod])
+  expect(await pod.ask('POST', '/restarted')).toBe('200 1')
+}
+
+/** Without a majority, the remaining pods must fail their readiness probes but not their liveness probes. */
+async function loseMajority(core: readonly Pod[], endpoints: readonly Pod[]): Promise<void> {
+  for (const { machine } of core.slice(1)) await machine.stop('SIGKILL')
+  for (const pod of [core[0]!, ...endpoints]) {
+    await poll(async () => (await pod.ask('GET', '/readyz')).startsWith('503 '))
+    expect(await pod.ask('GET', '/healthz')).toBe('200 ')
+  }
+}
+
 it('the Kubernetes manifest has matching selectors, publishes unready pods in DNS, and sleeps in preStop', () => {
   const kinds = ['Service', 'PodDisruptionBudget', 'StatefulSet', 'Service', 'Deployment']
   expect(manifests.map(({ kind }) => kind)).toEqual(kinds)
@@ -184,8 +215,27 @@ it('the Kubernetes manifest has matching selectors, publishes unready pods in DN
   expect(deployment.spec.template.spec.containers[0]?.lifecycle?.preStop.sleep.seconds).toBeGreaterThan(0)
 })
 
+it('the Kubernetes manifest requires core pods to be spread over machines and zones', () => {
+  const labelSelector = set.spec.selector
+  const perMachine = [{ topologyKey: 'kubernetes.io/hostname', labelSelector }]
+  expect(set.spec.template.spec).toMatchObject({
+    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: perMachine } },
+    topologySpreadConstraints: [
+      { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', labelSelector },
+    ],
+  })
+})
+
+it.each([set, deployment])('the $kind allows ten minutes for a start, and more memory than its heap', ({ spec }) => {
+  const { startupProbe, livenessProbe, command, resources } = spec.template.spec.containers[0]!
+  expect(startupProbe.httpGet).toEqual(livenessProbe.httpGet)
+  expect(startupProbe.periodSeconds * startupProbe.failureThreshold).toBe(600)
+  const heapMiB = Number(/--max-old-space-size=(\d+)/.exec(command.join(' '))?.[1])
+  expect(Number(resources.limits.memory.replace(/Gi$/, '')) * 1024).toBeGreaterThan(heapMiB)
+})
+
 it.runIf(hasMachines)(
-  'no write is lost and no request fails while the Deployment and StatefulSet are rolled and the StatefulSet is scaled',
+  'no write is lost and no request fails while the Deployment and StatefulSet are rolled and the StatefulSet is scaled, and an outage fails no liveness probe',
   async () => {
     const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>
       Array.from({ length }, (_, at) => new Pod(manifest, `${manifest.metadata.name}-${first + at}`))
@@ -223,6 +273,9 @@ it.runIf(hasMachines)(
       expect(counts).toEqual(clients.acknowledged.map((count) => `200 ${count}`))
       expect(pod.machine.output).not.toContain('was silent for too long')
     }
+
+    await restartContainer(endpoints[0]!)
+    await loseMajority(core, endpoints)
   },
   360_000,
 )

@@ -30,7 +30,8 @@ spec:
     - { name: redis, port: 6379 }
     - { name: http, port: 8080 }
 ---
-# Maintenance may evict one node at a time.
+# Maintenance may evict one node at a time. This doesn't limit a rollout, which may delete atlas-2 while atlas-0 is down. So before an update:
+#   kubectl rollout status statefulset/atlas --timeout=1m
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -74,13 +75,20 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # With three or more machines, use requiredDuringSchedulingIgnoredDuringExecution.
+          # Only a preference, so that one machine is enough to try it. In production, use requiredDuringSchedulingIgnoredDuringExecution.
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: { app: atlas }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          # If the machines have zone labels, use DoNotSchedule: a zonal volume keeps its pod in the zone where it first ran.
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: atlas }
       containers:
         - name: atlas
           image: atlas-kv

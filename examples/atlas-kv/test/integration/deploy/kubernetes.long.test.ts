@@ -147,6 +147,15 @@ it("the Kubernetes manifest lets pods resolve each other's DNS names before they
   for (const { name, port } of service.spec.ports) expect(container.ports).toContainEqual({ name, containerPort: port })
 })
 
+it('the Kubernetes manifest spreads its pods over machines and zones', () => {
+  const labelSelector = { matchLabels: { app: 'atlas' } }
+  const podAffinityTerm = { topologyKey: 'kubernetes.io/hostname', labelSelector }
+  expect(set.template.spec).toMatchObject({
+    affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ podAffinityTerm }] } },
+    topologySpreadConstraints: [{ topologyKey: 'topology.kubernetes.io/zone', maxSkew: 1, labelSelector }],
+  })
+})
+
 it.runIf(hasMachines)(
   'the StatefulSet bootstraps a cluster that survives pod restarts and accepts a fourth pod',
   async () => {
