@@ -3,9 +3,14 @@
 import { isRaftError, textOf } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import type { NodeLogger } from './node-logger.js'
+
+interface StoppingRuntime extends NodeRuntime {
+  readonly nodeLogger: Pick<NodeLogger, 'resetAt'>
+}
 
 /** @param timeoutMs - total time limit for all steps */
-export async function stopGracefully(runtime: NodeRuntime, calls: Calls, timeoutMs: number): Promise<void> {
+export async function stopGracefully(runtime: StoppingRuntime, calls: Calls, timeoutMs: number): Promise<void> {
   const { options } = runtime
   const stop = new GracefulStop(runtime, calls, runtime.clock.now() + timeoutMs)
   // Conditions are checked at the end of a turn.
@@ -27,14 +32,16 @@ export async function stopGracefully(runtime: NodeRuntime, calls: Calls, timeout
 }
 
 class GracefulStop {
-  readonly #runtime: NodeRuntime
+  readonly #runtime: StoppingRuntime
   readonly #calls: Calls
   readonly #endsAt: number
+  readonly #beganAt: number
 
-  constructor(runtime: NodeRuntime, calls: Calls, endsAt: number) {
+  constructor(runtime: StoppingRuntime, calls: Calls, endsAt: number) {
     this.#runtime = runtime
     this.#calls = calls
     this.#endsAt = endsAt
+    this.#beganAt = runtime.clock.now()
   }
 
   /** Whether this node is the leader and there is another voter to transfer to. */
@@ -67,9 +74,20 @@ class GracefulStop {
       await this.#until(isOver, 'leadership to be handed over')
       return true
     } catch (error) {
-      logger.warn({ node: id, reason: textOf(error) }, 'Stopping without a leadership transfer')
+      if (this.#areOthersStopping())
+        logger.info({ node: id }, 'Stopping together with other voters, without a leadership transfer')
+      else logger.warn({ node: id, reason: textOf(error) }, 'Stopping without a leadership transfer')
       return false
     }
+  }
+
+  /** Whether other voters have just closed their connections, and those that remain are no quorum. */
+  #areOthersStopping(): boolean {
+    const { options, state, settings, nodeLogger } = this.#runtime
+    const resets = state.quorum.incoming.filter((id) => id !== options.id).map((id) => nodeLogger.resetAt(id))
+    const runningCount = resets.filter((at) => at === Number.NEGATIVE_INFINITY).length
+    const hasQuorum = 2 * runningCount > state.quorum.incoming.length
+    return !hasQuorum && resets.some((at) => at > this.#beganAt - settings.electionTimeoutMs)
   }
 
   async #until(check: () => true | undefined, what: string, atMostMs = Number.POSITIVE_INFINITY): Promise<void> {
