@@ -279,9 +279,19 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const lost = explainLostEntries(state, facts)
   if (lost !== null) return lost
   if (facts.isReady) return explainDivergence(facts)
-  return state.role === 'leader' && state.commitIndex < state.termFirstIndex
-    ? `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
-    : `This node is catching up: it has applied ${facts.appliedIndex} of ${Math.max(state.commitIndex, state.knownCommitIndex)} entries that it knows to be committed.`
+  return explainUnready(state, facts, hint)
+}
+
+/** Explains why a member that is in contact with its cluster can't serve a linearizable read yet. */
+function explainUnready(state: CoreView, { appliedIndex }: StatusFacts, hint: string): string {
+  if (state.role === 'leader' && state.commitIndex < state.termFirstIndex)
+    return `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
+  const commitIndex = Math.max(state.commitIndex, state.knownCommitIndex)
+  if (appliedIndex < commitIndex)
+    return `This node is catching up: it has applied ${appliedIndex} of ${commitIndex} entries that it knows to be committed.`
+  return state.role === 'leader'
+    ? `This leader has applied every committed entry, and waits for a quorum of ${votersText(state)} to confirm that it still leads.`
+    : `This node has applied every entry that it knows to be committed, and waits for the leader '${state.leaderId}' to confirm that it is up to date.`
 }
 
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
