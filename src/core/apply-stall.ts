@@ -2,9 +2,11 @@
 // and committing, so it is never replaced, but it completes none of the commands that it accepts. It therefore offers
 // leadership to each voter in turn with TimeoutNow (thesis §3.10). A voter whose own state machine is stalled declines.
 // If one entry stalls every node, the leader stays and doubles its backoff before each new round of offers.
+// A node with a long backlog (apply-backlog.ts) offers and declines in the same way.
+import { backlogAfterOffer, isBacklogOver, isBehind } from './apply-backlog.js'
 import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
-import { type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
+import { type ApplyStall, type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
 
 /**
@@ -29,37 +31,37 @@ export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEven
 export function recordApplied(state: CoreState): void {
   const { applyStall } = state
   if (applyStall === NO_APPLY_STALL) return
-  const { since, lateAt, limitMs } = applyStall
-  if (since !== null) state.applyStall = { ...applyStall, since: null, lateAt: state.now }
-  else if (state.now - lateAt >= HEALTHY_AFTER_FACTOR * limitMs) state.applyStall = NO_APPLY_STALL
+  const { since, lateAt, limitMs, backlog } = applyStall
+  if (since !== null) {
+    state.applyStall = { ...applyStall, since: null, lateAt: state.now }
+    return
+  }
+  if (state.now - lateAt < HEALTHY_AFTER_FACTOR * limitMs) return
+  if (backlog === undefined || isBacklogOver(backlog, state.now)) state.applyStall = NO_APPLY_STALL
+  else if (applyStall.patienceMs > 0) state.applyStall = { ...applyStall, patienceMs: 0 }
 }
 
 /**
- * Offers leadership to the next voter if the state machine is stalled. Runs every heartbeat round, because the last
- * voter may have declined.
+ * Offers leadership to the next voter if the state machine is stalled or far behind. Runs every heartbeat round,
+ * because the last voter may have declined.
  */
 export function checkApplyStall(core: Core): void {
-  const { state, options, rules } = core
+  const { state, options } = core
   const { applyStall } = state
+  const isUnfit = applyStall.since !== null || (applyStall.backlog?.farBehindSince ?? null) !== null
   // If the disk is also stalled, leave the leadership transfer to `checkStorageStall`, which picks a successor whose
   // disk has proved to be faster.
-  const isStalled = applyStall.since !== null && state.storageStall.since === null
-  if (!isStalled || state.role !== 'leader' || state.transfer !== null) return
+  if (!isUnfit || state.storageStall.since !== null || state.role !== 'leader' || state.transfer !== null) return
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
-  if (asked.length === 0 && !isTimeToOffer(core)) return
+  const round = asked.length > 0 ? applyStall : nextRound(core)
+  if (round === null) return
   const others = state.quorum.incoming.filter((id) => id !== options.id && !asked.includes(id))
   const successor = mostUpToDate(core, others)
   if (successor === null) {
     if (asked.length > 0) state.applyStall = { ...applyStall, asked: [] }
     return
   }
-  state.applyStall = {
-    ...applyStall,
-    patienceMs: asked.length > 0 ? applyStall.patienceMs : rules.nextStallPatience(applyStall.patienceMs),
-    askedAt: state.now,
-    askedIn: state.currentTerm,
-    asked: [...asked, successor],
-  }
+  state.applyStall = { ...round, askedAt: state.now, askedIn: state.currentTerm, asked: [...asked, successor] }
   beginTransfer(core, 0, successor, 'offer')
 }
 
@@ -72,12 +74,12 @@ export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' |
 }
 
 /**
- * Returns whether this node declines a TimeoutNow because its own state machine is slow. It declines only the first
- * one: a leader that is just offering leadership sends TimeoutNow once, while a leader that must step down repeats it,
- * and this node obeys the repeat.
+ * Returns whether this node declines a TimeoutNow because its own state machine is slow or behind. It declines only
+ * the first one: a leader that is just offering leadership sends TimeoutNow once, while a leader that must step down,
+ * or was told to by its user, repeats it, and this node obeys the repeat.
  */
 export function declinesTransfer({ state, options }: Core): boolean {
-  if (!isSlowToApply(state)) return false
+  if (!isSlowToApply(state) && !isBehind(state)) return false
   const isRepeated = state.now - state.applyStall.declinedAt < options.electionTimeoutMs
   const declinedAt = isRepeated ? Number.NEGATIVE_INFINITY : state.now
   state.applyStall = { ...state.applyStall, declinedAt }
@@ -85,12 +87,19 @@ export function declinesTransfer({ state, options }: Core): boolean {
 }
 
 /**
- * Returns whether the leader's state machine has been stalled long enough to offer leadership to another voter. A new
- * leader first waits to learn which peers are reachable. The leader also allows time for peers that stall on the same
- * entry to detect their own stall, so that they decline the offer and leadership doesn't move needlessly.
+ * Returns the history with its next backoff if a new round of offers is due; otherwise null. A new leader first waits
+ * to learn which peers are reachable. The leader also allows time for peers that stall on the same entry to detect
+ * their own stall, so that they decline the offer and leadership doesn't move needlessly.
  */
-function isTimeToOffer({ state, options, rules }: Core): boolean {
-  const { since, askedAt, patienceMs } = state.applyStall
-  if (since === null || state.now - state.quorumCheckSince < options.electionTimeoutMs) return false
-  return rules.isStuck(state.now - Math.max(since + options.electionTimeoutMs, askedAt), patienceMs)
+function nextRound(core: Core): ApplyStall | null {
+  const { state, options, rules } = core
+  const { applyStall } = state
+  const { since, askedAt, patienceMs } = applyStall
+  if (state.now - state.quorumCheckSince < options.electionTimeoutMs) return null
+  if (since === null) {
+    const backlog = backlogAfterOffer(core)
+    return backlog === null ? null : { ...applyStall, backlog }
+  }
+  if (!rules.isStuck(state.now - Math.max(since + options.electionTimeoutMs, askedAt), patienceMs)) return null
+  return { ...applyStall, patienceMs: rules.nextStallPatience(patienceMs) }
 }

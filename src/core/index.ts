@@ -55,6 +55,7 @@ export { RaftCore } from './raft-core.js'
 export { freshness } from './read-index.js'
 export { MAX_STALL_PATIENCE_MS, RULES, type Rules } from './rules.js'
 export type {
+  ApplyBacklog,
   ApplyStall,
   CatchUp,
   Change,

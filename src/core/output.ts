@@ -70,6 +70,8 @@ export type TransferOutcome =
       readonly to: NodeId
       readonly reason: TransferEndReason
       readonly wasTold: boolean
+      /** Set, with the reason `timeout`, if an offer ended early because its target remained a follower. */
+      readonly wasDeclined?: true
     }
 
 /**

@@ -3,6 +3,7 @@
 // (H20). The target must still win an election. The target's side is in election.ts.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
+import type { TransferEvent } from './event.js'
 import { endLease } from './lease.js'
 import type { TransferEndReason, TransferRefusal } from './output.js'
 import { heardAt } from './progress.js'
@@ -15,14 +16,15 @@ import type { NodeId } from './types.js'
  * Handles a local request to transfer leadership to `to`, or to the most up-to-date voter if that is null. The outcome
  * appears in `Output.transfers`.
  */
-export function onTransfer(core: Core, id: number, to: NodeId | null): void {
-  const { output } = core
+export function onTransfer(core: Core, { id, to, isOffer, startedAt }: TransferEvent): void {
+  const { state, output } = core
   const target = targetOf(core, to)
   if ('refusal' in target) {
     output.transfers.push({ type: 'refused', id, reason: target.refusal })
     return
   }
-  beginTransfer(core, id, target.id)
+  beginTransfer(core, id, target.id, isOffer === true ? 'offer' : 'order')
+  if (startedAt !== undefined && state.transfer !== null) state.transfer = { ...state.transfer, startedAt }
 }
 
 /**
@@ -86,6 +88,18 @@ export function checkTransferTimer(core: Core): void {
   const isDue = state.now >= transferDeadline(core)
   const sinceStartMs = isDue ? options.electionTimeoutMs : state.now - state.transfer.startedAt
   if (rules.isTransferOver(sinceStartMs, options.electionTimeoutMs)) endTransfer(core, 'timeout')
+}
+
+/**
+ * Ends an offer whose target has answered a heartbeat that was sent after TimeoutNow. A target that had accepted would
+ * be in a later term, so this one declined or missed the offer, and proposals need not wait for the timeout.
+ */
+export function checkOfferDeclined({ state, output }: Core): void {
+  if (state.transfer?.kind !== 'offer') return
+  const { id, to, toldAt } = state.transfer
+  if (toldAt === null || (state.progress.get(to)?.confirmedAt ?? toldAt) <= toldAt) return
+  state.transfer = null
+  output.transfers.push({ type: 'ended', id, to, reason: 'timeout', wasTold: true, wasDeclined: true })
 }
 
 /**

@@ -1,7 +1,9 @@
 // Calls to `transferLeadership`. Each resolves when another node becomes the leader, or rejects with the reason why
 // none did. The core decides when a transfer begins and ends; this file turns the outcomes into promises. It needs no
-// timer, because each call has its own deadline.
+// timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to each voter
+// in turn, because only a voter itself knows whether it has applied its log.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
+import { mostUpToDate } from '../../core/transfer.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -15,17 +17,32 @@ import type { CallsRuntime } from '../runtime/runtime.js'
  */
 const MAX_PENDING_TRANSFERS = 1_024
 
+/** The time that one more offer needs, in heartbeat intervals. A decline shows in the answer to the next heartbeat. */
+const OFFER_HEARTBEATS = 1.5
+
+interface TransferRequest {
+  readonly to: NodeId | null
+  /** Whether leadership must move even if the named voter, or every voter, would decline it. */
+  readonly insists: boolean
+}
+
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
+  readonly insists: boolean
+  /** When the first offer or order began. */
+  startedAt: number | null = null
+  /** The voters that have declined so far. */
+  readonly declined: NodeId[] = []
   /** The target chosen by the core; null until the transfer begins. */
   target: NodeId | null = null
   /** Whether this node has stepped down and the call is waiting to learn the new leader. */
   hasSteppedDown = false
   readonly #release: () => void
 
-  constructor(calls: PendingCalls, options: ResolvedCallOptions, about: { to: NodeId | null; release: () => void }) {
+  constructor(calls: PendingCalls, options: ResolvedCallOptions, about: TransferRequest & { release: () => void }) {
     super(calls, options)
     this.to = about.to
+    this.insists = about.insists
     this.#release = about.release
   }
 
@@ -60,14 +77,12 @@ export class Transfers {
    * @throws RaftError when the transfer can't begin
    */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
-    if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
-    this.#lastId += 1
-    const id = this.#lastId
-    const call = new TransferCall(this.#calls, options, { to, release: () => this.#open.delete(id) })
-    this.#open.set(id, call)
-    this.#runtime.push({ type: 'transfer', id, to })
-    return call.promise
+    return this.#begin({ to, insists: true }, options)
+  }
+
+  /** Like `transfer`, but rejects with RAFT_TIMEOUT if `to` (or every voter, if null) declines. Never throws. */
+  async offer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
+    await this.#begin({ to, insists: false }, options)
   }
 
   onOutput({ transfers }: Output): void {
@@ -86,19 +101,70 @@ export class Transfers {
     }
   }
 
+  #begin({ to, insists }: TransferRequest, options: ResolvedCallOptions): Promise<void> {
+    if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
+    if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
+    this.#lastId += 1
+    const id = this.#lastId
+    const call = new TransferCall(this.#calls, options, { to, insists, release: () => this.#open.delete(id) })
+    this.#open.set(id, call)
+    const isOffer = !insists || (to === null && this.#otherVoters().length > 1)
+    this.#runtime.push(isOffer ? { type: 'transfer', id, to, isOffer } : { type: 'transfer', id, to })
+    return call.promise
+  }
+
+  #otherVoters(): readonly NodeId[] {
+    const { options, state } = this.#runtime
+    return state.quorum.incoming.filter((voter) => voter !== options.id)
+  }
+
+  /**
+   * Offers leadership to the next voter. A call that insists has one election timeout in all, and orders `to` to take
+   * over once no voter or no time is left. Returns whether the call continues.
+   */
+  #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
+    const { state, settings } = this.#runtime
+    call.declined.push(to)
+    const left = call.to === null ? this.#otherVoters().filter((voter) => !call.declined.includes(voter)) : []
+    const next = mostUpToDate({ state, options: settings }, left)
+    const startedAt = (call.insists ? call.startedAt : null) ?? state.now
+    const leftMs = startedAt + settings.electionTimeoutMs - state.now
+    if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs)
+      this.#runtime.push({ type: 'transfer', id, to: next, isOffer: true, startedAt })
+    else if (call.insists) this.#runtime.push({ type: 'transfer', id, to, startedAt })
+    else {
+      const text = `'${to}' did not accept leadership: check whether its state machine is stalled or behind`
+      call.reject(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
+      return false
+    }
+    return true
+  }
+
   #onOutcome(outcome: TransferOutcome): void {
     const { id: node, logger } = this.#runtime.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
+      // Proposals may have been held since an earlier offer, whose call may have ended by now.
+      if (call?.target !== null) this.#runtime.onTransferEnded()
       // A transfer to this node itself succeeds trivially, because it is already the leader.
       if (outcome.reason === 'self') call?.resolve()
-      else call?.reject(this.#refusal(outcome.reason, call.to))
+      // An earlier offer of this call may have been accepted after all, so wait to learn the new leader.
+      else if (outcome.reason === 'notLeader' && call !== undefined && call.target !== null) call.hasSteppedDown = true
+      else call?.reject(this.#refusal(outcome.reason, call.to ?? call.target))
       return
     }
     const { to } = outcome
     if (outcome.type === 'begun') {
-      if (call !== undefined) call.target = to
+      if (call !== undefined) {
+        call.target = to
+        call.startedAt ??= this.#runtime.state.now
+      }
       logger.info({ node, to }, 'Handing over leadership')
+      return
+    }
+    if (outcome.wasDeclined === true) {
+      logger.info({ node, to }, 'Leadership offer not accepted')
+      if (call === undefined || !this.#tryNextVoter(call, outcome)) this.#runtime.onTransferEnded()
       return
     }
     this.#runtime.onTransferEnded()
@@ -107,7 +173,9 @@ export class Transfers {
       if (call !== undefined) call.hasSteppedDown = true
       return
     }
-    logger.warn({ node, to, reason }, 'Leadership transfer abandoned')
+    // When nodes stop together, targets disappear routinely. The shutdown warns if that leaves a problem.
+    const level = reason === 'unreachable' && this.#calls.refusesNew ? 'info' : 'warn'
+    logger[level]({ node, to, reason }, 'Leadership transfer abandoned')
     call?.reject(this.#abandonedError(outcome))
   }
 
@@ -132,7 +200,7 @@ export class Transfers {
     const { options, state } = this.#runtime
     const { id } = options
     const { electionTimeoutMs } = options.settings
-    const voters = state.quorum.incoming.filter((voter) => voter !== id).join(', ')
+    const voters = this.#otherVoters().join(', ')
     const advice = voters === '' ? 'there is no other voter, add one first' : `name one of ${voters}, or leave it out`
     switch (reason) {
       case 'notLeader':

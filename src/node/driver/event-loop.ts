@@ -198,7 +198,7 @@ export class EventLoop implements Component {
         return
       }
       case 'applied':
-        this.#step({ type: 'applied', index: item.index, now })
+        this.#step(item.backlogMs === undefined ? { type: 'applied', index: item.index, now } : { ...item, now })
         return
       default:
         this.#step({ ...item, now })

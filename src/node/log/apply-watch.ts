@@ -5,6 +5,7 @@ import type { LogIndex } from '../../core/types.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import type { LogRuntime } from '../runtime/runtime.js'
+import { BacklogWatch } from './backlog-watch.js'
 
 /** The next entry to apply, and the applier's activity while the entry waits. */
 interface Wait {
@@ -16,10 +17,12 @@ interface Wait {
 
 export class ApplyWatch {
   readonly #runtime: LogRuntime
+  readonly #backlog: BacklogWatch
   #wait: Wait | null = null
 
   constructor(runtime: LogRuntime) {
     this.#runtime = runtime
+    this.#backlog = new BacklogWatch(runtime)
   }
 
   /** Description of the reported stall; null if there is none. */
@@ -48,6 +51,7 @@ export class ApplyWatch {
   /** Stops timing, because no entry is waiting. */
   ended(): void {
     this.#replace(null)
+    this.#backlog.ended()
   }
 
   /** Called at the end of each turn, which is at least every half election timeout. */
@@ -55,7 +59,9 @@ export class ApplyWatch {
     const wait = this.#wait
     if (wait === null || wait.isReported) return
     const { clock, settings, nodeLogger } = this.#runtime
-    const tookMs = wait.time.measure(clock.now(), settings.electionTimeoutMs)
+    const now = clock.now()
+    this.#backlog.measure(now)
+    const tookMs = wait.time.measure(now, settings.electionTimeoutMs)
     const limitMs = settings.applyStallMs
     if (tookMs < limitMs) return
     wait.isReported = true

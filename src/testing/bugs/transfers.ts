@@ -33,6 +33,14 @@ export const TRANSFER_BUGS: BugTable = {
     profile: 'liveness',
     internals: { rules: { isStuck: () => false } },
   },
+  'backlog-accepts-leadership': {
+    description: 'a node that is far behind in applying its log accepts an offer of leadership',
+    hazard: 'H87',
+    profile: 'liveness',
+    internals: tampered(() => ({
+      before: (event) => (event.type === 'applied' ? { ...event, backlogMs: undefined } : event),
+    })),
+  },
   'heartbeats-keep-leader': {
     description: 'a leader stays while its heartbeats are answered, although its entries never reach a majority',
     hazard: 'H132',

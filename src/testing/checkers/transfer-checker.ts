@@ -10,6 +10,10 @@ export class TransferChecker {
   #wasTransferring = false
   /** Term of the last TimeoutNow received. */
   #timeoutNowTerm: Term = -1
+  #timeoutNowAt = Number.NEGATIVE_INFINITY
+  #term: Term = 0
+  /** Whether the last backlog that the driver reported was at least two election timeouts long. */
+  #isBehind = false
 
   /** @param electionTimeoutMs - Infinity if unknown, in which case a transfer may take any length of time */
   constructor(electionTimeoutMs: number) {
@@ -24,11 +28,13 @@ export class TransferChecker {
     const hasTaken = this.#wasTransferring && isTransferring && state.log.lastIndex > this.#lastIndex
     const arrived = event?.type === 'receive' ? event.message : null
     if (arrived?.type === 'timeoutNow') this.#timeoutNowTerm = arrived.term
+    const isUnfit = this.#acceptsOfferWhileBehind(state, event)
     const isProposal = event?.type === 'propose' || arrived?.type === 'proposeRequest'
     this.#state = state
     this.#lastIndex = state.log.lastIndex
     this.#wasTransferring = isTransferring
     if (isPointless) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
+    if (isUnfit) return 'it accepted an offer of leadership although it is far from having applied its log (H87)'
     // Check the transfer's deadline only on ticks, because the core doesn't check timeouts while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
     if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
@@ -46,6 +52,18 @@ export class TransferChecker {
     // can't reach its peers (H132).
     if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
+  }
+
+  /** A TimeoutNow is an offer unless it follows another within an election timeout, which makes it an order. */
+  #acceptsOfferWhileBehind(state: CoreView, event: CoreEvent | null): boolean {
+    const hasCampaigned = state.role === 'candidate' && state.currentTerm > this.#term
+    this.#term = state.currentTerm
+    if (event?.type === 'applied' && event.backlogMs !== undefined)
+      this.#isBehind = event.backlogMs >= 2 * this.#electionTimeoutMs
+    if (event?.type !== 'receive' || event.message.type !== 'timeoutNow') return false
+    const isOffer = state.now - this.#timeoutNowAt >= this.#electionTimeoutMs
+    this.#timeoutNowAt = state.now
+    return isOffer && this.#isBehind && hasCampaigned
   }
 }
 

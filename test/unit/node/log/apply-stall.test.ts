@@ -78,12 +78,11 @@ describe('a leader whose apply hangs', () => {
     expect(await cluster.settled(next)).toBeNull()
   })
 
-  test('a leader with a slow state machine keeps its leadership as long as each apply() finishes within the stall timeout', async () => {
+  test('a leader with a slow state machine keeps its leadership as long as it has no backlog and each apply() finishes within the stall timeout', async () => {
     const { leader } = await begin()
     cluster.machine(leader.id).onApply = () =>
       new Promise((resolve) => void cluster.clock.schedule(cluster.clock.now() + LIMIT_MS - 20, resolve))
-    const proposed = [1, 2, 3, 4].map((value) => propose(leader, value))
-    expect(await cluster.settled(Promise.all(proposed))).toEqual([null, null, null, null])
+    for (const value of [1, 2, 3, 4]) expect(await cluster.settled(propose(leader, value))).toBeNull()
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm: 1 })
     expect(warnings).toEqual([])
   })
