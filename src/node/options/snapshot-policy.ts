@@ -2,10 +2,11 @@
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
 /**
- * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. A threshold that you set is used as
- * is. The defaults also wait until the log since the last snapshot is as large as that snapshot (§7: "significantly larger"). Within 10 s
- * of the start of the last snapshot, the default for `everyEntries` is ten times higher, so that a small, fast-changing state isn't written
- * over and over.
+ * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. A threshold that you set is an
+ * upper limit: so that the members don't all snapshot at once, each lowers it by up to half, unless `everyEntries` is below 100 or
+ * `everyBytes` below 64 KiB. The defaults also wait until the log since the last snapshot is about as large as that snapshot (§7:
+ * "significantly larger"). For up to 10 s after the start of the last snapshot, the default for `everyEntries` is ten times higher, so that
+ * a small, fast-changing state isn't written over and over.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */
@@ -13,7 +14,7 @@ export interface SnapshotPolicy {
   /** Payload applied since the last snapshot, in bytes; `Infinity` turns it off. @defaultValue 64 MiB, more for a large state */
   everyBytes?: number | undefined
   /**
-   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t), so that the nodes don't
+   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t], so that the nodes don't
    * all take theirs at the same time.
    * @defaultValue none
    */
@@ -129,6 +130,14 @@ export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot
   const isWorthIt = bytes + entries * ENTRY_COST_BYTES >= snapshotBytes
   const enough = ms < SOON.ms && !policy.isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries
   return isWorthIt && (entries >= enough || bytes >= policy.everyBytes)
+}
+
+/**
+ * Whether a snapshot that is due may still wait for other voters. It may not once it has reached a threshold of
+ * `policy`, where the default `everyEntries` counts at its highest.
+ */
+export function canWait(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
+  return !isDueBySize(policy, { ...since, ms: 0 })
 }
 
 /** Validates `everyMs`. Returns null if the interval is disabled. */

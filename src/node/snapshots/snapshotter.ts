@@ -10,9 +10,11 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
-import type { PendingCalls } from '../calls/pending-call.js'
-import { isDueImmediately, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
+import type { Calls } from '../calls/calls.js'
+import { canWait, isDueImmediately, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
+import { BlockingSnapshots } from './blocking-snapshots.js'
 import { SnapshotCalls } from './snapshot-calls.js'
+import { isStaggered, SnapshotStagger } from './snapshot-stagger.js'
 import { SnapshotWriting } from './snapshot-writing.js'
 import { NO_PARENT } from '../options/spans.js'
 import { assert } from '../../core/assert.js'
@@ -33,6 +35,11 @@ export const CHUNK_TIMEOUT_MS = 20_000
 const MAX_CHUNK_TIMEOUT_MS = 3_600_000
 /** While entries keep coming, the default policy is checked only once per this many entries, because each check reads the clock. */
 const DEFAULTS_CHECKED_EVERY = 16
+/** Each interval is drawn from this range, in multiples of `everyMs`. */
+const INTERVAL = { least: 0.75, most: 1.25 }
+
+/** Whether a snapshot is required: not yet, when the other voters allow it, or without waiting for them. */
+type Urgency = 'none' | 'soon' | 'now'
 
 /** The snapshot restored at startup, and its size; null and 0 if there was none. */
 export interface LatestSnapshot {
@@ -56,6 +63,8 @@ export class Snapshotter {
   readonly #log: Applied
   readonly #retention: LogRetention
   readonly #calls: SnapshotCalls
+  readonly #stagger: SnapshotStagger
+  readonly #blocking: BlockingSnapshots
   readonly #random: { prng: number }
   #latest: SnapshotMeta | null
   /** Total payload applied since startup when the latest snapshot began, in bytes. */
@@ -74,6 +83,8 @@ export class Snapshotter {
   #isIntervalOver = false
   /** The applied index at the last policy check. */
   #checkedIndex: LogIndex = 0
+  /** When the shortest possible interval ends, if it started with this node's. */
+  #followersDueAt = Number.POSITIVE_INFINITY
   #interval: Timer | null = null
   #retry: Timer | null = null
   /** Set while a snapshot from the leader is being installed. No local snapshot is taken in the meantime. */
@@ -82,13 +93,20 @@ export class Snapshotter {
   #isReplacing = false
   #isClosed = false
 
-  constructor(runtime: SnapshotsRuntime, log: Applied, calls: PendingCalls, latest: LatestSnapshot) {
+  constructor(
+    runtime: SnapshotsRuntime,
+    log: Applied,
+    calls: Pick<Calls, 'pending' | 'transfers'>,
+    latest: LatestSnapshot,
+  ) {
     this.#runtime = runtime
     this.#log = log
     this.#latest = latest.snapshot
     this.#latestBytes = latest.snapshotBytes
     this.#random = { prng: jitterSeed(runtime.options.id, runtime.options.seed) }
-    this.#calls = new SnapshotCalls(calls)
+    this.#stagger = new SnapshotStagger(runtime, this.#random.prng)
+    this.#blocking = new BlockingSnapshots(runtime, calls.transfers)
+    this.#calls = new SnapshotCalls(calls.pending)
     this.#retention = new LogRetention(runtime, {
       snapshotIndex: this.snapshotIndex,
       logBytes: runtime.options.logStore.sizeBytes ?? 0,
@@ -134,8 +152,9 @@ export class Snapshotter {
     return this.#isDue() ? this.#begin() : null
   }
 
-  /** Abandons the snapshot in progress if no chunk has arrived for too long. Called at the end of each turn. */
-  giveUpIfHung(): void {
+  /** Watches for blocking snapshots, and abandons the one in progress if no chunk has arrived for too long. */
+  endTurn(): void {
+    this.#blocking.endTurn(this.#blocking.isUntriedLeader && this.#mayFollowersSnapshot())
     if (this.#writing === null) return
     const waitedMs = this.#writing.waitedMs(this.#runtime.settings.electionTimeoutMs)
     if (!this.#runtime.rules.isSnapshotHung(waitedMs, this.#chunkTimeoutMs)) return
@@ -161,6 +180,7 @@ export class Snapshotter {
    * next turn.
    */
   onPolicy(before: ResolvedSnapshotPolicy): void {
+    this.#blocking.reset()
     if (before.everyMs !== this.#runtime.settings.snapshot.everyMs) this.#armInterval()
   }
 
@@ -173,6 +193,7 @@ export class Snapshotter {
   installed(meta: SnapshotMeta): void {
     this.#latest = meta
     this.#bytesAtLatest = this.#log.appliedBytes
+    this.#blocking.reset()
     this.#armInterval()
     for (const call of this.#calls.take(meta.lastIncludedIndex)) call.resolve(structuredClone(meta))
     this.resume()
@@ -199,31 +220,51 @@ export class Snapshotter {
 
   #isDue(): boolean {
     if (this.#isClosed || this.#isPaused || this.#writing !== null) return false
-    return this.#isAskedFor() && isConfigurationKnownAt(this.#runtime.state, this.#log.appliedIndex)
+    const urgency = this.#urgency()
+    if (urgency === 'none' || !isConfigurationKnownAt(this.#runtime.state, this.#log.appliedIndex)) return false
+    return this.#blocking.mayBegin(urgency === 'soon')
+  }
+
+  /** Whether a follower with the same policy could be taking a snapshot, or is about to. */
+  #mayFollowersSnapshot(): boolean {
+    const { snapshot: policy } = this.#runtime.settings
+    const { appliedIndex, appliedBytes } = this.#log
+    if (!isStaggered(policy)) return false
+    if (this.snapshotIndex > 0 || this.#runtime.clock.now() >= this.#followersDueAt) return true
+    return 3 * appliedIndex >= policy.everyEntries || 3 * appliedBytes >= policy.everyBytes
   }
 
   /** Whether a call or the policy requires a snapshot. Called after each entry and at the start of each turn. */
-  #isAskedFor(): boolean {
+  #urgency(): Urgency {
     const { settings, clock } = this.#runtime
     const { appliedIndex: applied, appliedBytes } = this.#log
-    if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#notBefore
-    if (applied <= this.snapshotIndex) return false
-    if (this.#calls.isWanted(applied)) return true
+    if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#notBefore ? 'now' : 'none'
+    if (applied <= this.snapshotIndex) return 'none'
+    if (this.#calls.isWanted(applied)) return 'now'
     const entries = applied - this.snapshotIndex
-    const { everyEntries, everyBytes } = settings.snapshot
+    const { policy, share } = this.#stagger.after(this.snapshotIndex)
     const bytes = appliedBytes - this.#bytesAtLatest
     // Fast path for most entries, which avoids reading the clock.
-    if (!this.#isIntervalOver && entries < everyEntries && bytes < everyBytes) return false
+    if (!this.#isIntervalOver && entries < policy.everyEntries && bytes < policy.everyBytes) {
+      // The call that asked for a snapshot may have ended, or the threshold may have risen.
+      this.#blocking.reset()
+      return 'none'
+    }
     // Thresholds set by the user are checked after every entry. The default policy costs more to evaluate, so under
     // load it is checked only every `DEFAULTS_CHECKED_EVERY` entries. It is also checked at the start of each turn,
     // because the retry of a failed snapshot may be due even if no further entry arrives.
     const isNewTurn = applied === this.#checkedIndex
     this.#checkedIndex = applied
-    const isExact = this.#isIntervalOver || isDueImmediately(settings.snapshot, { entries, bytes })
-    if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return false
+    const isExact = this.#isIntervalOver || isDueImmediately(policy, { entries, bytes })
+    if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return 'none'
     const now = clock.now()
+    if (now < this.#notBefore) return 'none'
+    if (this.#isIntervalOver) return 'now'
     const since = { entries, bytes, snapshotBytes: this.#latestBytes, ms: now - this.#beganAt }
-    return (this.#isIntervalOver || isDueBySize(settings.snapshot, since)) && now >= this.#notBefore
+    if (!canWait(settings.snapshot, since)) return 'now'
+    return isDueBySize(policy, { ...since, snapshotBytes: share * since.snapshotBytes, ms: since.ms / share })
+      ? 'soon'
+      : 'none'
   }
 
   #begin(): Promise<void> | null {
@@ -231,6 +272,7 @@ export class Snapshotter {
     const meta = snapshotMeta(this.#runtime.state, this.#log)
     const bytes = this.#log.appliedBytes
     const forgettable = this.#retention.forgettable(this.#log, this.#latestBytes)
+    this.#blocking.began(clock.now())
     const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: this.#log })
     this.#writing = writing
     const beganAt = clock.now()
@@ -252,6 +294,7 @@ export class Snapshotter {
   #onTaken(meta: SnapshotMeta, { sizeBytes, bytes, beganAt, forgettable }: Taken): void {
     this.#writing = null
     if (this.#isClosed) return
+    this.#blocking.ended(true)
     this.#failures = 0
     this.#isReplacing = false
     this.#latest = meta
@@ -272,6 +315,7 @@ export class Snapshotter {
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
+    this.#blocking.ended(false)
     // Don't retry while paused: this snapshot was abandoned to install one from the leader, which will satisfy the
     // pending `takeSnapshot` calls.
     if (this.#isClosed || this.#isPaused) return
@@ -294,11 +338,20 @@ export class Snapshotter {
     const { everyMs } = settings.snapshot
     this.#isIntervalOver = false
     this.#interval?.cancel()
+    this.#followersDueAt = Number.POSITIVE_INFINITY
     if (everyMs === null || this.#isClosed) return
-    const waitMs = everyMs * (0.75 + nextRandom(this.#random) / 2)
-    this.#interval = clock.schedule(clock.now() + waitMs, () => {
+    const now = clock.now()
+    const { least, most } = INTERVAL
+    this.#followersDueAt = now + least * everyMs
+    const onOver = (): void => {
       this.#isIntervalOver = true
       this.#runtime.wake()
+    }
+    this.#interval = clock.schedule(now + everyMs * (least + (most - least) * nextRandom(this.#random)), () => {
+      // The leader takes its first snapshot last, so that it has seen by then whether a snapshot blocks its followers.
+      const goesLast = this.#blocking.isUntriedLeader && this.#runtime.state.quorum.incoming.length > 1
+      if (goesLast) this.#interval = clock.schedule(now + most * everyMs, onOver)
+      else onOver()
     })
   }
 }
