@@ -46,7 +46,7 @@ export class BlockingSnapshots {
 
   /**
    * Returns whether the snapshot that is due may start now. If not, ask again in each turn.
-   * @param canWait - whether the policy leaves time to wait for other voters
+   * @param canWait - whether the policy leaves time to wait for this node's turn
    */
   mayBegin(canWait: boolean): boolean {
     if (this.#offer !== 'none') return this.#offer === 'over'
@@ -55,7 +55,9 @@ export class BlockingSnapshots {
     if (state.quorum.incoming.length < 3) return true
     const now = clock.now()
     this.#dueAt ??= now
-    if (canWait && this.isUntriedLeader && this.#awaitsFollower(this.#dueAt, now)) return false
+    // If the leader blocked while a follower is blocked, its successor would have no quorum.
+    const checksFollowers = (this.#hasBlocked ?? (this.#hasSeenPause || canWait)) && state.role === 'leader'
+    if (checksFollowers && this.#awaitsFollower(this.#dueAt, now)) return false
     if (!(this.#hasBlocked ?? this.#hasSeenPause)) return true
     // The deadline covers a wall clock that is set back, or a slot that this node missed.
     const isOverdue = now - this.#dueAt >= (state.quorum.incoming.length + 1) * this.#slotMs

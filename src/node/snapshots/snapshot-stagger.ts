@@ -57,7 +57,7 @@ export class SnapshotStagger {
     const random = nextRandom({ prng: (this.#seed + snapshotIndex) >>> 0 })
     const rank = voters.indexOf(options.id)
     const isFirst = snapshotIndex === 0 && rank >= 0
-    const share = isFirst ? firstShare(options.id, { voters, leaderId }) : 1 - (1 - LEAST_RANDOM_SHARE) * random
+    const share = isFirst ? firstShare(options.id, { voters, leaderId, given }) : 1 - (1 - LEAST_RANDOM_SHARE) * random
     const everyEntries =
       isFirst || rank < 0
         ? Math.ceil(share * given.everyEntries)
@@ -77,11 +77,14 @@ export function isStaggered({ everyEntries, everyBytes }: ResolvedSnapshotPolicy
  */
 function firstShare(
   id: NodeId,
-  { voters, leaderId }: { readonly voters: readonly NodeId[]; readonly leaderId: NodeId | null },
+  { voters, leaderId, given }: Pick<Basis, 'leaderId' | 'given'> & { readonly voters: readonly NodeId[] },
 ): number {
   if (id === leaderId) return 1
   const followers = voters.filter((voter) => voter !== leaderId)
   const { least, most } = FIRST_SHARES
+  // The default thresholds let the leader wait for its turn, so the followers can use nearly the whole range.
+  const { everyEntries, everyBytes } = given.isGiven
+  if (everyEntries || everyBytes) return least + ((1 - least) * followers.indexOf(id)) / followers.length
   return least + ((most - least) * followers.indexOf(id)) / Math.max(1, followers.length - 1)
 }
 

@@ -259,7 +259,8 @@ export class Snapshotter {
     if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return 'none'
     const now = clock.now()
     if (now < this.#notBefore) return 'none'
-    if (this.#isIntervalOver) return 'now'
+    // An explicit `everyEntries` keeps the voters apart by fixed indexes. Waiting for a turn would let them drift.
+    if (this.#isIntervalOver || (policy.isGiven.everyEntries && entries >= policy.everyEntries)) return 'now'
     const since = { entries, bytes, snapshotBytes: this.#latestBytes, ms: now - this.#beganAt }
     if (!canWait(settings.snapshot, since)) return 'now'
     return isDueBySize(policy, { ...since, snapshotBytes: share * since.snapshotBytes, ms: since.ms / share })

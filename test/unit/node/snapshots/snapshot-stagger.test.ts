@@ -83,7 +83,7 @@ describe('staggered thresholds', () => {
 
   test.each([
     [99, [99, 99, 99]],
-    [100, [50, 95, 100]],
+    [100, [50, 75, 100]],
   ])('with everyEntries %i, the first snapshots are at %j', async (everyEntries, indexes) => {
     const { leader } = await begin({ everyEntries })
     await write(leader, 99, { batch: 11 })
@@ -104,9 +104,20 @@ describe('snapshots that block the event loop', () => {
     const { leader, followers, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     await followers[0]!.stop()
-    await clock.run(2 * TIMEOUT_MS)
+    await clock.run(5_000)
     await write(leader, 60)
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, true])
+  })
+
+  test('a leader whose snapshots block waits for a follower that has just gone silent', async () => {
+    const { leader, followers, network, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
+    await cluster.settled(leader.takeSnapshot())
+    network.isolate(followers[0]!.id)
+    await write(leader, 60)
+    expect(takenBy(leader)).toHaveLength(1)
+    network.heal()
+    await clock.run(3 * TIMEOUT_MS)
+    expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
   test('a leader whose snapshots block still takes them if every voter declines leadership', async () => {
