@@ -6,7 +6,7 @@ import type { ApplyBacklog, CoreView } from './state.js'
 
 /** A node is behind from this backlog on, in election timeouts, until the backlog falls below `CAUGHT_UP_TIMEOUTS`. */
 const BEHIND_TIMEOUTS = 2
-export const CAUGHT_UP_TIMEOUTS = 1
+const CAUGHT_UP_TIMEOUTS = 1
 /**
  * A leader offers leadership from this backlog on, in election timeouts. It is well above `BEHIND_TIMEOUTS`, so that a
  * voter that is about as far behind declines, and leadership doesn't move between equals.

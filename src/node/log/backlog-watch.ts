@@ -1,7 +1,6 @@
 // Estimates how long the state machine needs for the entries that are waiting to be applied, from its recent speed, and
 // reports long backlogs to the core. It measures only while entries wait without a break, so it costs almost nothing on
 // a node that keeps up.
-import { CAUGHT_UP_TIMEOUTS } from '../../core/apply-backlog.js'
 import type { LogIndex } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -54,7 +53,8 @@ export class BacklogWatch {
 
   #report(backlogMs: number): void {
     const { appliedIndex: index, settings } = this.#runtime
-    const isLong = backlogMs >= CAUGHT_UP_TIMEOUTS * settings.electionTimeoutMs
+    // The core treats all backlogs below an election timeout alike.
+    const isLong = backlogMs >= settings.electionTimeoutMs
     if (isLong || this.#isReported) this.#runtime.push({ type: 'applied', index, backlogMs })
     this.#isReported = isLong
   }
