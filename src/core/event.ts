@@ -88,6 +88,8 @@ export interface AppliedEvent {
   readonly type: 'applied'
   readonly now: number
   readonly index: LogIndex
+  /** Estimated time to apply the committed entries that still wait, in ms. If absent, the last estimate stands. */
+  readonly backlogMs?: number | undefined
 }
 
 /**
@@ -192,6 +194,10 @@ export interface TransferEvent {
   readonly id: number
   /** The target voter, or null to choose the most up-to-date one. */
   readonly to: NodeId | null
+  /** Whether the target may decline because its state machine is stalled or behind. @defaultValue false */
+  readonly isOffer?: boolean | undefined
+  /** When the timeout began, in ms, if this continues an offer that was declined. @defaultValue `now` */
+  readonly startedAt?: number | undefined
 }
 
 /** A local client requests a membership change (§6). The outcome appears in `Output.changes` with the same id. */

@@ -41,7 +41,8 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   readonly #progress: ProgressLogger
   readonly #clock: Clock
   readonly #pauses: PauseWatch
-  readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
+  /** When each unreachable peer closed its connection, in ms; -Infinity if it was this node that closed it. */
+  readonly #unreachable = new BoundedMap<NodeId, number>(MAX_UNREACHABLE)
   /** Whether the role has been logged. A node starts as a follower without any role change event. */
   #hasLoggedRole = false
   /** Whether the latest output ended a leadership transfer with the election that this node had asked for. */
@@ -160,7 +161,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     if (status === 'up') {
       if (this.#unreachable.delete(peer)) this.#logger.info({ node, peer }, 'Peer recovered')
     } else {
-      this.#unreachable.set(peer, true)
+      this.#unreachable.set(peer, status === 'reset' ? this.#clock.now() : this.resetAt(peer))
       this.#progress.onPeerLost(peer)
       // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
       const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
@@ -168,6 +169,11 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
       else if (this.#throttle.allows(`unreachable ${peer}`))
         this.#logger[level]({ node, peer, status }, 'Peer unreachable')
     }
+  }
+
+  /** Returns when `peer` closed its connection, in ms; -Infinity if it didn't, or has reconnected. */
+  resetAt(peer: NodeId): number {
+    return this.#unreachable.get(peer) ?? Number.NEGATIVE_INFINITY
   }
 
   onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {

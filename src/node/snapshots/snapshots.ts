@@ -29,7 +29,7 @@ export class Snapshots implements Component {
   readonly #backups: Backups
 
   constructor(runtime: SnapshotsRuntime, { log, calls, peers, latest }: SnapshotsContext) {
-    const snapshotter = new Snapshotter(runtime, log, calls.pending, latest)
+    const snapshotter = new Snapshotter(runtime, log, calls, latest)
     this.#snapshotter = snapshotter
     this.#streams = new SnapshotStreams(runtime, peers, snapshotter)
     this.#installation = new InstallSnapshot(runtime, log, snapshotter)
@@ -82,7 +82,7 @@ export class Snapshots implements Component {
 
   /** Ends unwanted transfers and abandons a hung snapshot. Called at the end of each turn. */
   endTurn(): void {
-    this.#snapshotter.giveUpIfHung()
+    this.#snapshotter.endTurn()
     this.#streams.endUnwanted()
   }
 
