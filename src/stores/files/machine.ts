@@ -6,9 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
 import { TMPFS } from './file-system.js'
+import { markerHeader, markerName, removeStaleMarkers } from './stale-markers.js'
 
 const SHARED_MEMORY = '/dev/shm'
 const MAX_MARKER_BYTES = 4096
+/** Time between two sweeps for stale markers, as a multiple of the last one's duration. */
+const SWEEP_PAUSE_RATIO = 100
 /**
  * Flags for reading a marker file. Any user could put a symlink under its name, or a FIFO, whose `open` would block
  * forever.
@@ -64,18 +67,24 @@ export const THIS_MACHINE: Machine = {
 export class MachineMarker {
   /** Path of the marker file; null if there is no machine-local directory for it. */
   readonly #path: string | null
+  readonly #header: string
   #handle: FileHandle | null = null
 
-  private constructor(path: string | null) {
+  private constructor(path: string | null, header = '') {
+    this.#header = header
     this.#path = path
   }
 
-  /** Returns the machine-local marker file that belongs to a storage directory. The directory must exist. */
+  /**
+   * Returns the machine-local marker file that belongs to a storage directory, which must exist. Also removes the
+   * markers of directories that are gone.
+   */
   static async forDirectory(directory: string): Promise<MachineMarker> {
     try {
-      const { dev, ino } = await stat(directory, { bigint: true })
-      const user = process.getuid?.() ?? 'user'
-      return new MachineMarker(join(await machineLocalDirectory(), `helios-raft-${user}-${dev}-${ino}`))
+      const name = markerName(await stat(directory, { bigint: true }))
+      const folder = await machineLocalDirectory()
+      await sweep(folder)
+      return new MachineMarker(join(folder, name), markerHeader(directory))
     } catch {
       return new MachineMarker(null)
     }
@@ -84,7 +93,7 @@ export class MachineMarker {
   /** Returns whether the heartbeat line `text` was last written by an owner on this machine. */
   async holds(text: string): Promise<boolean> {
     // A newly created heartbeat file may still be empty.
-    return text.endsWith('\n') && (await this.#read()).includes(text)
+    return text.endsWith('\n') && this.#path !== null && (await readMarker(this.#path)).includes(text)
   }
 
   /**
@@ -98,7 +107,7 @@ export class MachineMarker {
         await unlink(this.#path).catch(() => undefined)
         this.#handle = await open(this.#path, 'wx', 0o600)
       }
-      await this.#handle.write(text, 0)
+      await this.#handle.write(this.#header + text, 0)
     } catch {
       // Ignoring the failure is safe: the stale marker file won't match the new heartbeat, so no process will rely on
       // it.
@@ -113,23 +122,33 @@ export class MachineMarker {
     await handle.close()
     await unlink(this.#path).catch(() => undefined)
   }
+}
 
-  /** Reads the marker. Returns an empty string if it is missing or untrusted. */
-  async #read(): Promise<string> {
-    if (this.#path === null) return ''
+/** Reads a marker. Returns an empty string if it is missing or untrusted. */
+async function readMarker(path: string): Promise<string> {
+  try {
+    const handle = await open(path, READ)
     try {
-      const handle = await open(this.#path, READ)
-      try {
-        const { uid, size } = await handle.stat()
-        const isOwn = process.getuid === undefined || uid === process.getuid()
-        return isOwn && size <= MAX_MARKER_BYTES ? await handle.readFile('utf8') : ''
-      } finally {
-        await handle.close()
-      }
-    } catch {
-      return ''
+      const found = await handle.stat()
+      const isOwn = process.getuid === undefined || found.uid === process.getuid()
+      return isOwn && found.isFile() && found.size <= MAX_MARKER_BYTES ? await handle.readFile('utf8') : ''
+    } finally {
+      await handle.close()
     }
+  } catch {
+    return ''
   }
+}
+
+let nextSweepAt = 0
+
+/** Removes stale markers, unless this process has done so too recently. */
+async function sweep(folder: string): Promise<void> {
+  const beganAt = THIS_MACHINE.now()
+  if (beganAt < nextSweepAt) return
+  nextSweepAt = Number.POSITIVE_INFINITY
+  await removeStaleMarkers(folder, { read: readMarker, isRunning: (pid) => THIS_MACHINE.isRunning(pid) })
+  nextSweepAt = beganAt + SWEEP_PAUSE_RATIO * (THIS_MACHINE.now() - beganAt)
 }
 
 /** Returns a directory that no other machine writes to. Rejects if there is none. */
