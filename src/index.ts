@@ -19,7 +19,16 @@ export type {
 export { isRaftError, NotLeaderError, RaftError, type RaftErrorCode, type RaftErrorOptions } from './errors.js'
 export type { Clock } from './interfaces/clock.js'
 export type { Codec } from './interfaces/codec.js'
-export type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace, StoreIdentity } from './interfaces/log-store.js'
+export type {
+  LogMarkers,
+  LogOpenOptions,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StorePlace,
+  StoreIdentity,
+} from './interfaces/log-store.js'
 export type { Logger } from './interfaces/logger.js'
 export type { RaftStorage, SnapshotSink, SnapshotStore, StoredSnapshot } from './interfaces/snapshot-store.js'
 export type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from './interfaces/state-machine.js'

@@ -87,6 +87,32 @@ export interface StorePlace {
   readonly lost: Promise<Error>
 }
 
+/** Options of `LogStore.open`. A store may ignore any of them. */
+export interface LogOpenOptions {
+  /** Rejects with `RAFT_IDENTITY`, and creates nothing, if there is no log yet. @defaultValue false */
+  readonly mustExist?: boolean | undefined
+  /** Leaves the stored data unchanged; the caller only reads and closes. Implies `mustExist`. @defaultValue false */
+  readonly readOnly?: boolean | undefined
+  /**
+   * Called, with the store locked, for damage that affects only entries up to `index`. If it resolves to true, an
+   * intact snapshot covers them, and the store compacts them instead of rejecting with `damage`.
+   */
+  readonly mayDiscard?: ((index: LogIndex, damage: Error) => Promise<boolean>) | undefined
+}
+
+/**
+ * Short named texts next to a log, which an operator can read and delete. The node records in them what a restart must
+ * not erase. It uses them only while the log is open, possibly during a `write`, and never overlaps calls for one name.
+ */
+export interface LogMarkers {
+  /** Resolves to the marker's text; null if there is none. */
+  read(name: string): Promise<string | null>
+  /** Replaces the marker atomically, or deletes it if `text` is null. Resolves once that is durable. */
+  write(name: string, text: string | null): Promise<void>
+  /** Describes where the marker is kept, worded to follow "delete". */
+  describe(name: string): string
+}
+
 /**
  * Stores a node's log and hard state durably. The node never overlaps calls, except that `read`, `compact` and
  * `noteCommitted` may run during a `write`.
@@ -96,7 +122,7 @@ export interface LogStore {
    * Opens the store and resolves to the recovered state. Called once, before any other method. Rejects with
    * `RAFT_CORRUPTION` rather than guessing. An unreadable store must never open as an empty one.
    */
-  open(): Promise<RestoredLog>
+  open(options?: LogOpenOptions): Promise<RestoredLog>
   /**
    * Writes one batch atomically, and resolves once it would survive a power cut. A rejection is fatal to the node and
    * is never retried.
@@ -126,4 +152,9 @@ export interface LogStore {
   readonly sizeBytes?: number | undefined
   /** Information about the store's location, valid while it is open. Omitted if there is nothing to report. */
   readonly storePlace?: StorePlace | undefined
+  /**
+   * Keeps a node off after it has found that its cluster lost committed entries, and keeps a commit index that blocks
+   * an election. If omitted, a restart loses both.
+   */
+  readonly markers?: LogMarkers | undefined
 }

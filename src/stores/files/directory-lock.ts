@@ -10,7 +10,7 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
-import type { StorePlace } from '../../interfaces/log-store.js'
+import type { LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { warningsAbout } from './file-system.js'
@@ -57,6 +57,8 @@ export function ownerIn(error: unknown): string | undefined {
 /** The directory lock that a store holds. It can be acquired again after release, each time with a new `Claim`. */
 export class DirectoryLock implements StorePlace {
   warnings: readonly string[] = []
+  /** Whether the holder only reads. */
+  isReadOnly = false
   lost: Promise<Error> = new Promise(() => undefined)
   readonly #directory: string
   #claim: Claim | null = null
@@ -70,9 +72,10 @@ export class DirectoryLock implements StorePlace {
    * Acquires the lock. Rejects with RAFT_LOCKED if the directory is in use, naming the process if known. Takes a few
    * seconds if the previous owner exited without releasing it, either on another machine or before this machine booted.
    */
-  async take(): Promise<void> {
+  async take({ readOnly = false }: Pick<LogOpenOptions, 'readOnly'> = {}): Promise<void> {
     const directory = this.#directory
     if (this.#claim !== null) throw inUse(directory, 'this process')
+    this.isReadOnly = readOnly
     const claim = new Claim(directory, `${process.pid}-${randomUUID().slice(0, 8)}`, {
       files: new OwnerFiles(directory),
       socket: new OwnerSocket(directory),

@@ -14,6 +14,8 @@ const SYNC_UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EI
 /** Runs disk writes only while this process still holds the lock on the storage directory. */
 export interface DirectoryGuard {
   guard<T>(write: () => Promise<T>): Promise<T>
+  /** Whether the directory is open only for reading, so that nothing may be created or cleaned up. */
+  readonly isReadOnly?: boolean | undefined
 }
 
 /** Validates the `directory` option and returns its absolute path, without I/O. Throws RAFT_INVALID_OPTION. */

@@ -3,7 +3,7 @@ import { RaftError } from '../../errors.js'
 
 /** Advice after corruption: a node that lost a vote or an entry must not rejoin with that store. */
 export const CORRUPTION_ADVICE =
-  'Leave this node off: the majority continues without it. To bring it back, remove the member, and add it again with an empty directory'
+  "Leave this node off, and keep its directory. Once the other voters have a leader, remove the member, and add it again with an empty directory. If they can't elect one, start the missing voters, or else use recoverCluster on an intact node, or restore a backup"
 
 /**
  * Builds the RAFT_CORRUPTION error for a stored record that fails validation. `place` is the store's directory, and
@@ -17,4 +17,9 @@ export function damaged(place: string, record: string, reason: string): RaftErro
 export function refused(place: string, failure: RaftError): RaftError {
   const text = `The log store in ${place} refuses every call because an earlier one failed`
   return new RaftError('RAFT_STORAGE', `${text}: ${failure.message}`, { cause: failure })
+}
+
+/** Builds the error for a call that would change a log that was opened with `readOnly`. */
+export function readOnlyError(place: string, call: string): RaftError {
+  return new RaftError('RAFT_INVARIANT', `${call} was called on a log store that is open read-only (${place}).`)
 }

@@ -9,6 +9,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { hasCode } from '../../values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
 import {
@@ -136,18 +137,29 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async #load(): Promise<OpenState> {
-    await ensureDirectory(this.#directory)
+    const isReadOnly = this.#guard.isReadOnly === true
+    if (!isReadOnly) await ensureDirectory(this.#directory)
     const openState: OpenState = { closed: false, files: new Map(), sinks: new Map(), sequence: 1 }
     // Remove local snapshots that a crash left unfinished. They can't be resumed.
-    const names = await this.#removeAll((name) => LOCAL.test(name))
+    const names = isReadOnly ? await this.#names() : await this.#removeAll((name) => LOCAL.test(name))
     for (const name of names) {
       const position = parseSnapshotFileName(name)
       if (position === null) continue
       openState.files.set(name, new SnapshotFile(this.#directory, position, () => openState.closed))
       openState.sequence = Math.max(openState.sequence, position.sequence + 1)
     }
-    await this.#removeObsoletePartials(names, newestOf(openState)?.position.index ?? 0)
+    if (!isReadOnly) await this.#removeObsoletePartials(names, newestOf(openState)?.position.index ?? 0)
     return openState
+  }
+
+  /** Lists the directory, which need not exist. */
+  async #names(): Promise<readonly string[]> {
+    try {
+      return await namesIn(this.#directory)
+    } catch (error) {
+      if (hasCode(error, 'ENOENT')) return []
+      throw fileFailure(`The snapshots in '${this.#directory}' can't be listed`, error)
+    }
   }
 
   /**

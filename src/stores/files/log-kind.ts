@@ -4,6 +4,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
+import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import { fileFailure } from './directory.js'
 import { hasCode } from '../../values.js'
 
@@ -56,8 +57,24 @@ export async function refuseOtherLog(directory: string, own: LogKind): Promise<v
   )
 }
 
-async function holds(directory: string, kind: LogKind): Promise<boolean> {
-  const folder = logFolder(directory, kind)
+/**
+ * Rejects with RAFT_IDENTITY if the options require an existing log and `folder` holds none.
+ * @param given - the path as the user gave it, for the message
+ */
+export async function refuseMissingLog(
+  { folder, kind, given }: { readonly folder: string; readonly kind: LogKind; readonly given: string },
+  { mustExist = false, readOnly = false }: LogOpenOptions = {},
+): Promise<void> {
+  if (!(mustExist || readOnly) || (await folderHolds(folder, kind))) return
+  const advice = "Check the path. A process of openCluster keeps its log in the folder 'node-ID' of its directory"
+  throw new RaftError('RAFT_IDENTITY', `There is no log at '${given}', and nothing was created. ${advice}.`)
+}
+
+function holds(directory: string, kind: LogKind): Promise<boolean> {
+  return folderHolds(logFolder(directory, kind), kind)
+}
+
+async function folderHolds(folder: string, kind: LogKind): Promise<boolean> {
   try {
     return (await readdir(folder)).some((name) => KINDS[kind].content.test(name))
   } catch (error) {

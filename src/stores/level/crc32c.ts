@@ -13,8 +13,12 @@ export function hasCrc32c(
   bytes: Uint8Array,
   { from, to, stored }: { from: number; to: number; stored: number },
 ): boolean {
-  const crc = crc32c(bytes, from, to)
-  return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0 === stored >>> 0
+  return masked(crc32c(bytes, from, to)) === stored >>> 0
+}
+
+/** Returns a CRC in the form in which LevelDB stores it. */
+export function masked(crc: number): number {
+  return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
 
 /** Returns the CRC-32C of `bytes` from `from` (inclusive) to `to` (exclusive), as an unsigned 32-bit integer. */

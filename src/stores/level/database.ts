@@ -1,7 +1,7 @@
 // The part of an abstract-level database that the log store uses, and its byte encoding options. It is a structural
 // type, because `Level` itself is not assignable to AbstractLevel<any, ...> under exactOptionalPropertyTypes.
 
-import type { StorePlace } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
 
 /** Options that encode keys and values as bytes, regardless of the database's default encodings. */
 export interface BytesOptions {
@@ -64,6 +64,10 @@ export interface LevelDatabase {
   compactRange?(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void>
   /** Information about the database's location, passed on to the node. Optional. */
   readonly storePlace?: StorePlace | undefined
+  /** The log's markers, passed on to the node. Optional. */
+  readonly markers?: LogMarkers | undefined
+  /** Called instead of `open` on a database that acts on the options of `LogStore.open`. Optional. */
+  openLog?(options: LogOpenOptions): Promise<void>
   /** Resolves to the database's size on disk, in bytes. Optional. */
   sizeBytes?(): Promise<number>
   /**

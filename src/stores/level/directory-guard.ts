@@ -5,6 +5,8 @@
 import { readdir, readFile, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
+import type { LogOpenOptions } from '../../interfaces/log-store.js'
+import { emptyBlock, lastIndexIn } from './block-repair.js'
 import { countIn } from './counted-batch.js'
 import { fileFailure } from '../files/directory.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
@@ -13,7 +15,7 @@ import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
-import { readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
+import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 import { isRangeError } from '../../values.js'
 
 const ROOT = 'CURRENT'
@@ -36,6 +38,12 @@ const VERIFIED_BYTES = 8 * 1024 * 1024
  * snapshot is taken after 64 MiB.
  */
 const READ_BYTES = 128 * 1024 * 1024
+
+/** How to repair a damaged block of old entries. */
+export interface BlockRepair extends Pick<LogOpenOptions, 'mayDiscard'> {
+  /** The folder whose tables are repaired: the verified one, or a copy of it. */
+  readonly folder: string
+}
 
 /**
  * Returns whether the folder already has a database. Removes the CURRENT file of a database whose creation was
@@ -60,7 +68,11 @@ export async function hasDatabase(folder: string): Promise<boolean> {
  * random, so that damage that makes LevelDB crash the process is found within a few restarts.
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
-export async function verifyDatabase(folder: string, verifiedBytes: number = VERIFIED_BYTES): Promise<void> {
+export async function verifyDatabase(
+  folder: string,
+  verifiedBytes: number = VERIFIED_BYTES,
+  repair: BlockRepair = { folder },
+): Promise<void> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
   const highWaterMark = await readHighWaterMark(folder)
@@ -68,7 +80,7 @@ export async function verifyDatabase(folder: string, verifiedBytes: number = VER
   // under another release of this library.
   const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
   await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
-  await checkTables(folder, names, { ...manifest, verifiedBytes })
+  await checkTables(folder, names, { ...manifest, verifiedBytes }, repair)
 }
 
 async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
@@ -139,13 +151,15 @@ async function checkTables(
   folder: string,
   names: ReadonlySet<string>,
   { tables, verifiedBytes }: Manifest & { readonly verifiedBytes: number },
+  { folder: repairedFolder, mayDiscard }: BlockRepair,
 ): Promise<void> {
   const left = shuffled([...tables])
   const [verified, read] = [new Budget(verifiedBytes), new Budget(READ_BYTES)]
   const checkSome = async (): Promise<void> => {
     const scratch = new Scratch()
     for (let table = left.pop(); table !== undefined; table = left.pop()) {
-      const [number, { sizeBytes, smallestKey }] = table
+      const [number, file] = table
+      const { sizeBytes, smallestKey } = file
       const possible = tableNames(number)
       const name = possible.find((known) => names.has(known))
       if (name === undefined) throw damaged(join(folder, possible[0]), 'it is missing')
@@ -155,8 +169,14 @@ async function checkTables(
       // Parse a table only if it is being fully verified or may hold metadata records. Most tables of a large log
       // contain only log entries, which startup doesn't rely on.
       const isNeeded = isWhole || (smallestKey[0] as number) < TABLE.entry
+      const repair = async (block: DamagedBlock): Promise<boolean> => {
+        const index = lastIndexIn(block, file)
+        if (index === null || (await mayDiscard?.(index, damaged(path, block.problem))) !== true) return false
+        await emptyBlock(join(repairedFolder, name), block)
+        return true
+      }
       const check = isNeeded
-        ? tableProblem(path, { sizeBytes, isWhole, scratch })
+        ? tableProblem(path, { sizeBytes, isWhole, scratch, repair })
         : isRead
           ? readingProblem(path, sizeBytes, scratch)
           : sizeProblem(path, sizeBytes)

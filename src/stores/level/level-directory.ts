@@ -3,28 +3,35 @@
 // from the same process fails but releases the lock, and files that another process is writing look corrupt.
 import { Level } from 'level'
 import { RaftError } from '../../errors.js'
+import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, sizeOfFiles, syncDirectory } from '../files/directory.js'
-import { logFolder, refuseOtherLog } from '../files/log-kind.js'
+import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
+import { MarkerFiles } from '../files/marker-files.js'
 import { CountedBatch } from './counted-batch.js'
 import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
-import { hasDatabase, verifyDatabase } from './directory-guard.js'
+import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
+import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
 import { hasCode } from '../../values.js'
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
   readonly location: string
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }
+  readonly markers: LogMarkers
   readonly #lock: DirectoryLock
   readonly #options: JournalWriterOptions
   #level: ReopeningLevel | null = null
+  /** The temporary copy that LevelDB uses while the log is open read-only. */
+  #copy: string | null = null
 
   constructor(location: string, options: JournalWriterOptions = {}) {
     this.location = location
     this.#options = options
     this.#lock = new DirectoryLock(logFolder(location, 'level'))
+    this.markers = new MarkerFiles(logFolder(location, 'level'), this.#lock)
   }
 
   get storePlace(): DirectoryLock {
@@ -32,14 +39,24 @@ export class LevelDirectory implements LevelDatabase {
   }
 
   async open(): Promise<void> {
+    await this.openLog({})
+  }
+
+  async openLog(options: LogOpenOptions): Promise<void> {
     const folder = logFolder(this.location, 'level')
     await refuseOtherLog(this.location, 'level')
+    await refuseMissingLog({ folder, kind: 'level', given: this.location }, options)
     await ensureDirectory(folder)
-    await this.#lock.take()
+    await this.#lock.take(options)
     try {
-      this.#level = await ReopeningLevel.open(folder, () => this.#openDatabase(folder))
+      if (options.readOnly === true) this.#copy = await makeScratchCopy(folder)
+      const opened = this.#copy ?? folder
+      // Only the first open may discard entries. The store wouldn't learn of it when LevelDB is reopened later.
+      this.#level = await ReopeningLevel.open(opened, () =>
+        this.#openDatabase({ folder: opened, mayDiscard: this.#level === null ? options.mayDiscard : undefined }),
+      )
     } catch (error) {
-      await this.#lock.release()
+      await this.#release()
       throw error
     }
   }
@@ -50,16 +67,25 @@ export class LevelDirectory implements LevelDatabase {
     try {
       await level?.close()
     } finally {
-      await this.#lock.release()
+      await this.#release()
     }
   }
 
-  async #openDatabase(folder: string): Promise<OpenedLevel> {
+  async #release(): Promise<void> {
+    const copy = this.#copy
+    this.#copy = null
+    await this.#lock.release().finally(() => removeScratchCopy(copy))
+  }
+
+  async #openDatabase(repair: BlockRepair): Promise<OpenedLevel> {
+    const { folder } = repair
+    // Verify the original even if a copy is opened, so that errors name its files.
+    const original = logFolder(this.location, 'level')
     if (!(await syncDirectory(folder))) throw needsSync(folder)
     if (await hasDatabase(folder)) {
-      await verifyDatabase(folder).catch(async (error: unknown) => {
+      await verifyDatabase(original, undefined, repair).catch(async (error: unknown) => {
         await refuseIfLocked(folder)
-        throw fileFailure(`The log in '${folder}' can't be read`, error)
+        throw fileFailure(`The log in '${original}' can't be read`, error)
       })
     }
     // Construct it only now, because a Level opens itself as soon as it is created.

@@ -4,7 +4,15 @@
 import { decodeEntry, encodeEntry } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
+import type {
+  LogMarkers,
+  LogOpenOptions,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StorePlace,
+} from '../../interfaces/log-store.js'
 import { damaged, refused } from '../files/failures.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
@@ -12,7 +20,7 @@ import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
 import { databaseFailure, lacksFiles } from './failures.js'
 import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
 import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
-import { restore } from './restore.js'
+import { type Discards, restore } from './restore.js'
 import { Serial } from '../serial.js'
 import { processWide } from '../../process-wide.js'
 
@@ -82,23 +90,30 @@ export class LevelLogStore implements LogStore {
     return this.#database.storePlace
   }
 
+  get markers(): LogMarkers | undefined {
+    return this.#database.markers
+  }
+
   /**
    * Opens the store. Rejects with RAFT_LOCKED if another process or store has it open, RAFT_CORRUPTION if its data is
    * corrupt or inconsistent, RAFT_VERSION if a newer release wrote it, and RAFT_STORAGE if it can't be read. After a
    * failure, the store is closed.
    */
-  async open(): Promise<RestoredLog> {
+  async open(options: LogOpenOptions = {}): Promise<RestoredLog> {
     if (this.#opened || inUse.has(this.#database)) {
       throw new RaftError('RAFT_LOCKED', `${this.#location} is open already. Give each node a log store of its own.`)
     }
     this.#opened = true
     inUse.add(this.#database)
     try {
-      await this.#database.open()
-      const { log, shape } = await restore(this.#database, this.#location)
+      const discards = trackDiscards(options)
+      await (this.#database.openLog?.({ ...options, mayDiscard: discards.mayDiscard }) ?? this.#database.open())
+      const { log, shape } = await restore(this.#database, this.#location, discards)
       this.#failure = null
       this.#shape = shape
       this.#trimmedIndex = 0
+      if (options.readOnly === true) this.#shape = shapeCompacted(shape, discards.index)
+      else if (discards.index > 0) await this.compact(discards.index)
       if (this.#database.sizeBytes !== undefined) await this.#measure()
       this.#unreclaimedBytes = this.#measuredBytes ?? 0
       return log
@@ -336,7 +351,12 @@ export class LevelLogStore implements LogStore {
       this.#trimmedIndex = last
       return last < baseIndex
     } catch (error) {
-      throw this.#fail(databaseFailure(this.#location, 'Compaction', error))
+      const failure = databaseFailure(this.#location, 'Compaction', error)
+      if (failure.code !== 'RAFT_CORRUPTION') throw this.#fail(failure)
+      // An unreadable block hides which entries are left. They are no part of the log any more, so they may stay until
+      // a start has repaired that block.
+      this.#trimmedIndex = baseIndex
+      return false
     }
   }
 
@@ -390,6 +410,19 @@ export class LevelLogStore implements LogStore {
     }
     return found
   }
+}
+
+/** Wraps `mayDiscard` to record the highest index that it agrees to. */
+function trackDiscards({ mayDiscard }: LogOpenOptions): Discards {
+  const discards = {
+    index: 0,
+    mayDiscard: async (index: LogIndex, damage: Error): Promise<boolean> => {
+      if ((await mayDiscard?.(index, damage)) !== true) return false
+      discards.index = Math.max(discards.index, index)
+      return true
+    },
+  }
+  return discards
 }
 
 function put(operations: LevelBatch, index: number, encode: (key: Uint8Array) => Uint8Array): void {

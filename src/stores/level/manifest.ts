@@ -13,6 +13,7 @@ export interface Manifest {
 interface TableFile {
   readonly sizeBytes: number
   readonly smallestKey: Uint8Array
+  readonly largestKey: Uint8Array
 }
 
 /** Replays the manifest's edits in order. Throws a RangeError for an invalid edit. */
@@ -49,7 +50,5 @@ function tableOf(reader: LevelReader): number {
 
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
   const number = tableOf(reader)
-  tables.set(number, { sizeBytes: reader.varint(), smallestKey: reader.text() })
-  // Skip the table's largest key, which isn't needed.
-  reader.text()
+  tables.set(number, { sizeBytes: reader.varint(), smallestKey: reader.text(), largestKey: reader.text() })
 }

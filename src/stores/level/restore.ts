@@ -1,12 +1,20 @@
 // Reads and cross-checks what open() needs: the small records and the two ends of the log, never the whole log. A
-// missing, corrupt or inconsistent record is RAFT_CORRUPTION, and nothing is guessed, deleted or repaired. Sources:
-// H84, H88, H89.
+// missing, corrupt or inconsistent record is RAFT_CORRUPTION, unless it is an entry that a snapshot covers. Nothing is
+// guessed or deleted. Sources: H84, H88, H89.
 import { decodeEntry } from '../../codec/entry-codec.js'
 import type { TermRun } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
-import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
-import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeProblem, termAt } from '../log-shape.js'
+import { isRaftError, RaftError } from '../../errors.js'
+import type { LogOpenOptions, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import {
+  EMPTY_SHAPE,
+  isConfiguration,
+  type LogShape,
+  restoredShape,
+  shapeCompacted,
+  shapeProblem,
+  termAt,
+} from '../log-shape.js'
 import { BYTES, type LevelDatabase, type LevelRange } from './database.js'
 import { damaged } from '../files/failures.js'
 import { databaseFailure } from './failures.js'
@@ -32,13 +40,24 @@ const PAGE_RECORDS = 1000
 /** The recovered log and its shape. */
 interface Restored {
   readonly log: RestoredLog
+  /** The shape as it is stored. `log` starts later if damaged entries were discarded. */
   readonly shape: LogShape
+}
+
+/** Which damaged entries may be left out. */
+export interface Discards extends Pick<LogOpenOptions, 'mayDiscard'> {
+  /** The highest index that `mayDiscard` has agreed to so far; 0 if none. */
+  readonly index: LogIndex
 }
 
 /**
  * Restores the log from an open database, or creates a new log in an empty one. `place` names the database in errors.
  */
-export async function restore(database: LevelDatabase, place: string): Promise<Restored> {
+export async function restore(
+  database: LevelDatabase,
+  place: string,
+  discards: Discards = { index: 0 },
+): Promise<Restored> {
   const reader = new Reader(database, place)
   const schema = await reader.find(TABLE.meta, META.schema)
   if (schema === undefined) return create(reader)
@@ -53,16 +72,18 @@ export async function restore(database: LevelDatabase, place: string): Promise<R
   const shape = await readShape(reader)
   const hardState: HardState = await reader.must(TABLE.meta, META.hardState, decodeHardState)
   const identity: StoreIdentity | null = await reader.must(TABLE.meta, META.identity, decodeIdentity)
-  await checkEnds(reader, shape)
+  await checkEnds(reader, shape, discards)
   const configurations: LogEntry[] = []
   for (const index of shape.configurations) {
-    const entry = await reader.entry(index)
+    const entry = await entryUnlessDiscarded(reader, index, discards)
+    if (entry === null) continue
     if (!isConfiguration(entry)) throw reader.wrong(TABLE.entry, index, `it is a ${entry.type}, not a configuration`)
     configurations.push(entry)
   }
   const commitRecord = await reader.find(TABLE.meta, META.committed)
   const committed = commitRecord === undefined ? null : decodeCommitted(keyOf(TABLE.meta, META.committed), commitRecord)
-  const log = { ...restoredShape(shape), hardState, identity, configurations }
+  const kept = configurations.filter(({ index }) => index > discards.index)
+  const log = { ...restoredShape(shapeCompacted(shape, discards.index)), hardState, identity, configurations: kept }
   return { shape, log: committed === null ? log : { ...log, committed } }
 }
 
@@ -107,7 +128,7 @@ async function readShape(reader: Reader): Promise<LogShape> {
   return shape
 }
 
-async function checkEnds(reader: Reader, shape: LogShape): Promise<void> {
+async function checkEnds(reader: Reader, shape: LogShape, discards: Discards): Promise<void> {
   const { baseIndex, lastIndex } = shape
   const [stale] = await reader.range({
     ...BYTES,
@@ -121,11 +142,22 @@ async function checkEnds(reader: Reader, shape: LogShape): Promise<void> {
   }
   for (const index of new Set([baseIndex + 1, lastIndex])) {
     if (index > lastIndex || index <= baseIndex) continue
-    const entry = await reader.entry(index)
+    const entry = await entryUnlessDiscarded(reader, index, discards)
     const term = termAt(shape, index)
-    if (entry.term !== term) {
+    if (entry !== null && entry.term !== term) {
       throw reader.wrong(TABLE.entry, index, `its term is ${entry.term}, but its term run has term ${term}`)
     }
+  }
+}
+
+/** Reads an entry. Returns null if it is damaged and a snapshot covers it. */
+async function entryUnlessDiscarded(reader: Reader, index: LogIndex, discards: Discards): Promise<LogEntry | null> {
+  if (index <= discards.index) return null
+  try {
+    return await reader.entry(index)
+  } catch (error) {
+    if (isRaftError(error, 'RAFT_CORRUPTION') && (await discards.mayDiscard?.(index, error)) === true) return null
+    throw error
   }
 }
 

@@ -18,7 +18,7 @@ const TRAILER_BYTES = 5
 const TAIL_BYTES = 48 * 1024
 
 /** The location of a block. */
-interface BlockHandle {
+export interface BlockHandle {
   readonly offset: number
   readonly bytes: number
 }
@@ -34,6 +34,17 @@ interface TableCheck {
    * busy.
    */
   readonly scratch: Scratch
+  /** Called for a damaged data block. If it resolves to true, the block is no problem. */
+  readonly repair?: ((block: DamagedBlock) => Promise<boolean>) | undefined
+}
+
+/** A data block that fails its checksum, and the bounds of its keys according to the table's index. */
+export interface DamagedBlock extends BlockHandle {
+  readonly problem: string
+  /** A key before all of the block's; null for the table's first block. */
+  readonly afterKey: Uint8Array | null
+  /** A key at or after all of the block's. */
+  readonly upToKey: Uint8Array
 }
 
 /** A reusable buffer that grows to the size of the largest table. */
@@ -89,9 +100,11 @@ class TableReader {
   readonly #sizeBytes: number
   readonly #isWhole: boolean
   readonly #scratch: Scratch
+  readonly #repair: TableCheck['repair']
   #tail: Uint8Array = new Uint8Array()
 
-  constructor(file: FileHandle, { sizeBytes, isWhole, scratch }: TableCheck) {
+  constructor(file: FileHandle, { sizeBytes, isWhole, scratch, repair }: TableCheck) {
+    this.#repair = repair
     this.#file = file
     this.#sizeBytes = sizeBytes
     this.#isWhole = isWhole
@@ -121,9 +134,17 @@ class TableReader {
     for (const { value } of recordsIn(unpacked(await this.#block(filters))))
       await this.#block(handleIn(new LevelReader(value)))
     // Blocks are sorted by key, with the small records first. A block's index key is at or after its last key.
-    for (const { keyStart, value } of recordsIn(unpacked(await this.#block(index)))) {
-      await this.#block(handleIn(new LevelReader(value)))
-      if (!this.#isWhole && keyStart >= TABLE.entry) break
+    let afterKey: Uint8Array | null = null
+    for (const { key, value } of recordsIn(unpacked(await this.#block(index)))) {
+      const handle = handleIn(new LevelReader(value))
+      try {
+        await this.#block(handle)
+      } catch (error) {
+        if (!isRangeError(error)) throw error
+        if ((await this.#repair?.({ ...handle, problem: error.message, afterKey, upToKey: key })) !== true) throw error
+      }
+      if (!this.#isWhole && (key[0] ?? 0) >= TABLE.entry) break
+      afterKey = key
     }
   }
 
@@ -161,17 +182,17 @@ function handleIn(reader: LevelReader): BlockHandle {
 }
 
 /**
- * Yields the values in a block, each with the first byte of its key. Keys are prefix-compressed against the previous
+ * Yields the values in a block, each with its key. Keys are prefix-compressed against the previous
  * key.
  */
-function* recordsIn(block: Uint8Array): Generator<{ readonly keyStart: number; readonly value: Uint8Array }> {
+function* recordsIn(block: Uint8Array): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array }> {
   const restarts = new LevelReader(block.subarray(-4)).fixed32()
   const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)))
-  let keyStart = 0
+  let key: Uint8Array = new Uint8Array()
   while (!reader.isAtEnd) {
     const [shared, own, length] = [reader.varint(), reader.varint(), reader.varint()]
     const rest = reader.bytes(own)
-    if (shared === 0) keyStart = rest[0] ?? 0
-    yield { keyStart, value: reader.bytes(length) }
+    key = shared === 0 ? rest : Buffer.concat([key.subarray(0, shared), rest])
+    yield { key, value: reader.bytes(length) }
   }
 }

@@ -3,11 +3,20 @@
 // state".
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type {
+  LogMarkers,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StoreIdentity,
+} from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
+import { MemoryMarkers } from './memory-markers.js'
 
 /** A log in memory, for tests, examples and browsers. A second `open` without `close` is RAFT_LOCKED (H85). */
 export class MemoryLogStore implements LogStore {
+  readonly markers: LogMarkers = new MemoryMarkers()
   #opened = false
   #hardState: HardState = { currentTerm: 0, votedFor: null }
   #identity: StoreIdentity | null = null

@@ -4,10 +4,13 @@ import { constants, fdatasync, fstat, read, write } from 'node:fs'
 import { rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { inBackground } from '../../timers.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, syncDirectory } from '../files/directory.js'
 import { syncsWrites } from '../files/file-system.js'
+import { refuseMissingLog } from '../files/log-kind.js'
+import { MarkerFiles } from '../files/marker-files.js'
 import { type Descriptor, namesIn, type OpenFile, openDescriptor, openFile } from '../files/open-file.js'
 import type { LogFile, LogFiles } from './log-files.js'
 
@@ -22,6 +25,7 @@ const syncData = promisify(fdatasync)
 
 export class DirectoryFiles implements LogFiles {
   readonly place: string
+  readonly markers: LogMarkers
   readonly #directory: string
   readonly #lock: DirectoryLock
   /** Whether a write is durable as soon as it returns; null until a file is opened. */
@@ -31,15 +35,17 @@ export class DirectoryFiles implements LogFiles {
     this.#directory = directory
     this.place = `'${directory}'`
     this.#lock = new DirectoryLock(directory)
+    this.markers = new MarkerFiles(directory, this.#lock)
   }
 
   get storePlace(): DirectoryLock {
     return this.#lock
   }
 
-  async lock(): Promise<void> {
+  async lock(options?: LogOpenOptions): Promise<void> {
+    await refuseMissingLog({ folder: this.#directory, kind: 'wal', given: this.#directory }, options)
     await ensureDirectory(this.#directory)
-    await this.#lock.take()
+    await this.#lock.take(options)
   }
 
   async unlock(): Promise<void> {

@@ -1,7 +1,7 @@
 // The minimal file system interface that the append-only log needs: a few operations on files in one directory. It lets
 // the simulator substitute its own file system and inject a crash at any operation.
 
-import type { StorePlace } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
 
 /** One directory, which belongs to one log at a time. */
 export interface LogFiles {
@@ -9,8 +9,13 @@ export interface LogFiles {
   readonly place: string
   /** Information about the location, passed on to the node. */
   readonly storePlace?: StorePlace | undefined
-  /** Creates the directory if it is missing, and locks it. Rejects with RAFT_LOCKED if another store holds the lock. */
-  lock(): Promise<void>
+  /** The log's markers, passed on to the node. */
+  readonly markers?: LogMarkers | undefined
+  /**
+   * Creates the directory if it is missing and the options allow it, and locks it. Rejects with RAFT_LOCKED if another
+   * store holds the lock.
+   */
+  lock(options?: LogOpenOptions): Promise<void>
   /** Releases the lock. Idempotent. */
   unlock(): Promise<void>
   names(): Promise<readonly string[]>

@@ -1,8 +1,10 @@
 // Recovers the log at startup. The newest non-empty segment describes the whole log, so recovery scans only that
 // segment. A torn write at its end is discarded. Corruption followed by valid data, a missing segment, or a log shorter
 // than its high-water mark is reported as RAFT_CORRUPTION with file and offset, and nothing is modified (H81, H88).
+// The exception is a lost segment whose entries a snapshot covers.
 import { RaftError, textOf } from '../../errors.js'
-import type { LogPosition } from '../../interfaces/log-store.js'
+import type { LogIndex } from '../../core/types.js'
+import type { LogOpenOptions, LogPosition } from '../../interfaces/log-store.js'
 import { damaged } from '../files/failures.js'
 import type { Batch } from './batch.js'
 import { Journal, type JournalEnd, segmentName, segmentNumber, type Spare, UNFINISHED } from './journal.js'
@@ -19,6 +21,8 @@ interface Recovered {
   /** Whether nothing was ever written to the log. */
   readonly isNew: boolean
   readonly committed: LogPosition | undefined
+  /** Index up to which the log must be compacted before it is used, because a segment is lost; 0 if none is. */
+  readonly lostIndex: LogIndex
 }
 
 interface End {
@@ -40,23 +44,30 @@ interface Finding {
 }
 
 /**
- * Recovers the log in a directory. Removes an unfinished segment and rewrites the last batch; modifies nothing else.
+ * Recovers the log in a directory. Removes an unfinished segment and rewrites the last batch, unless
+ * `readOnly` is set; modifies nothing else.
  */
-export async function recover(files: LogFiles, segmentBytes: number): Promise<Recovered> {
+export async function recover(
+  files: LogFiles,
+  segmentBytes: number,
+  { readOnly = false, mayDiscard }: LogOpenOptions = {},
+): Promise<Recovered> {
   const names = await files.names()
-  if (names.includes(UNFINISHED)) await files.remove(UNFINISHED)
+  if (!readOnly && names.includes(UNFINISHED)) await files.remove(UNFINISHED)
   const numbers = names.map(segmentNumber).filter((number) => number !== null)
   const finding = await find(files, numbers)
   const { segments, spares, found } = finding
   const highWaterMark = await readHighWaterMark(files, names)
   const problem = problemOf(finding, numbers, files.place) ?? lostEnd(finding, highWaterMark, files.place)
   if (problem !== null) throw problem
+  const lost = lostEntries(finding, files.place)
+  if (lost !== null && (await mayDiscard?.(lost.index, lost.damage)) !== true) throw lost.damage
   const seed = found?.end.segment.header.seed ?? files.newSeed()
   const state = found?.state ?? NEW_STATE
   const journal = new Journal({ files, segmentBytes, seed, segments, end: found?.end ?? null, spares })
-  if (found !== null) await rewriteLastBatch(files, found)
+  if (found !== null && !readOnly) await rewriteLastBatch(files, found)
   journal.retire(state.pieces)
-  return { journal, state, isNew: found === null, committed: highWaterMark?.committed }
+  return { journal, state, isNew: found === null, committed: highWaterMark?.committed, lostIndex: lost?.index ?? 0 }
 }
 
 async function find(files: LogFiles, numbers: readonly number[]): Promise<Finding> {
@@ -78,22 +89,30 @@ async function find(files: LogFiles, numbers: readonly number[]): Promise<Findin
   return { segments, blank, spares, damage, found }
 }
 
-/** Returns the error for a lost part of the log, or null if every segment that the log refers to exists. */
-function problemOf(
-  { segments, blank, damage, found }: Finding,
-  numbers: readonly number[],
-  place: string,
-): RaftError | null {
+/** Returns the error for a lost newest segment, or null. */
+function problemOf({ blank, damage, found }: Finding, numbers: readonly number[], place: string): RaftError | null {
   const last = found?.end.segment.header.segment ?? 0
-  const piece = found?.state.pieces.find(({ segment }) => !segments.has(segment))
   // The segment after the last non-empty one must exist in two cases: the last one is sealed (closed), or an even later
   // segment exists. A later segment also proves that the one before it was written to, so data was lost.
   const continues = found?.end.isSealed === true || numbers.some((number) => number > last + 1)
   const isCut = continues && !(blank.has(last + 1) && numbers.every((number) => number <= last + 1))
   // A corrupt segment file that the log doesn't refer to is harmless and can be recycled. But if no valid segment was
   // found at all, report the corruption, because that file may have been the whole log.
-  if (piece === undefined && !isCut) return found === null ? (damage[0] ?? null) : null
-  return damage[0] ?? missing(place, segmentName(piece?.segment ?? last + 1))
+  if (!isCut) return found === null ? (damage[0] ?? null) : null
+  return damage[0] ?? missing(place, segmentName(last + 1))
+}
+
+/** Returns the last index in a lost older segment, with the error for it; null if all of them exist. */
+function lostEntries(
+  { segments, damage, found }: Finding,
+  place: string,
+): { readonly index: LogIndex; readonly damage: RaftError } | null {
+  const { pieces, shape } = found?.state ?? NEW_STATE
+  const at = pieces.findLastIndex(({ segment }) => !segments.has(segment))
+  const piece = pieces[at]
+  if (piece === undefined) return null
+  const index = (pieces[at + 1]?.first ?? shape.lastIndex + 1) - 1
+  return { index, damage: damage[0] ?? missing(place, segmentName(piece.segment)) }
 }
 
 /** Returns the error for a log that ends before its high-water mark, or null. */

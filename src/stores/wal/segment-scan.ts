@@ -49,12 +49,17 @@ export class BatchWindow {
 }
 
 /**
- * Calls `take` for each valid batch from the start of the segment, for as long as the batch numbers are consecutive.
+ * Calls `take` for each valid batch from `from` on, for as long as the batch numbers are consecutive.
  */
-export async function eachBatch(file: LogFile, mark: number, take: (batch: Batch) => void): Promise<void> {
+export async function eachBatch(
+  file: LogFile,
+  mark: number,
+  take: (batch: Batch) => void,
+  from: number = SEGMENT_HEADER_BYTES,
+): Promise<void> {
   const window = new BatchWindow(file, mark, SCAN_BYTES)
   let number: number | null = null
-  for (let offset = SEGMENT_HEADER_BYTES; ; ) {
+  for (let offset = from; ; ) {
     // Awaiting each of a hundred thousand small batches would cost more than reading them.
     const batch: Batch | null = window.find(offset) ?? (await window.batchAt(offset))
     if (batch === null || (number !== null && batch.number !== number + 1)) return

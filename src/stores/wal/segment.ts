@@ -6,7 +6,7 @@ import { damaged } from '../files/failures.js'
 import { type Batch, entriesOf, indexesOf } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import { decodeMetadata, type BatchMetadata } from './batch-metadata.js'
-import { BatchWindow, eachBatch } from './segment-scan.js'
+import { BatchWindow, eachBatch, laterBatch } from './segment-scan.js'
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.js'
 
 /**
@@ -56,6 +56,8 @@ export class Segment {
    */
   #points: readonly Point[] | null
   #lastIndex: LogIndex = 0
+  /** Offset of the last invalid batch that a scan found; null if it found none. */
+  #damagedAt: number | null = null
   #readers = 0
   #onIdle: (() => void) | null = null
 
@@ -107,6 +109,8 @@ export class Segment {
         const file = await files.open(this.name)
         try {
           const known = points ?? (await this.#scan(files, file))
+          const isBeforeDamage = this.#damagedAt !== null && first < (known[0]?.first ?? Number.POSITIVE_INFINITY)
+          if (isBeforeDamage) throw this.#invalidBatch(files.place)
           await this.#read(new BatchWindow(file, this.header.mark), { known, first, last, found, place: files.place })
         } finally {
           await file.close()
@@ -119,21 +123,35 @@ export class Segment {
     }
   }
 
+  /**
+   * Builds the sparse index from the batches after the last damaged one. Those before it can't be trusted, because the
+   * damaged batch may have replaced their entries.
+   */
   async #scan(files: LogFiles, file: LogFile): Promise<readonly Point[]> {
-    const scanned = new Segment(this.header, this, true)
-    let last: Batch | undefined
-    await eachBatch(file, this.header.mark, (batch) => {
-      const indexes = indexesOf(batch)
-      if (indexes !== null) scanned.addToIndex({ ...indexes, offset: batch.offset })
-      last = batch
-    })
-    // Fail unless the scan reached the seal batch that ends the segment. Otherwise the segment is damaged, and
-    // unreadable batches after the damage may have replaced the entries that were read.
-    if (last === undefined || !this.metadataOf(last, files.place).isSealed) {
-      throw this.damage(files.place, `the batch at byte ${last?.endOffset ?? SEGMENT_HEADER_BYTES} is not valid`)
+    const { mark } = this.header
+    for (let from = SEGMENT_HEADER_BYTES; ; ) {
+      const scanned = new Segment(this.header, this, true)
+      let last: Batch | undefined
+      const take = (batch: Batch): void => {
+        const indexes = indexesOf(batch)
+        if (indexes !== null) scanned.addToIndex({ ...indexes, offset: batch.offset })
+        last = batch
+      }
+      await eachBatch(file, mark, take, from)
+      if (last !== undefined && this.metadataOf(last, files.place).isSealed) {
+        this.#points ??= scanned.#points
+        return this.#points ?? []
+      }
+      this.#damagedAt = last?.endOffset ?? from
+      const later = await laterBatch(file, { offset: this.#damagedAt, mark, number: last?.number ?? -1 })
+      // Without the seal batch that ends the segment, any entry may have been replaced.
+      if (later === null || later.offset <= from) throw this.#invalidBatch(files.place)
+      from = later.offset
     }
-    this.#points ??= scanned.#points
-    return this.#points ?? []
+  }
+
+  #invalidBatch(place: string): Error {
+    return this.damage(place, `the batch at byte ${this.#damagedAt} is not valid`)
   }
 
   /** Decodes the metadata of a batch. */

@@ -3,9 +3,18 @@
 // (H78). Batches are written one at a time: a compaction waits for the write in progress and is itself a small write.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
+import type {
+  LogMarkers,
+  LogOpenOptions,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StorePlace,
+} from '../../interfaces/log-store.js'
+import { hasCode } from '../../values.js'
 import { directoryOption, fileFailure } from '../files/directory.js'
-import { refused } from '../files/failures.js'
+import { damaged, readOnlyError, refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'
 import { Serial } from '../serial.js'
 import { deferOf } from './deprecated.js'
@@ -48,6 +57,7 @@ export class WalLogStore implements LogStore {
   #failure: RaftError | null = null
   /** Whether a high-water mark update is already scheduled. */
   #isMarkScheduled = false
+  #isReadOnly = false
 
   /** Does no I/O. Throws RAFT_INVALID_OPTION. */
   constructor({ directory, segmentBytes = SEGMENT_BYTES, files }: WalLogStoreOptions) {
@@ -73,24 +83,30 @@ export class WalLogStore implements LogStore {
     return this.#files.storePlace
   }
 
+  get markers(): LogMarkers | undefined {
+    return this.#files.markers
+  }
+
   /**
    * Locks the directory and reads the newest segment. Rejects with RAFT_LOCKED if another store holds the lock,
    * RAFT_CORRUPTION for damage other than a torn write, RAFT_VERSION for a log from a newer release, and RAFT_STORAGE
    * if the log can't be read.
    */
-  async open(): Promise<RestoredLog> {
+  async open(options: LogOpenOptions = {}): Promise<RestoredLog> {
     return await this.#serial.run(async () => {
       if (this.#journal !== null) throw locked(this.#files.place)
       try {
-        await this.#files.lock()
-        const { journal, state, isNew, committed } = await recover(this.#files, this.#segmentBytes)
+        await this.#files.lock(options)
+        const { journal, state, isNew, committed, lostIndex } = await recover(this.#files, this.#segmentBytes, options)
         this.#journal = journal
         this.#state = state
         this.#committed = committed
         this.#failure = null
+        this.#isReadOnly = options.readOnly === true
+        if (lostIndex > 0) await this.#discard(lostIndex)
         // Write a first, empty batch, so that from now on a log without batches indicates data loss (H88).
-        if (isNew) await this.#commit({})
-        await journal.recordHighWaterMark(committed)
+        if (isNew && !this.#isReadOnly) await this.#commit({})
+        if (!this.#isReadOnly) await journal.recordHighWaterMark(committed)
         return { ...restoredLog(this.#state), ...(committed === undefined ? {} : { committed: { ...committed } }) }
       } catch (error) {
         await this.#journal?.close().catch(() => undefined)
@@ -122,6 +138,8 @@ export class WalLogStore implements LogStore {
     try {
       return await journal.read(pieces, { first, last: Math.min(last, shape.lastIndex) }, maxBytes)
     } catch (error) {
+      if (hasCode(error, 'ENOENT'))
+        throw damaged(this.#files.place, 'The log', `a segment with entries of ${first}..${last} is missing`)
       throw fileFailure(`Reading the entries ${first}..${last} in ${this.#files.place} failed`, error)
     }
   }
@@ -156,6 +174,7 @@ export class WalLogStore implements LogStore {
       const journal = this.#journal
       if (journal === null) return
       try {
+        if (this.#isReadOnly) return
         if (this.#failure === null) await this.#recordHighWaterMark()
         // Append an empty batch on close. Recovery discards a damaged last batch as a torn write, so this ensures that
         // damage to the last entry is reported as corruption, even by an older release.
@@ -165,6 +184,13 @@ export class WalLogStore implements LogStore {
         await journal.close().finally(() => this.#files.unlock())
       }
     })
+  }
+
+  /** Compacts the entries of lost segments; only in memory if the store is read-only. */
+  async #discard(compactTo: LogIndex): Promise<void> {
+    if (!this.#isReadOnly) return await this.#commit({ compactTo })
+    const shape = checkedShape(this.#state, { compactTo })
+    this.#state = stateAfter(this.#state, { compactTo }, { shape, segment: 0 })
   }
 
   /**
@@ -239,6 +265,7 @@ export class WalLogStore implements LogStore {
 
   #usable(call: string): Journal {
     if (this.#failure !== null) throw refused(this.#files.place, this.#failure)
+    if (this.#journal !== null && this.#isReadOnly && call !== 'read') throw readOnlyError(this.#files.place, call)
     if (this.#journal !== null) return this.#journal
     const text = `${call} was called on a log store that is not open (${this.#files.place}). Call open() first.`
     throw new RaftError('RAFT_STOPPED', text)

@@ -1,11 +1,12 @@
 // All of a node's storage in one directory: the log in append-only files, and snapshots next to it. This file only
 // defines the directory layout.
 import { join } from 'node:path'
+import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { checkKeys } from '../../option-checks.js'
 import { directoryOption } from '../files/directory.js'
 import { FileSnapshotStore } from '../files/index.js'
-import { logFolder, refuseOtherLog } from '../files/log-kind.js'
+import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
 import { DirectoryFiles } from './directory-files.js'
 import { WalLogStore, type WalLogStoreOptions } from './wal-log-store.js'
 
@@ -23,9 +24,10 @@ class StorageFiles extends DirectoryFiles {
     this.#storage = storage
   }
 
-  override async lock(): Promise<void> {
+  override async lock(options?: LogOpenOptions): Promise<void> {
     await refuseOtherLog(this.#storage, 'wal')
-    await super.lock()
+    await refuseMissingLog({ folder: logFolder(this.#storage, 'wal'), kind: 'wal', given: this.#storage }, options)
+    await super.lock(options)
   }
 }
 

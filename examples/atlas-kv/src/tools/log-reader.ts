@@ -1,5 +1,4 @@
-// Reads the log of a stopped node in pages. It opens the log as a node would: it takes the lock, truncates any
-// incomplete write left by a crash, and records a clean close at the end. The term, vote and entries are unchanged.
+// Reads the log of a stopped node in pages. It takes the log's lock, and changes nothing.
 import type { LogEntry, RestoredLog } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
 import { logKindIn } from 'helios-raft/files'
@@ -24,7 +23,7 @@ export interface OpenLog {
 export async function withLog<T>(directory: string, use: (open: OpenLog) => Promise<T>): Promise<T> {
   const logDirectory = await findLogDirectory(directory)
   const storage = await existingStorage(logDirectory, 'DIR')
-  const log = await storage.logStore.open().catch((error: unknown) => {
+  const log = await storage.logStore.open({ readOnly: true }).catch((error: unknown) => {
     if (!isRaftError(error)) throw error
     throw new StartError(`cannot open the log in ${JSON.stringify(logDirectory)}: ${error.message}`, { cause: error })
   })

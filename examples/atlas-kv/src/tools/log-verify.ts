@@ -107,4 +107,5 @@ async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
   }
 }
 
-const REPLACE_NODE_ADVICE = 'Leave this node off, remove the member, wipe it, and add it again'
+const REPLACE_NODE_ADVICE =
+  'Leave this node off. Once the others have a leader, remove the member, and add it again with an empty directory'

@@ -1,0 +1,50 @@
+// A log's markers as plain text files in its folder, so that an operator can read and delete them. They are no part of
+// the log's format, and releases that don't know them ignore them.
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { LogMarkers } from '../../interfaces/log-store.js'
+import { hasCode } from '../../values.js'
+import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
+import { retryOnExhaustion } from './exhaustion.js'
+
+const OWNER_ONLY = 0o600
+
+export class MarkerFiles implements LogMarkers {
+  readonly #folder: string
+  readonly #guard: DirectoryGuard
+
+  constructor(folder: string, guard: DirectoryGuard) {
+    this.#folder = folder
+    this.#guard = guard
+  }
+
+  async read(name: string): Promise<string | null> {
+    const path = join(this.#folder, name)
+    try {
+      return await retryOnExhaustion(() => readFile(path, 'utf8'))
+    } catch (error) {
+      if (hasCode(error, 'ENOENT')) return null
+      throw fileFailure(`The file '${path}' can't be read`, error)
+    }
+  }
+
+  async write(name: string, text: string | null): Promise<void> {
+    const path = join(this.#folder, name)
+    try {
+      await this.#guard.guard(async () => {
+        if (text === null) await rm(path, { force: true })
+        else {
+          await retryOnExhaustion(() => writeFile(`${path}.new`, text, { mode: OWNER_ONLY, flush: true }))
+          await rename(`${path}.new`, path)
+        }
+        await syncDirectory(this.#folder)
+      })
+    } catch (error) {
+      throw fileFailure(`The file '${path}' can't be written`, error)
+    }
+  }
+
+  describe(name: string): string {
+    return `the file '${join(this.#folder, name)}'`
+  }
+}
