@@ -1,6 +1,6 @@
 // The follower's side of log replication (§5.3): handles AppendEntries and heartbeats from the current leader. A
 // follower acknowledges only the entries that a message verified, and never truncates at or below commitIndex.
-import { assert } from './assert.js'
+import { assert, assertSameHistory } from './assert.js'
 import { observeFreshness } from './read-index.js'
 import type { Core } from './core.js'
 import { reportUnansweredForward } from './large-messages.js'
@@ -99,8 +99,8 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
  */
 export function followLeader(core: Core, leader: NodeId): void {
   const { state } = core
-  assert(state.role !== 'leader', '% leads term %, which this node leads', leader, state.currentTerm)
-  assert(state.leaderId === null || state.leaderId === leader, 'term % has one leader', state.currentTerm)
+  assertSameHistory(state.role !== 'leader', '% leads term %, which this node leads', leader, state.currentTerm)
+  assertSameHistory(state.leaderId === null || state.leaderId === leader, 'term % has one leader', state.currentTerm)
   if (state.role !== 'follower') becomeFollower(core, state.currentTerm, `heard the leader ${leader}`)
   setLeader(core, leader)
   voteForLeader(core, leader)
@@ -114,7 +114,7 @@ function replaceSuffix(core: Core, entries: readonly LogEntry[]): void {
   const { index: first } = entries[0] as LogEntry
   const inForce = state.log.configurations.at(-1)
   if (first <= state.log.lastIndex) {
-    assert(first > state.commitIndex, 'entry % is committed and never dropped', first)
+    assertSameHistory(first > state.commitIndex, 'entry % is committed and never dropped', first)
     truncateFrom(state.log, first)
     state.persistedIndex = Math.min(state.persistedIndex, first - 1)
     state.epoch += 1

@@ -6,6 +6,9 @@ export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'
 }
 
+/** The cluster contradicts this node's history, so this node may hold the last copy of committed entries. */
+export class HistoryConflict extends InvariantViolation {}
+
 /**
  * Asserts `condition`, also in production. Each `%` in `message` is replaced by the next of `values`. The text is built
  * only on failure, because formatting numbers would cost more than the step being checked.
@@ -13,6 +16,18 @@ export class InvariantViolation extends Error {
  */
 export function assert(condition: boolean, message: string, ...values: readonly unknown[]): asserts condition {
   if (!condition) throw new InvariantViolation(formatMessage(message, values))
+}
+
+/**
+ * Like `assert`, for a condition that fails when the cluster has lost committed entries or has split in two.
+ * @throws HistoryConflict when `condition` does not hold
+ */
+export function assertSameHistory(
+  condition: boolean,
+  message: string,
+  ...values: readonly unknown[]
+): asserts condition {
+  if (!condition) throw new HistoryConflict(formatMessage(message, values))
 }
 
 function formatMessage(message: string, values: readonly unknown[]): string {

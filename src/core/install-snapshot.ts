@@ -2,7 +2,7 @@
 // so entries that it already has are never replaced (H54). No index changes during an installation. A snapshot's
 // content is committed, so a change of leader, term or vote in the meantime can't invalidate it.
 import { followLeader } from './append-entries.js'
-import { assert } from './assert.js'
+import { assert, assertSameHistory } from './assert.js'
 import { configurationProblem } from './configuration.js'
 import type { Core } from './core.js'
 import type { SnapshotInstalledEvent, SnapshotReceivedEvent, SnapshotWrittenEvent } from './event.js'
@@ -126,7 +126,7 @@ function isCoveredByLog(core: Core, meta: SnapshotMeta): boolean {
 function checkAgainstCommitted({ state }: Core, { lastIncludedIndex: index, lastIncludedTerm }: SnapshotMeta): void {
   const term = index <= state.commitIndex ? termAt(state.log, index) : null
   const rule = 'the snapshot of % ends with the entry that is committed here, of term %, not %'
-  assert(term === null || term === lastIncludedTerm, rule, index, term, lastIncludedTerm)
+  assertSameHistory(term === null || term === lastIncludedTerm, rule, index, term, lastIncludedTerm)
 }
 
 function install(core: Core, meta: SnapshotMeta): void {

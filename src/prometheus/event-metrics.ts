@@ -35,6 +35,7 @@ const COUNTERS: readonly Kind[] = [
     help: 'Times that this node, as the leader, found that the peer had lost acknowledged entries',
     label: 'peer',
   },
+  { name: 'raft_log_repairs_total', help: 'Times that this node discarded damaged log entries that a snapshot covers' },
 ]
 
 const HISTOGRAMS: readonly Kind[] = [

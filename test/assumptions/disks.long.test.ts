@@ -55,9 +55,10 @@ describe('old-disk', () => {
     })
     expect(cluster.at('a').list.items).toEqual(['confirmed'])
 
-    // A restart recovers a, but overwrites the last copy of the write.
+    // A restart keeps the last copy of the write, until the operator gives it up.
     await cluster.run(100)
-    await cluster.start('a', { disk: await cluster.powerOff('a') })
+    await expect(cluster.start('a', { disk: await cluster.powerOff('a') })).rejects.toThrow(/stays off/)
+    await cluster.restartOverwriting('a')
     expect(await cluster.read('a')).toEqual(['later'])
   })
 

@@ -143,6 +143,11 @@ export class Machine implements Clock {
       compact: (index) => this.#enqueue(() => store.compact(index)),
       noteCommitted: (position) => this.#enqueue(() => store.noteCommitted(position)),
       close: () => this.#enqueue(() => store.close()),
+      markers: {
+        read: (name) => this.#enqueue(() => files.markers.read(name)),
+        write: (name, text) => this.#enqueue(() => files.markers.write(name, text)),
+        describe: (name) => files.markers.describe(name),
+      },
     }
   }
 

@@ -26,7 +26,7 @@ describe('cut-off-clone', () => {
     expect(cluster.at('c').fatal?.code).toBe('RAFT_INVARIANT')
     await cluster.powerOff('clone')
     await cluster.run(100)
-    for (const id of ['b', 'c']) await cluster.start(id, { disk: await cluster.powerOff(id) })
+    for (const id of ['b', 'c']) await cluster.restartOverwriting(id)
     await cluster.run(SETTLE_MS)
     for (const id of IDS) expect(await cluster.read(id)).toEqual(['left'])
   })
@@ -60,7 +60,7 @@ describe('lying-member', () => {
       code: 'RAFT_INVARIANT',
       message: expect.stringMatching(/is committed and never dropped/),
     })
-    await cluster.start('b', { disk: await cluster.powerOff('b') })
+    await cluster.restartOverwriting('b')
     await cluster.write('c', 'later')
     expect(await cluster.read('b')).toEqual(['later'])
   })

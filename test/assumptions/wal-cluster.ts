@@ -1,5 +1,6 @@
 // Real nodes with real log files, on virtual time. SimulatedCluster keeps its faults within what the library tolerates
 // and fails at the first violation. This fixture instead lets a test break an assumption and observe the consequences.
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type RaftError, RaftNode, type RaftNodeOptions, type ReadOptions, type StateMachine } from 'helios-raft'
@@ -152,6 +153,13 @@ export class WalCluster {
   powerOff(address: string): Promise<string> {
     this.at(address).machine.rate = 0
     return this.copyDisk(address)
+  }
+
+  /** Restarts a member that may have recorded a history conflict, and lets the cluster overwrite its entries. */
+  async restartOverwriting(id: string): Promise<void> {
+    const disk = await this.powerOff(id)
+    await rm(join(disk, 'history-conflict'), { force: true })
+    await this.start(id, { disk })
   }
 
   /** Removes a member and adds it back with an empty disk, as an operator would when its data can't be trusted. */

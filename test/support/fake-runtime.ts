@@ -94,5 +94,6 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   onApplyStalled = nothing
   checkpoint = (): null => null
   onSnapshotTaken = nothing
+  repairLog: PeersRuntime['repairLog'] = (_first, damage) => Promise.reject(damage)
   intercepts = (): boolean => false
 }

@@ -59,7 +59,7 @@ export class Predecessor {
   retryOpenOf(logStore: LogStore): void {
     if (this.#disk === null) return
     const open = logStore.open.bind(logStore)
-    logStore.open = () => this.retryWhileBusy(open)
+    logStore.open = (options) => this.retryWhileBusy(() => open(options))
   }
 
   /**

@@ -58,9 +58,11 @@ export function findStandstill(running: readonly RaftStatus[]): StandstillFindin
   const members = waiting.map(({ id }) => id)
   const lacking = running.filter(({ id, lastIndex }) => members.includes(id) || lastIndex < commitIndex)
   const lack = `${formatIds(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
+  const unrecorded = waiting.filter(({ recordedIn }) => recordedIn === undefined).map(({ id }) => id)
+  const warning = ` Don't restart ${formatIds(unrecorded)} meanwhile: a restart loses the record that they were committed.`
   const found = finding('standstill', 'error', {
     cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and no node can be elected without them.`,
-    fix: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart loses the record that they were committed.`,
+    fix: standstillAdvice(toldBy) + (unrecorded.length === 0 ? '' : warning),
     members,
   })
   return { found, isCertain: lacking.length === running.length }

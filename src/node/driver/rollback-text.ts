@@ -8,10 +8,14 @@ import type { Standstill } from './standstill.js'
  * Explains that this leaderless node lacks committed entries. Either another node's disk was rolled back, or this node
  * is cut off while the cluster continues. The node can't tell which, so the text must be true for both.
  */
-export function standstillText({ commitIndex, toldBy }: Standstill): string {
+export function standstillText({ commitIndex, toldBy, recordedIn }: Standstill): string {
+  const restart =
+    recordedIn === undefined
+      ? "Don't restart this node meanwhile: it would lose the record that they were committed"
+      : `A restart keeps this record. To accept the loss without recoverCluster, stop this node and delete ${recordedIn}`
   return (
     `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
-    `${standstillAdvice(toldBy)} Don't restart this node meanwhile: it would lose the record that they were committed`
+    `${standstillAdvice(toldBy)} ${restart}`
   )
 }
 

@@ -6,6 +6,8 @@ import { isVoter } from '../../core/quorum.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
+import type { LogStore } from '../../interfaces/log-store.js'
+import { KNOWN_COMMIT_MARKER } from '../rules/markers.js'
 
 /** What a voter without a leader is waiting for: a candidate that has the committed entries that the voter is missing. */
 export interface Standstill {
@@ -13,6 +15,8 @@ export interface Standstill {
   readonly commitIndex: LogIndex
   /** The leader that reported the entries as committed, and therefore had them. */
   readonly toldBy: NodeId
+  /** Where the node keeps this across restarts, for example `the file '…'`. Omitted if a restart loses it. */
+  readonly recordedIn?: string | undefined
 }
 
 /**
@@ -24,6 +28,7 @@ const LEADERLESS_TIMEOUTS = 3
 interface StandstillOptions {
   readonly id: NodeId
   readonly settings: { readonly electionTimeoutMs: number }
+  readonly logStore?: Pick<LogStore, 'markers'>
 }
 
 export class StandstillWatch {
@@ -64,7 +69,8 @@ export class StandstillWatch {
     this.#leaderlessSince ??= now
     if (this.#current !== null || now - this.#leaderlessSince < LEADERLESS_TIMEOUTS * settings.electionTimeoutMs) return
     if (toldBy === null || !isVoter(state.quorum, id) || mayLead({ state, rules: RULES })) return
-    this.#current = Object.freeze({ commitIndex, toldBy })
+    const recordedIn = this.#options.logStore?.markers?.describe(KNOWN_COMMIT_MARKER)
+    this.#current = Object.freeze({ commitIndex, toldBy, ...(recordedIn === undefined ? {} : { recordedIn }) })
     this.#onBegin(this.#current)
   }
 }

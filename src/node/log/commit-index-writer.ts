@@ -1,10 +1,11 @@
 // Periodically records the commit index in the log store, so that after a restart the node can apply up to it without a
 // leader. The value recorded is the applied index: those entries are committed, durable locally, and known to apply
-// successfully. No other operation waits for this write.
+// successfully. No other operation waits for this write. Also records that the cluster has contradicted those entries.
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError, type RaftError, textOf } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { storeError } from '../rules/failures.js'
+import { isHistoryConflict, storeError } from '../rules/failures.js'
+import { CONFLICT_MARKER } from '../rules/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
@@ -20,6 +21,7 @@ export class CommitIndexWriter {
   #recordedIndex: LogIndex
   #notBefore = Number.NEGATIVE_INFINITY
   #isWriting = false
+  #ending: Promise<void> | null = null
 
   constructor(runtime: LogRuntime, reader: Pick<LogReader, 'noteCommitted'>, applier: Applier) {
     this.#runtime = runtime
@@ -39,13 +41,34 @@ export class CommitIndexWriter {
   }
 
   /**
-   * Records the final index when the node stops. If `failure` is an invariant violation, clears the index instead: a
-   * cluster that has lost more disks than it tolerates may contradict this node's commit index, and every restart would
-   * then fail in the same way.
+   * Records the final index when the node stops, also after an invariant violation, because the index keeps a leader
+   * from overwriting those entries after a restart.
    */
   end(failure: unknown): void {
-    if (failure === undefined) this.#recordApplied()
-    else if (isRaftError(failure, 'RAFT_INVARIANT')) this.#record({ index: 0, term: 0 })
+    if (failure === undefined || isRaftError(failure, 'RAFT_INVARIANT')) this.#recordApplied()
+    if (isHistoryConflict(failure)) this.#ending = this.#recordConflict(failure)
+  }
+
+  /** Resolves when a conflict has been recorded. Never rejects. */
+  async idle(): Promise<void> {
+    await this.#ending
+  }
+
+  /**
+   * Writes the marker that keeps this node off; the index alone wouldn't stop a later snapshot from replacing the log.
+   * Then clears the index, so that deleting the marker is all it takes to follow the cluster again.
+   */
+  async #recordConflict(failure: RaftError): Promise<void> {
+    const { id, logger, logStore } = this.#runtime.options
+    try {
+      if (logStore.markers === undefined) throw new Error('the log store has no markers')
+      await logStore.markers.write(CONFLICT_MARKER, `${textOf(failure.cause)}\n`)
+    } catch (error) {
+      const text = 'History conflict not recorded: keep this node off, because a restart may overwrite its log'
+      logger.error({ node: id, reason: textOf(error) }, text)
+      return
+    }
+    this.#record({ index: 0, term: 0 })
   }
 
   /** Records the applied index if it has advanced, and returns whether it had. */

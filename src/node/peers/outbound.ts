@@ -6,12 +6,13 @@ import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes, protocolOf } from '../../codec/message-codec.js'
 import type { AppendEntries, AppendRange, Envelope, InstallSnapshot, Message } from '../../core/messages.js'
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
+import { isRaftError } from '../../errors.js'
 import type { MessageSpans } from './message-spans.js'
 import { RoundTrip } from './round-trip.js'
 import type { EntryCache } from '../log/entry-cache.js'
 import type { LogReader } from '../log/log-reader.js'
 import { storeError } from '../rules/failures.js'
-import type { NodeRuntime } from '../runtime/runtime.js'
+import type { PeersRuntime } from '../runtime/runtime.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 
@@ -49,12 +50,12 @@ interface Lane {
 }
 
 export class Outbound {
-  readonly #runtime: NodeRuntime
+  readonly #runtime: PeersRuntime
   readonly #context: OutboundContext
   readonly #lanes = new Map<NodeId, Lane>()
   #isClosed = false
 
-  constructor(runtime: NodeRuntime, context: OutboundContext) {
+  constructor(runtime: PeersRuntime, context: OutboundContext) {
     this.#runtime = runtime
     this.#context = context
   }
@@ -199,7 +200,9 @@ export class Outbound {
     lane.isReading = true
     const last = Math.min(range.last, lastStored)
     try {
-      const entries = await this.#context.reader.read(range.first, last, this.#appendBytes)
+      const entries = await this.#context.reader
+        .read(range.first, last, this.#appendBytes)
+        .catch((error: unknown) => this.#repair(range.first, error))
       lane.isReading = false
       if (this.#isClosed || this.#lanes.get(lane.peer) !== lane) return
       // Check that the entries are still wanted, because this node may have lost leadership or entered a new term
@@ -214,6 +217,13 @@ export class Outbound {
       lane.isReading = false
       this.#runtime.fail(storeError(error))
     }
+  }
+
+  /** Has damaged entries compacted, and returns none, like any read of compacted entries. Rethrows other errors. */
+  async #repair(first: LogIndex, error: unknown): Promise<readonly LogEntry[]> {
+    if (this.#isClosed || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
+    await this.#runtime.repairLog(first, error)
+    return []
   }
 
   /** Sends as many of a range's entries as fit in one message, and requeues the rest at the front. */

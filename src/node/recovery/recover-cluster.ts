@@ -1,6 +1,6 @@
 // Offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, under a
 // new nonce, so that it never accepts an old member again (H50, H120). The cluster continues with this node's data;
-// entries that only the lost nodes had are gone. The whole recovery is a single durable write.
+// entries that only the lost nodes had are gone. The recovery takes effect with a single durable write.
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../core/types.js'
@@ -10,14 +10,18 @@ import type { RaftStorage, StoredSnapshot } from '../../interfaces/snapshot-stor
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { randomId } from '../peers/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
+import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../rules/markers.js'
+import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
 import {
   checkBeginning,
   checkConfigurations,
+  checkEntriesAfter,
   checkMeta,
   checkPosition,
   checkRestoreEnded,
   checkTerms,
+  closeSnapshotsAndThrow,
   closeStores,
   holds,
   isReplacedByLog,
@@ -56,9 +60,9 @@ const EMPTY_CONFIGURATION: Configuration = { members: [], votersOutgoing: [] }
  * `lastTerm`, and among those the highest `lastIndex`: `dryRun` returns both. Then start it without `bootstrap`. It refuses every other old
  * member: wipe those and add them again.
  *
- * The whole snapshot is read first, even with `dryRun`, and stores that no node could start on are rejected. The stores are closed
+ * The whole snapshot and the entries after it are read first, even with `dryRun`, and stores that no node could start on are rejected. The stores are closed
  * afterwards.
- * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (the stores are unused, or belong to another node), RAFT_LOCKED (the node is
+ * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (there is no log at that path, the stores are unused, or they belong to another node), RAFT_LOCKED (the node is
  *   running), RAFT_CORRUPTION (the node could not start: try another survivor), RAFT_STORAGE
  */
 export async function recoverCluster(options: RecoverClusterOptions): Promise<RecoveredCluster> {
@@ -74,7 +78,10 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   const orUnfit = (error: unknown): never => {
     throw isRaftError(error, 'RAFT_CORRUPTION') ? unusableSurvivorError(member.id, error) : error
   }
-  const log = await logStore.open().catch(orUnfit)
+  const log = await logStore
+    .open({ mustExist: true, readOnly: dryRun, mayDiscard: (index) => isCoveredBySnapshot(snapshotStore, index) })
+    .catch((error: unknown) => closeSnapshotsAndThrow(options, error))
+    .catch(orUnfit)
   try {
     const survivor = await survey({ logStore, snapshotStore }, log, member.id).catch(orUnfit)
     if (!dryRun) await takeOver(options, { ...survivor, member })
@@ -86,7 +93,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
 
 /**
  * Returns the error for a surviving node whose stores are unusable. It wraps the store's error, whose usual advice
- * (leave this node off and let the majority continue) doesn't apply once the majority is lost.
+ * (replace the member) doesn't apply once the majority is lost.
  */
 function unusableSurvivorError(id: string, cause: RaftError): RaftError {
   return new RaftError(
@@ -130,8 +137,8 @@ async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promi
     snapshotIndex: snapshot?.lastIncludedIndex ?? 0,
     previous: replacedBy?.configuration ?? configuration ?? EMPTY_CONFIGURATION,
   }
-  const logTime = replacedBy === null ? await lastTimestamp(storage, log) : 0
-  const timestamp = Math.max(snapshot?.lastIncludedTimestamp ?? 0, logTime)
+  if (replacedBy === null) await checkEntriesAfter(snapshot, { logStore: storage.logStore, log })
+  const timestamp = replacedBy?.lastIncludedTimestamp ?? (await lastTimestamp(storage, log, snapshot))
   return { found, identity, currentTerm: log.hardState.currentTerm, lastTimestamp: timestamp, replacedBy }
 }
 
@@ -197,4 +204,6 @@ async function takeOver(
     entries: [entry],
     identity: { ...identity, nonce: randomId(), bootstrapDigest: '' },
   })
+  // This node's history is now the cluster's. Delete the markers last, so that a crash never leaves the old one unguarded.
+  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER]) await logStore.markers?.write(name, null)
 }

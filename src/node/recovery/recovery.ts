@@ -10,6 +10,7 @@ import type { Internals } from '../rules/internals.js'
 import type { FixedOptions } from '../options/options.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import {
+  closeSnapshotsAndThrow,
   closeStores,
   checkTerms,
   storedConfiguration,
@@ -22,11 +23,11 @@ import {
   isReplacedByLog,
   checkPosition,
   checkMeta,
+  checkEntriesAfter,
 } from './stored-log.js'
+import { readKnownCommit, refuseAfterConflict } from '../rules/markers.js'
+import { isCoveredBySnapshot, reportRepair } from '../snapshots/log-repair.js'
 import { restore } from '../snapshots/restore-state.js'
-
-/** Limits for each read while the log is verified. */
-const READ = { entries: 8_192, bytes: 4 * 1024 * 1024 }
 
 export interface Recovered {
   readonly restored: RestoredState
@@ -39,22 +40,28 @@ export interface Recovered {
 
 /**
  * Opens both stores and restores the state machine. `check` is called after each wait and throws if the start was cancelled.
- * @throws RaftError RAFT_IDENTITY, RAFT_VERSION, RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the stores throw
+ * @throws RaftError RAFT_IDENTITY, RAFT_VERSION, RAFT_CORRUPTION, RAFT_STATE_MACHINE, RAFT_INVARIANT (after a history
+ * conflict), or what the stores throw
  */
 export async function recover(options: FixedOptions, internals: Internals, check: () => void): Promise<Recovered> {
   const { logStore } = options
-  const opened = await logStore.open()
+  const opened = await logStore
+    .open({ mayDiscard: (index, damage) => mayDiscard(options, index, damage) })
+    .catch((error: unknown) => closeSnapshotsAndThrow(options, error))
   try {
     check()
     for (const warning of logStore.storePlace?.warnings ?? []) options.logger.warn({ node: options.id }, warning)
     checkNotAbandoned(opened.identity, options)
+    await refuseAfterConflict(logStore.markers)
+    const knownCommit = await readKnownCommit(logStore.markers)
     checkTerms(opened)
     checkConfigurations(opened)
     const latest = await restoreLatest(options, opened, check)
     const snapshot = latest?.meta ?? null
     if (snapshot === null) checkRestoreEnded(opened)
     const resetTo = snapshot === null || holds(opened, snapshot) ? null : positionOf(snapshot)
-    if (options.healing.checksLog && resetTo === null) await readAfter(snapshot, { options, opened, check })
+    if (options.healing.checksLog && resetTo === null)
+      await checkEntriesAfter(snapshot, { logStore, log: opened, check })
     const base = snapshot === null ? beginning(internals) : inForceAt(snapshot)
     const known = newestIn(opened) ?? base?.configuration ?? null
     checkBeginning(opened, known)
@@ -62,14 +69,21 @@ export async function recover(options: FixedOptions, internals: Internals, check
     await logStore.write(resetTo === null ? { identity } : { resetTo, identity })
     check()
     const log = resetTo === null ? opened : logAfterReset(opened, resetTo)
-    const logTime = Math.max(snapshot?.lastIncludedTimestamp ?? 0, await lastTimestamp(options, log))
+    const logTime = await lastTimestamp(options, log, snapshot)
     check()
     const founding = isStillBootstrapping(identity, known, options.bootstrap)
       ? (options.bootstrap?.members ?? [])
       : undefined
     const { leasePromiseMs } = identity
     const stored = { ...restoredState(log, snapshot), ...storedCommitIndex(logStore, log, snapshot) }
-    const restored = { ...stored, logTime, configuration: base, leasePromiseMs, founding }
+    const restored = {
+      ...stored,
+      logTime,
+      configuration: base,
+      leasePromiseMs,
+      founding,
+      ...(knownCommit && { knownCommit }),
+    }
     return { restored, identity, snapshot, snapshotBytes: latest?.sizeBytes ?? 0 }
   } catch (error) {
     await closeStores(options)
@@ -80,7 +94,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
 /**
  * Returns the recorded commit index, if it can be trusted. That requires the log to contain that exact entry, and
  * therefore everything committed before it (§5.3). A log that is shorter or has another term there may end with
- * uncommitted entries, so the record is then ignored entirely. It is also ignored if the node couldn't clear it, as
+ * uncommitted entries, so the record is then ignored entirely. It is also ignored if the node can't update it, as
  * with a store wrapper that forwards only the required methods.
  */
 function storedCommitIndex(
@@ -96,20 +110,11 @@ function storedCommitIndex(
     : {}
 }
 
-/**
- * Verifies all entries after the snapshot, since `open` checks only the end of the log.
- * @throws RaftError RAFT_CORRUPTION if one is damaged
- */
-async function readAfter(
-  snapshot: SnapshotMeta | null,
-  { options, opened, check }: { options: FixedOptions; opened: RestoredLog; check: () => void },
-): Promise<void> {
-  for (let next = (snapshot?.lastIncludedIndex ?? 0) + 1; next <= opened.lastIndex; ) {
-    const entries = await options.logStore.read(next, Math.min(next + READ.entries - 1, opened.lastIndex), READ.bytes)
-    check()
-    if (entries.length === 0) return
-    next += entries.length
-  }
+/** Allows the log store to discard damaged entries that an intact snapshot covers, and reports it if so. */
+async function mayDiscard(options: FixedOptions, index: LogIndex, damage: Error): Promise<boolean> {
+  const isCovered = await isCoveredBySnapshot(options.snapshotStore, index)
+  if (isCovered) reportRepair(options, index, damage)
+  return isCovered
 }
 
 function logAfterReset(log: RestoredLog, { index, term }: { index: number; term: number }): RestoredLog {

@@ -2,12 +2,15 @@
 // start.
 import { configurationProblem } from '../../core/configuration.js'
 import { isRaftError, RaftError } from '../../errors.js'
-import type { RestoredLog } from '../../interfaces/log-store.js'
+import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { CORRUPTION_ADVICE } from '../rules/failures.js'
 import { readConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry } from '../../core/types.js'
+
+/** Limits for each read while the log is verified. */
+const READ = { entries: 8_192, bytes: 4 * 1024 * 1024 }
 
 /**
  * Whether `error` reports a damaged snapshot that the log can replace. A log that begins at index 1 was never reset or
@@ -46,6 +49,30 @@ export function checkMeta({ hardState }: RestoredLog, meta: SnapshotMeta): void 
 export async function closeStores({ logStore, snapshotStore }: RaftStorage): Promise<void> {
   const results = await Promise.allSettled([logStore.close(), snapshotStore.close()])
   for (const result of results) if (result.status === 'rejected') throw result.reason
+}
+
+/** Handles a log store that failed to open. The snapshot store may have been read to decide about damaged entries. */
+export async function closeSnapshotsAndThrow({ snapshotStore }: RaftStorage, error: unknown): Promise<never> {
+  // A locked log may belong to a running node that shares this snapshot store.
+  if (isRaftError(error, 'RAFT_CORRUPTION')) await snapshotStore.close().catch(() => undefined)
+  throw error
+}
+
+/**
+ * Verifies all entries after the snapshot, since `open` checks only the end of the log. `check` is called after each
+ * read.
+ * @throws RaftError RAFT_CORRUPTION if one is damaged
+ */
+export async function checkEntriesAfter(
+  snapshot: SnapshotMeta | null,
+  { logStore, log, check }: { readonly logStore: LogStore; readonly log: RestoredLog; readonly check?: () => void },
+): Promise<void> {
+  for (let next = (snapshot?.lastIncludedIndex ?? 0) + 1; next <= log.lastIndex; ) {
+    const entries = await logStore.read(next, Math.min(next + READ.entries - 1, log.lastIndex), READ.bytes)
+    check?.()
+    if (entries.length === 0) return
+    next += entries.length
+  }
 }
 
 /** Checks that no entry has a later term than this node has seen. @throws RaftError RAFT_CORRUPTION */
@@ -113,14 +140,19 @@ export function positionOf({ lastIncludedIndex: index, lastIncludedTerm: term }:
   return { index, term }
 }
 
-/** Returns the last entry's timestamp, from which the cluster's replicated clock continues; 0 for an empty log. */
+/**
+ * Returns the last entry's timestamp, from which the cluster's replicated clock continues; 0 if there is none. An entry
+ * that the snapshot covers isn't read, because damage there must not prevent a start.
+ */
 export async function lastTimestamp(
   { logStore }: Pick<RaftStorage, 'logStore'>,
   { firstIndex, lastIndex }: RestoredLog,
+  snapshot: SnapshotMeta | null,
 ): Promise<number> {
-  if (lastIndex < firstIndex) return 0
+  const { lastIncludedIndex = 0, lastIncludedTimestamp = 0 } = snapshot ?? {}
+  if (lastIndex < firstIndex || lastIndex <= lastIncludedIndex) return lastIncludedTimestamp
   const [entry] = await logStore.read(lastIndex, lastIndex, 1)
-  if (entry?.index === lastIndex) return entry.timestamp
+  if (entry?.index === lastIndex) return Math.max(lastIncludedTimestamp, entry.timestamp)
   throw new RaftError(
     'RAFT_CORRUPTION',
     `the log store says that its last entry is ${lastIndex}, but does not have it: ${CORRUPTION_ADVICE}`,

@@ -1,13 +1,18 @@
 // Builds the RaftError that stops a node from an error of a store, the core or the transport: one code for each kind, with its cause.
-import { InvariantViolation } from '../../core/assert.js'
+import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { isError } from '../../values.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =
-  'leave this node off and its directory as it is, the majority continues without it; to bring it back, remove the member, and add it ' +
-  'again with a new, empty directory'
+  'leave this node off and its directory as it is; once the other voters have a leader, remove the member, and add it again with a new, ' +
+  "empty directory; if they can't elect one, start the missing voters, or else use recoverCluster on an intact node, or restore a backup"
+
+/** Advice for a node whose committed entries its cluster contradicts. Worded to follow a colon. */
+export const CONFLICT_ADVICE: string =
+  'keep its directory, and report this unless a disk was rolled back or cloned; to continue without those entries, remove the member, ' +
+  "and add it again with a new, empty directory; to continue with this node's history instead, use recoverCluster on it"
 
 /** Wraps a store failure. A RaftError is passed through, because it is more specific. */
 export function storeError(error: unknown): RaftError {
@@ -23,12 +28,26 @@ export function storeError(error: unknown): RaftError {
 /** Wraps an internal error of the core or the driver. */
 export function invariantError(error: unknown): RaftError {
   if (isRaftError(error)) return error
+  if (error instanceof HistoryConflict) {
+    const text = `an invariant of the protocol is broken: ${error.message}; the node stops, because it may hold the last copy of acknowledged writes`
+    return new RaftError('RAFT_INVARIANT', `${text}: ${CONFLICT_ADVICE}`, { cause: error })
+  }
   const kind = error instanceof InvariantViolation ? 'an invariant of the protocol is broken' : 'the driver failed'
   return new RaftError(
     'RAFT_INVARIANT',
-    `${kind}: ${textOf(error)}; the node stops before it can do harm: copy its directory before a restart, and report this`,
+    `${kind}: ${textOf(error)}; the node stops before it can do harm: start it again, and report this with its log lines`,
     { cause: error },
   )
+}
+
+/** Whether the node failed because its cluster contradicts its history. */
+export function isHistoryConflict(failure: unknown): failure is RaftError {
+  return isRaftError(failure, 'RAFT_INVARIANT') && failure.cause instanceof HistoryConflict
+}
+
+/** Returns what a store found to be damaged, without its advice for a node that has to stop. */
+export function damageText({ message }: Error): string {
+  return message.split(/[.:] leave this node off/i)[0] ?? message
 }
 
 /** Returns the error for a node whose state differs from the majority's after the same entries. */
@@ -36,7 +55,7 @@ export function divergedError(id: NodeId, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
     `at index ${index} a majority of the voters had a different state from '${id}' after the same entries: apply is not deterministic, or ` +
-      `another program ran here; this node stops as the option onDivergence asks: remove '${id}', wipe its directory and add it again`,
+      `another program ran here; this node stops as the option onDivergence asks: remove '${id}', keep its directory for comparison, and add it again with an empty one`,
   )
 }
 

@@ -67,6 +67,8 @@ export interface NodeRules {
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
   /** The last index that may be compacted after a snapshot. The log keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
+  /** Whether damaged entries are replaced by a snapshot, which can only cover committed ones, rather than being fatal. */
+  repairsLog(isCommitted: boolean): boolean
   /**
    * Whether a queued range of entries may still be sent to a peer. `isCurrent` means that the leader's term and its
    * replication session with that peer haven't changed since the range was requested (H98, H128).
@@ -142,6 +144,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   },
   compactableIndex: ({ byEntries, byBytes }: { byEntries: LogIndex; byBytes: LogIndex }) =>
     Math.max(byEntries, byBytes),
+  repairsLog: (isCommitted: boolean) => isCommitted,
   maySendRange: (isCurrent: boolean) => isCurrent,
   endsMessage: (entryCount: number, isOverLimits: boolean) => entryCount > 0 && isOverLimits,
   asksFirst: (isCostly: boolean) => isCostly,

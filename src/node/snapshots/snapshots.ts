@@ -1,7 +1,8 @@
 // Entry point of this component, which takes, sends, receives, installs and backs up snapshots of this node's state.
 // Creates the component's parts. The core decides whether a peer gets a snapshot.
 import type { Output } from '../../core/output.js'
-import type { SnapshotMeta } from '../../core/types.js'
+import type { LogIndex, SnapshotMeta } from '../../core/types.js'
+import type { RaftError } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { NodeLog } from '../log/node-log.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -10,6 +11,7 @@ import type { Peers } from '../peers/peers.js'
 import type { Component, SnapshotsRuntime } from '../runtime/runtime.js'
 import { Backups } from './backups.js'
 import { InstallSnapshot } from './install-snapshot.js'
+import { LogRepair } from './log-repair.js'
 import { SnapshotReception } from './snapshot-reception.js'
 import { SnapshotStreams } from './snapshot-streams.js'
 import { type LatestSnapshot, Snapshotter } from './snapshotter.js'
@@ -27,6 +29,7 @@ export class Snapshots implements Component {
   readonly #installation: InstallSnapshot
   readonly #reception: SnapshotReception
   readonly #backups: Backups
+  readonly #repair: LogRepair
 
   constructor(runtime: SnapshotsRuntime, { log, calls, peers, latest }: SnapshotsContext) {
     const snapshotter = new Snapshotter(runtime, log, calls, latest)
@@ -35,6 +38,7 @@ export class Snapshots implements Component {
     this.#installation = new InstallSnapshot(runtime, log, snapshotter)
     this.#reception = new SnapshotReception(runtime, this.#installation)
     this.#backups = new Backups(runtime, { calls, peers, snapshotter })
+    this.#repair = new LogRepair(runtime, snapshotter)
   }
 
   /** Size of the latest snapshot in bytes; 0 if there is none. */
@@ -53,6 +57,11 @@ export class Snapshots implements Component {
    */
   take(options: ResolvedCallOptions): Promise<SnapshotMeta> {
     return this.#snapshotter.take(options)
+  }
+
+  /** Replaces unreadable entries from `first` on by a snapshot. @throws RaftError RAFT_CORRUPTION if none can cover them */
+  repairLog(first: LogIndex, damage: RaftError): Promise<void> {
+    return this.#repair.repair(first, damage)
   }
 
   /** Starts streaming a backup. @throws RaftError RAFT_OVERLOADED if too many are in progress */
@@ -98,6 +107,12 @@ export class Snapshots implements Component {
   }
 
   async idle(): Promise<void> {
-    await Promise.all([this.#snapshotter.idle(), this.#streams.idle(), this.#reception.idle(), this.#backups.idle()])
+    await Promise.all([
+      this.#snapshotter.idle(),
+      this.#streams.idle(),
+      this.#reception.idle(),
+      this.#backups.idle(),
+      this.#repair.idle(),
+    ])
   }
 }

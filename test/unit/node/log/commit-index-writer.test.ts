@@ -79,7 +79,7 @@ describe('a node that restarts without its peers', () => {
     expect(next.machine.values).toEqual([])
   })
 
-  test('a node resets its persisted commit index before it fails with RAFT_INVARIANT, so that the next start takes the commit index from the leader', async () => {
+  test('a node keeps its persisted commit index when it fails with RAFT_INVARIANT, so that no leader overwrites those entries after a restart', async () => {
     const { server, logStore } = await written()
     await server.node.stop()
     const observe = (_: unknown, event: unknown): void => {
@@ -87,12 +87,12 @@ describe('a node that restarts without its peers', () => {
     }
     const next = await restartWithoutPeers(logStore, { observe })
     const noteAtFatal = new Promise((resolve) => next.node.on('fatal', () => resolve(logStore.notes.at(-1))))
-    expect(await next.settled(noteAtFatal)).toEqual({ index: 0, term: 0 })
+    expect(await next.settled(noteAtFatal)).toEqual({ index: 4, term: 1 })
   })
 })
 
 describe('a node that rejoins a cluster that has lost committed entries', () => {
-  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot after a restart', async () => {
+  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its marker is deleted', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }
@@ -113,6 +113,8 @@ describe('a node that rejoins a cluster that has lost committed entries', () => 
 
     await start('c')
     expect(cluster.node('c').status()).toMatchObject({ role: 'failed', explanation: expect.stringMatching(/snapshot/) })
+    await expect(start('c')).rejects.toMatchObject({ code: 'RAFT_INVARIANT' })
+    await disks.c.logStore.markers!.write('history-conflict', null)
     await start('c')
     expect(cluster.node('c').status()).toMatchObject({ ready: true, lastApplied: lastIncludedIndex })
   })

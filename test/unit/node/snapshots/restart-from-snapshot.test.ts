@@ -189,7 +189,7 @@ describe('reconciling log and snapshot at startup', () => {
       expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
       expect(error.message).toContain('the log begins at index 4')
       expect(error.message).toMatch(
-        /to bring it back, remove the member, and add it again with a new, empty directory$/,
+        /once the other voters have a leader, remove the member, and add it again with a new, empty directory; if they can't/,
       )
       expect(again.machine.restored).toEqual([])
     },

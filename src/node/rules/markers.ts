@@ -1,0 +1,46 @@
+// The two markers that a node keeps next to its log, so that a restart destroys no evidence of lost entries (H131):
+// their names, their texts, and how they are read at startup.
+import type { RestoredState } from '../../core/state.js'
+import { RaftError } from '../../errors.js'
+import type { LogMarkers } from '../../interfaces/log-store.js'
+import { CONFLICT_ADVICE } from './failures.js'
+
+/** Exists once the cluster has contradicted this node's history. Its text is the failed assertion. */
+export const CONFLICT_MARKER = 'history-conflict'
+/** Exists while this node lacks entries that it knows to be committed. Its text is a `KnownCommit` as JSON. */
+export const KNOWN_COMMIT_MARKER = 'known-commit'
+
+export type KnownCommit = NonNullable<RestoredState['knownCommit']>
+
+/** Keeps a node off whose log its cluster would overwrite. @throws RaftError RAFT_INVARIANT, or what the store throws */
+export async function refuseAfterConflict(markers: LogMarkers | undefined): Promise<void> {
+  const text = (await markers?.read(CONFLICT_MARKER)) ?? null
+  if (markers === undefined || text === null) return
+  throw new RaftError(
+    'RAFT_INVARIANT',
+    `this node stays off, because its cluster contradicted its history (${text.trim()}), and it may hold the last copy of acknowledged ` +
+      `writes: ${CONFLICT_ADVICE}; to let the cluster overwrite them in place, delete ${markers.describe(CONFLICT_MARKER)}`,
+  )
+}
+
+/** Reads the recorded commit index; undefined if there is none. @throws RaftError RAFT_CORRUPTION, or what the store throws */
+export async function readKnownCommit(markers: LogMarkers | undefined): Promise<KnownCommit | undefined> {
+  const text = (await markers?.read(KNOWN_COMMIT_MARKER)) ?? null
+  if (markers === undefined || text === null) return undefined
+  const known = parseKnownCommit(text)
+  if (known !== null) return known
+  throw new RaftError(
+    'RAFT_CORRUPTION',
+    `the record of committed entries that this node lacks is damaged: once the other voters have a leader, delete ${markers.describe(KNOWN_COMMIT_MARKER)}`,
+  )
+}
+
+function parseKnownCommit(text: string): KnownCommit | null {
+  try {
+    const { index, term, toldBy } = JSON.parse(text) as KnownCommit
+    const isValid = Number.isSafeInteger(index) && Number.isSafeInteger(term) && typeof toldBy === 'string'
+    return isValid ? { index, term, toldBy } : null
+  } catch {
+    return null
+  }
+}

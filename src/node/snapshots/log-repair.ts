@@ -1,0 +1,114 @@
+// Repairs a log whose old entries can't be read, by compacting them once a snapshot covers them. Peers that need them
+// then get the snapshot. The snapshot is read in full first, so that the log is never given up for a damaged one; if it
+// is damaged or too old, a new one is taken from the state in memory.
+import type { LogIndex } from '../../core/types.js'
+import { isRaftError, RaftError, textOf } from '../../errors.js'
+import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import type { FixedOptions } from '../options/options.js'
+import { damageText } from '../rules/failures.js'
+import type { SnapshotsRuntime } from '../runtime/runtime.js'
+import type { Snapshotter } from './snapshotter.js'
+
+/** How long a repair waits for a snapshot, in ms. The snapshotter abandons a hung one much sooner. */
+const SNAPSHOT_TIMEOUT_MS = 3_600_000
+
+export class LogRepair {
+  readonly #runtime: SnapshotsRuntime
+  readonly #snapshotter: Pick<Snapshotter, 'take' | 'replace'>
+  /** The repair in progress. Reads for other peers that fail in the meantime share it. */
+  #running: Promise<void> | null = null
+
+  constructor(runtime: SnapshotsRuntime, snapshotter: Pick<Snapshotter, 'take' | 'replace'>) {
+    this.#runtime = runtime
+    this.#snapshotter = snapshotter
+  }
+
+  /**
+   * Handles a read from `first` on that failed with `damage`. Resolves once the core has been asked to compact. If the
+   * damage lies beyond the snapshot, the next read fails too, and leads to a newer snapshot.
+   * @throws RaftError RAFT_CORRUPTION if no snapshot can cover `first`
+   */
+  repair(first: LogIndex, damage: RaftError): Promise<void> {
+    this.#running ??= this.#repair(first, damage).finally(() => {
+      this.#running = null
+    })
+    return this.#running
+  }
+
+  /** Resolves when the snapshot store is no longer used. Never rejects. */
+  async idle(): Promise<void> {
+    await this.#running?.catch(() => undefined)
+  }
+
+  async #repair(first: LogIndex, damage: RaftError): Promise<void> {
+    const runtime = this.#runtime
+    if (first <= runtime.state.log.baseIndex) return
+    if (!runtime.rules.repairsLog(first <= runtime.state.commitIndex)) throw damage
+    const index = await this.#coveredIndex(first).catch((error: unknown) => {
+      const text = `damaged entries can't be replaced by a snapshot (${textOf(error)}): ${damage.message}`
+      throw new RaftError('RAFT_CORRUPTION', text, { cause: damage })
+    })
+    if (runtime.isClosed) return
+    reportRepair(runtime.options, index, damage)
+    runtime.push({ type: 'snapshotTaken', lastIncludedIndex: index, compactableIndex: index, expendableIndex: index })
+  }
+
+  /** Returns an index from `first` on that an intact snapshot covers. */
+  async #coveredIndex(first: LogIndex): Promise<LogIndex> {
+    for (let attempt = 0; attempt < 2; attempt++) {
+      if (attempt > 0) this.#snapshotter.replace()
+      const { lastIncludedIndex } = await this.#snapshotter.take(
+        { signal: undefined, timeoutMs: SNAPSHOT_TIMEOUT_MS },
+        first,
+      )
+      if (await this.#isIntact(lastIncludedIndex)) return lastIncludedIndex
+    }
+    throw new Error('the new snapshot is damaged too')
+  }
+
+  /** Verifies the latest snapshot, again if a newer one replaced it before it could be opened. */
+  async #isIntact(index: LogIndex): Promise<boolean> {
+    const { options, state } = this.#runtime
+    for (;;) {
+      const { snapshotIndex } = state
+      try {
+        return await isCoveredBySnapshot(options.snapshotStore, index, () => this.#runtime.isClosed)
+      } catch (error) {
+        if (state.snapshotIndex === snapshotIndex) throw error
+      }
+    }
+  }
+}
+
+/**
+ * Returns whether the latest snapshot covers `index` and matches its digest.
+ * @throws what the store throws, except RAFT_CORRUPTION
+ */
+export async function isCoveredBySnapshot(
+  store: SnapshotStore,
+  index: LogIndex,
+  isCancelled: () => boolean = () => false,
+): Promise<boolean> {
+  try {
+    const snapshot: StoredSnapshot | null = await store.latest()
+    if (snapshot === null || snapshot.meta.lastIncludedIndex < index) return false
+    for await (const _ of snapshot.read()) if (isCancelled()) return false
+    return true
+  } catch (error) {
+    if (isRaftError(error, 'RAFT_CORRUPTION')) return false
+    throw error
+  }
+}
+
+/** Logs and counts that damaged entries up to `index` are being discarded. */
+export function reportRepair(
+  { id, logger, meter }: Pick<FixedOptions, 'id' | 'logger' | 'meter'>,
+  index: LogIndex,
+  damage: Error,
+): void {
+  logger.warn(
+    { node: id, index, reason: damageText(damage) },
+    'Damaged log entries discarded, an intact snapshot covers them: nothing is lost, but check this disk',
+  )
+  meter?.count('raft_log_repairs_total', 1)
+}
