@@ -9,6 +9,15 @@ export const DISK_ROLLBACK_BUGS: BugTable = {
     profile: 'figure8',
     internals: { rules: { holdsKnownCommit: () => true } },
   },
+  'known-commit-lost-at-restart': {
+    description: 'a restarted node no longer knows of the committed entries that it lacks',
+    hazard: 'H131',
+    profile: 'figure8',
+    internals: tampered(({ state }) => {
+      Object.assign(state, { knownCommitIndex: 0, knownCommitTerm: 0, knownCommitFrom: null })
+      return {}
+    }),
+  },
   'match-survives-lost-entries': {
     description: 'a leader keeps counting acknowledgements from before the disk of a member was rolled back',
     hazard: 'H24, H131',

@@ -59,6 +59,10 @@ export type Check =
   | 'assertion'
   /** A node stopped with a fatal error, although no disk fault had been injected. */
   | 'unexpected-end'
+  /** A running node stopped for a damaged entry that a snapshot could have replaced. */
+  | 'damage-is-repaired'
+  /** A restart erased a known commit index that was blocking an election. */
+  | 'known-commit-is-kept'
   // Checks that a node's state and messages agree with what is durable on its disk
   | 'term-is-durable'
   | 'vote-is-durable'

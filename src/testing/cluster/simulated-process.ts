@@ -1,6 +1,7 @@
 // One node of a simulated cluster and its machine. The disk and the clock rate survive a crash; everything else belongs
 // to one incarnation. A crash abandons the node between two events. A restart creates a new RaftNode on the durable
 // state.
+import type { CoreView } from '../../core/state.js'
 import type { MemberSpec, NodeId } from '../../core/types.js'
 import { type RaftError, textOf } from '../../errors.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
@@ -9,6 +10,7 @@ import { consoleLogger } from '../../node/platform/console-logger.js'
 import { RaftNode } from '../../node/raft-node.js'
 import type { Check } from '../checkers/checks.js'
 import { StepCoverage } from '../checkers/coverage.js'
+import { EvidenceChecker } from '../checkers/evidence-checker.js'
 import type { Incarnation } from './incarnation.js'
 import { MachineClocks } from './machine-clocks.js'
 import { MachineHost } from '../world/machine-host.js'
@@ -43,6 +45,9 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   readonly #world: ProcessWorld
   readonly #options: ProcessOptions<Command, Result, SM>
   readonly #random: SimulationRandom
+  readonly #evidence: EvidenceChecker
+  /** Whether the log store has markers, which a seeded bug's wrapper may hide. */
+  #hasMarkers = false
   #state: ProcessState = 'down'
   #current: Incarnation<Command, Result, SM> | null = null
   #incarnationCount = 0
@@ -79,6 +84,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
         onMisuse: (problem) => this.#fail('store-contract', `a store was misused: ${problem}`),
       },
     })
+    this.#evidence = new EvidenceChecker(this.disk)
   }
 
   get state(): ProcessState {
@@ -269,10 +275,12 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const { id, disk } = this
     const wrapped = { id, incarnation: number, timeline, disk, clock, random: random.fork('bug') }
     const machine = checked as StateMachine<unknown, unknown>
+    const logStore = wrappers.logStore?.(store, wrapped) ?? store
+    this.#hasMarkers = logStore.markers !== undefined
     const options = {
       id,
       stateMachine: (wrappers.stateMachine?.(machine, wrapped) ?? machine) as StateMachine<Command, Result>,
-      logStore: wrappers.logStore?.(store, wrapped) ?? store,
+      logStore,
       snapshotStore: wrappers.snapshotStore?.(snapshots, wrapped) ?? snapshots,
       transport: wrappers.transport?.(transport, wrapped) ?? transport,
       ...(rest.discoveryOf?.(id) ?? { bootstrap: this.#bootstrap }),
@@ -311,6 +319,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       },
       observe: (state, event, output) => {
         if (gate.isDead) return
+        this.#checkEvidence(state, event === null, electionTimeoutMs)
         const atMs = this.#world.timeline.nowMs
         if (event !== null && output !== null) writer?.step(atMs, this.id, event, output, state)
         else if (start !== null) writer?.init(atMs, this.id, start, state)
@@ -346,6 +355,12 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     incarnation.gate.resume(this.#random.chance(0.5))
   }
 
+  #checkEvidence(state: CoreView, isStart: boolean, electionTimeoutMs: number): void {
+    if (!isStart) return this.#evidence.onStep(state, electionTimeoutMs)
+    const problem = this.#evidence.startProblem(state)
+    if (problem !== null && this.#hasMarkers) this.#fail('known-commit-is-kept', problem)
+  }
+
   #onDiskFailed(): void {
     this.#diskErrorExpected = true
     this.#record('diskFailed')
@@ -356,7 +371,9 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     if (this.#current !== incarnation || this.#state === 'failed') return
     const wasStopping = this.#state === 'stopping'
     const isOfDisk = error.code === 'RAFT_STORAGE' || error.code === 'RAFT_CORRUPTION'
-    const hasFailed = incarnation.observer.hasFailedDisk || this.disk.snapshots.isDamageFound
+    const hasFailed = incarnation.observer.hasFailedDisk || this.disk.snapshots.isDamageFound || this.disk.isDamageRead
+    const unrepaired = this.#state === 'up' ? this.#evidence.fatalProblem(error) : null
+    if (unrepaired !== null) this.#fail('damage-is-repaired', unrepaired)
     if (!isOfDisk || !hasFailed) {
       const check = error.code === 'RAFT_INVARIANT' ? 'assertion' : 'unexpected-end'
       this.#fail(check, `it failed without a fault of its disk: ${error.code}: ${error.message}`)

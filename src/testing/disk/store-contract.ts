@@ -1,11 +1,12 @@
 // Checks that a node follows the LogStore contract: no call after close, no close during a write, and no write after a
 // failed one. Results are passed through unchanged.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 
 interface StoreContract {
   readonly isWriting: () => boolean
   readonly sizeBytes: () => number
+  readonly markers?: LogMarkers
   readonly onMisuse: (problem: string) => void
 }
 
@@ -23,6 +24,10 @@ export class ContractCheckingStore implements LogStore {
 
   get sizeBytes(): number {
     return this.#contract.sizeBytes()
+  }
+
+  get markers(): LogMarkers | undefined {
+    return this.#contract.markers
   }
 
   open(): Promise<RestoredLog> {

@@ -3,8 +3,16 @@
 // interrupted by a crash is either lost or kept in full.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type {
+  LogMarkers,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StoreIdentity,
+} from '../../interfaces/log-store.js'
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
+import { MemoryMarkers } from '../../stores/memory/memory-markers.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
@@ -75,6 +83,9 @@ export class VirtualDisk {
   /** Index of the first corrupt entry. All later entries count as lost too. */
   #rottenFrom: LogIndex | null = null
   #medium: LogMedium | null
+  #markers = new MemoryMarkers()
+  /** @internal Whether a read has hit corrupt entries since the last crash. The node may repair them, or stop. */
+  isDamageRead = false
 
   constructor(options: VirtualDiskOptions) {
     this.#options = options
@@ -147,6 +158,7 @@ export class VirtualDisk {
     this.past.add(this.#held)
     this.#held = held
     this.#medium = medium
+    this.#markers = new MemoryMarkers()
     this.#rottenFrom = null
   }
 
@@ -175,7 +187,16 @@ export class VirtualDisk {
       if (!gate.isDead) watch?.onMisuse?.(problem)
     }
     const contract = { isWriting: () => this.isWriting, sizeBytes: () => this.#held.log.sizeBytes, onMisuse }
-    return new ContractCheckingStore(this.#storeFor(gate, onMisuse), contract)
+    return new ContractCheckingStore(this.#storeFor(gate, onMisuse), { ...contract, markers: this.#markersFor(gate) })
+  }
+
+  /** Markers are written instantly. A lost write has the same effect as a crash just before it. */
+  #markersFor(gate: ProcessGate): LogMarkers {
+    return {
+      read: (name) => this.#markers.read(name),
+      write: (name, text) => (gate.isDead ? Promise.resolve() : this.#markers.write(name, text)),
+      describe: (name) => this.#markers.describe(name),
+    }
   }
 
   #storeFor(gate: ProcessGate, onMisuse: (problem: string) => void): LogStore {
@@ -246,7 +267,14 @@ export class VirtualDisk {
 
   /** @internal Called when a store detects the corruption. */
   damageFound(place: 'open' | 'read'): void {
-    this.callFailed(place === 'open' ? 'damageAtOpen' : 'damageAtRead')
+    if (place === 'open') return this.callFailed('damageAtOpen')
+    this.isDamageRead = true
+    this.wasHit('damageAtRead')
+  }
+
+  /** @internal Index of the corrupt entry; null if there is none, or only the medium knows it. */
+  get rottenIndex(): LogIndex | null {
+    return this.#rottenFrom
   }
 
   /** @internal Notifies the listener that a disk fault affected an operation. */
@@ -276,6 +304,7 @@ export class VirtualDisk {
     if (this.#compactTo > 0 && this.#options.random.chance(0.5)) this.forget(this.#compactTo)
     this.#compactTo = 0
     this.snapshots.crash()
+    this.isDamageRead = false
     this.#isHung = false
     this.#failsNext = false
     this.#medium?.crash(this.#options.random)

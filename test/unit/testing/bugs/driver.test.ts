@@ -66,6 +66,7 @@ describe('seeded driver bugs', () => {
       keepsSessionsInSnapshots: (rules) => rules.keepsSessionsInSnapshots(),
       sequenceOfAttempt: (rules) => rules.sequenceOfAttempt(3, 2),
       compactableIndex: (rules) => rules.compactableIndex({ byEntries: 3, byBytes: 7 }),
+      repairsLog: (rules) => rules.repairsLog(true),
       maySendRange: (rules) => rules.maySendRange(false),
       endsMessage: (rules) => rules.endsMessage(0, true),
       asksFirst: (rules) => rules.asksFirst(true),
