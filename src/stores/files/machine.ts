@@ -1,6 +1,6 @@
 // Machine-local facilities for directory-lock.ts: clocks, process liveness, and a marker file in shared memory that
 // records what a local owner last wrote to its heartbeat file.
-import { constants } from 'node:fs'
+import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs'
 import { type FileHandle, open, stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -83,7 +83,8 @@ export class MachineMarker {
     try {
       const name = markerName(await stat(directory, { bigint: true }))
       const folder = await machineLocalDirectory()
-      await sweep(folder)
+      // Don't wait, because another node's directory may be on a file server that hangs.
+      void sweep(folder)
       return new MachineMarker(join(folder, name), markerHeader(directory))
     } catch {
       return new MachineMarker(null)
@@ -93,7 +94,7 @@ export class MachineMarker {
   /** Returns whether the heartbeat line `text` was last written by an owner on this machine. */
   async holds(text: string): Promise<boolean> {
     // A newly created heartbeat file may still be empty.
-    return text.endsWith('\n') && this.#path !== null && (await readMarker(this.#path)).includes(text)
+    return text.endsWith('\n') && this.#path !== null && readMarker(this.#path).includes(text)
   }
 
   /**
@@ -124,16 +125,19 @@ export class MachineMarker {
   }
 }
 
-/** Reads a marker. Returns an empty string if it is missing or untrusted. */
-async function readMarker(path: string): Promise<string> {
+/**
+ * Reads a marker. Returns an empty string if it is missing or untrusted. Synchronous, because the file is small and
+ * local, and a sweep of many would otherwise occupy the thread pool that the log needs.
+ */
+function readMarker(path: string): string {
   try {
-    const handle = await open(path, READ)
+    const descriptor = openSync(path, READ)
     try {
-      const found = await handle.stat()
+      const found = fstatSync(descriptor)
       const isOwn = process.getuid === undefined || found.uid === process.getuid()
-      return isOwn && found.isFile() && found.size <= MAX_MARKER_BYTES ? await handle.readFile('utf8') : ''
+      return isOwn && found.isFile() && found.size <= MAX_MARKER_BYTES ? readFileSync(descriptor, 'utf8') : ''
     } finally {
-      await handle.close()
+      closeSync(descriptor)
     }
   } catch {
     return ''

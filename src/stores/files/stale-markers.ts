@@ -1,8 +1,8 @@
 // Removes the machine-local lock markers (machine.ts) that killed processes left for directories that are gone. A
 // marker only saves the next owner a few seconds of waiting, so nothing here can affect the lock's safety, and every
 // failure is ignored.
-import { readlinkSync } from 'node:fs'
-import { lstat, readdir, stat, unlink } from 'node:fs/promises'
+import { lstatSync, readlinkSync } from 'node:fs'
+import { readdir, stat, unlink } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { hasCode } from '../../values.js'
 
@@ -23,7 +23,7 @@ interface Header {
 
 interface Inspection {
   /** Returns a marker's text; '' unless it is a small file of this user. */
-  read(path: string): Promise<string>
+  read(path: string): string
   isRunning(pid: number): boolean
 }
 
@@ -48,7 +48,7 @@ export async function removeStaleMarkers(folder: string, inspection: Inspection)
 }
 
 async function removeIfStale(path: string, namespaces: string, inspection: Inspection): Promise<void> {
-  const text = await inspection.read(path)
+  const text = inspection.read(path)
   const header = JSON.parse(text.slice(0, text.indexOf('\n'))) as Header
   const { directory, pid } = header
   // A marker without a header starts with a heartbeat, which also has the process id.
@@ -58,9 +58,9 @@ async function removeIfStale(path: string, namespaces: string, inspection: Inspe
   const isStale =
     typeof directory === 'string' && header.namespaces === namespaces
       ? await isGone(directory, basename(path))
-      : Date.now() - (await lstat(path)).mtimeMs >= UNCHECKED_MARKER_MS
+      : Date.now() - lstatSync(path).mtimeMs >= UNCHECKED_MARKER_MS
   // Read it again, because a new directory may have been given the same inode in the meantime.
-  if (isStale && (await inspection.read(path)) === text) await unlink(path)
+  if (isStale && inspection.read(path) === text) await unlink(path)
 }
 
 /** Whether the directory that a marker was named after is no longer at its path. */

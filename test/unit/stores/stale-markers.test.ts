@@ -1,6 +1,5 @@
 // Which of the lock markers that killed processes left behind are removed.
-import { mkdirSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import {
@@ -34,6 +33,6 @@ test.each([
   const longAgo = new Date(Date.now() - 2 * UNCHECKED_MARKER_MS)
   if (isOld) utimesSync(join(folder, name), longAgo, longAgo)
   if (!exists) rmSync(directory, { recursive: true })
-  await removeStaleMarkers(folder, { read: (path) => readFile(path, 'utf8'), isRunning: () => isRunning })
+  await removeStaleMarkers(folder, { read: (path) => readFileSync(path, 'utf8'), isRunning: () => isRunning })
   expect(readdirSync(folder)).toEqual(isKept ? [name] : [])
 })
