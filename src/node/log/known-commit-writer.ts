@@ -1,12 +1,8 @@
 // Records a commit index that this node knows of but hasn't reached, so that after a restart it still votes for no log
 // that ends earlier (H131). It is written only when an election is near or the node stops, and deleted once the log has
 // those entries. No other operation waits for it.
-import { termAt } from '../../core/log-trail.js'
-import { RULES } from '../../core/rules.js'
-import type { CoreView } from '../../core/state.js'
-import type { LogIndex } from '../../core/types.js'
 import { storeError } from '../rules/failures.js'
-import { KNOWN_COMMIT_MARKER, type KnownCommit } from '../rules/markers.js'
+import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../rules/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 
 export class KnownCommitWriter {
@@ -65,14 +61,4 @@ export class KnownCommitWriter {
     if (this.#runtime.isClosed) logger.error({ node: id, reason: failure.message }, 'Known commit index not recorded')
     else this.#runtime.fail(failure)
   }
-}
-
-function knownCommitOf(state: CoreView): KnownCommit | null {
-  const { knownCommitIndex: index, knownCommitTerm: term, knownCommitFrom: toldBy } = state
-  return toldBy === null ? null : { index, term, toldBy }
-}
-
-/** Whether the log up to `lastLogIndex` could hold everything that is known to be committed. */
-function reaches({ log }: CoreView, lastLogIndex: LogIndex, known: KnownCommit): boolean {
-  return RULES.holdsKnownCommit({ lastLogIndex, lastLogTerm: termAt(log, lastLogIndex) ?? 0 }, known)
 }

@@ -1,8 +1,10 @@
 // The two markers that a node keeps next to its log, so that a restart destroys no evidence of lost entries (H131):
 // their names, their texts, and how they are read at startup.
-import type { RestoredState } from '../../core/state.js'
+import { termAt } from '../../core/log-trail.js'
+import { RULES } from '../../core/rules.js'
+import type { CoreView, RestoredState } from '../../core/state.js'
+import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { LogMarkers } from '../../interfaces/log-store.js'
 import { CONFLICT_ADVICE } from './failures.js'
 
 /** Exists once the cluster has contradicted this node's history. Its text is the failed assertion. */
@@ -10,10 +12,16 @@ export const CONFLICT_MARKER = 'history-conflict'
 /** Exists while this node lacks entries that it knows to be committed. Its text is a `KnownCommit` as JSON. */
 export const KNOWN_COMMIT_MARKER = 'known-commit'
 
+/** The part of a store's `LogMarkers` that startup uses. */
+interface StoredMarkers {
+  read(name: string): Promise<string | null>
+  describe(name: string): string
+}
+
 export type KnownCommit = NonNullable<RestoredState['knownCommit']>
 
 /** Keeps a node off whose log its cluster would overwrite. @throws RaftError RAFT_INVARIANT, or what the store throws */
-export async function refuseAfterConflict(markers: LogMarkers | undefined): Promise<void> {
+export async function refuseAfterConflict(markers: StoredMarkers | undefined): Promise<void> {
   const text = (await markers?.read(CONFLICT_MARKER)) ?? null
   if (markers === undefined || text === null) return
   throw new RaftError(
@@ -24,7 +32,7 @@ export async function refuseAfterConflict(markers: LogMarkers | undefined): Prom
 }
 
 /** Reads the recorded commit index; undefined if there is none. @throws RaftError RAFT_CORRUPTION, or what the store throws */
-export async function readKnownCommit(markers: LogMarkers | undefined): Promise<KnownCommit | undefined> {
+export async function readKnownCommit(markers: StoredMarkers | undefined): Promise<KnownCommit | undefined> {
   const text = (await markers?.read(KNOWN_COMMIT_MARKER)) ?? null
   if (markers === undefined || text === null) return undefined
   const known = parseKnownCommit(text)
@@ -43,4 +51,15 @@ function parseKnownCommit(text: string): KnownCommit | null {
   } catch {
     return null
   }
+}
+
+/** Returns what the core knows to be committed; null if no leader has reported anything. */
+export function knownCommitOf(state: CoreView): KnownCommit | null {
+  const { knownCommitIndex: index, knownCommitTerm: term, knownCommitFrom: toldBy } = state
+  return toldBy === null ? null : { index, term, toldBy }
+}
+
+/** Whether the log up to `lastLogIndex` could hold everything that is known to be committed. */
+export function reaches({ log }: CoreView, lastLogIndex: LogIndex, known: KnownCommit): boolean {
+  return RULES.holdsKnownCommit({ lastLogIndex, lastLogTerm: termAt(log, lastLogIndex) ?? 0 }, known)
 }
