@@ -1,6 +1,7 @@
 // The leader's deduplication table for proposals forwarded by other nodes, and its eviction rules (H115).
 // `forwarding.ts` uses it to decide how to respond.
 import type { Core } from './core.js'
+import { recordOf } from './incarnations.js'
 import type { ProposeResponse } from './messages.js'
 import type { ForwardOrigin } from './state.js'
 import type { NodeId } from './types.js'
@@ -23,11 +24,14 @@ export const MAX_FORWARD_ORIGINS = 4_096
  */
 export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOrigin | null {
   const held = state.forwardOrigins.get(from)
-  if (held !== undefined && boot < held.boot) return null
   if (held?.boot === boot) return held
   if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !evictDepartedOrigin(state, from))
     return null
-  const origin: ForwardOrigin = { boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() }
+  const fresh = (): ForwardOrigin => ({ boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() })
+  const origin = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
+  if (origin === null) return null
+  // Only one incarnation per node keeps its responses, which bounds the memory.
+  for (const other of origin.earlier ?? []) dropResponses(other)
   state.forwardOrigins.set(from, origin)
   return origin
 }
@@ -75,9 +79,13 @@ export function resetForwardOrigins({ state }: Core): void {
 export function dropCachedResponses({ state }: Pick<Core, 'state'>, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
-  origin.silentUpTo = origin.highestSeen
-  origin.answers.clear()
+  dropResponses(origin)
   // Re-insert the peer, so that the map lists removed nodes in the order in which they left the cluster.
   state.forwardOrigins.delete(peer)
   state.forwardOrigins.set(peer, origin)
+}
+
+function dropResponses(origin: ForwardOrigin): void {
+  origin.silentUpTo = origin.highestSeen
+  origin.answers.clear()
 }

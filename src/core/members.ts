@@ -41,6 +41,9 @@ export function recordStoreId({ state }: Core, peer: NodeId, storeId: string): v
   // Always record the latest id, even if the map is full. A member without a store id could lose its disk and vote
   // again unnoticed (H19).
   if (!stores.has(peer) && stores.size >= MAX_STORES) evictNonMemberStore(state)
+  const progress = state.progress.get(peer)
+  // Boot numbers of different stores aren't comparable, so a higher one of the previous store must not hide the new one.
+  if (progress !== undefined && (stores.get(peer) ?? storeId) !== storeId) progress.peerBoot = 0
   stores.set(peer, storeId)
 }
 

@@ -4,11 +4,13 @@
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
 import type { ChangeMembershipEvent } from './event.js'
+import { recordOf } from './incarnations.js'
 import { beginChange, cancelChange, repeatChange, supersedeChange } from './membership.js'
 import type { MembershipRequest, MembershipResponse } from './messages.js'
 import { buildResponse } from './membership-responses.js'
 import type { ChangeOutcome } from './output.js'
 import { send } from './send.js'
+import type { ChangeOrigin } from './state.js'
 import type { NodeId } from './types.js'
 
 /** Maximum number of nodes whose last request a leader remembers in one term. More than a cluster has members. */
@@ -80,10 +82,14 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
     send(core, from, { ...buildResponse(core, message), outcome: 'notLeader', ...leaderHint(core, from) })
     return
   }
-  const known = state.changeOrigins.get(from)
-  if (known === undefined && state.changeOrigins.size >= MAX_CHANGE_ORIGINS && !evictFormerOrigin(core)) return
-  if (known !== undefined && (boot < known.boot || (boot === known.boot && number < known.number))) return
-  if (known?.boot === boot && known.number === number) {
+  const held = state.changeOrigins.get(from)
+  if (held === undefined && state.changeOrigins.size >= MAX_CHANGE_ORIGINS && !evictFormerOrigin(core)) return
+  const fresh = (): ChangeOrigin => ({ boot, number: -1, answer: null })
+  const known = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
+  if (known === null || number < known.number) return
+  if (known.number === number) {
+    // The change in progress belongs to the latest incarnation, even if an earlier one used the same number.
+    if (known !== held) return
     if (asked === null) cancelChange(core, number, from)
     else if (known.answer !== null) send(core, from, known.answer)
     else repeatChange(core, number, from)
@@ -93,10 +99,14 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   if (asked === null) {
     // The cancellation arrived before the request that it cancels. Cache a `cancelled` response, so that the request
     // has no effect when it arrives.
-    state.changeOrigins.set(from, { boot, number, answer: { ...buildResponse(core, message), outcome: 'cancelled' } })
+    state.changeOrigins.set(from, {
+      ...known,
+      number,
+      answer: { ...buildResponse(core, message), outcome: 'cancelled' },
+    })
     return
   }
-  state.changeOrigins.set(from, { boot, number, answer: null })
+  state.changeOrigins.set(from, { ...known, number, answer: null })
   beginChange(core, { id: number, origin: from, boot, asked, force })
 }
 

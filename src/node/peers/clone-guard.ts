@@ -49,6 +49,10 @@ export class CloneGuard {
     }
   }
 
+  isConnected(peer: NodeId): boolean {
+    return this.#connected.has(peer)
+  }
+
   /** Records that the connected incarnation of `peer` is alive. */
   heard(peer: NodeId): void {
     const suspect = this.#suspects.size === 0 ? undefined : this.#suspects.get(peer)

@@ -14,6 +14,7 @@ import {
   bootstrappingIdentity,
   memberIdentity,
 } from './store-identities.js'
+import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
@@ -152,6 +153,22 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     const late = identityOf(memberIdentity, { inForce: behind })
     expect(hears(late, { ...member, storeId: older })).toBe('b')
     expect(hears(late, { ...member, storeId: newer })).toBe('b')
+  })
+
+  test('a node without a leader accepts a store that looks older, unless the listed store is connected, because it may be a replacement with a clock that is behind', async () => {
+    const [listed, replacement] = ['00000000000bold', '00000000000anew']
+    const runtime = runtimeOf({})
+    runtime.configuration = {
+      members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: listed }],
+      votersOutgoing: [],
+    }
+    const own = new Identity(runtime, memberIdentity)
+    hears(own, { ...member, storeId: listed })
+    own.cloneGuard.onPeerStatus('b', 'up')
+    await (runtime.clock as TestClock).run(runtime.settings.electionTimeoutMs)
+    expect(refusal(own, { ...member, storeId: replacement })?.code).toBe('RAFT_IDENTITY')
+    own.cloneGuard.onPeerStatus('b', 'closed')
+    expect([hears(own, { ...member, storeId: replacement }), own.hasOtherStore('b')]).toEqual(['b', true])
   })
 
   test('a node that is bootstrapping refuses a peer from another bootstrap', () => {
