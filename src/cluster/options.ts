@@ -37,7 +37,8 @@ export interface ClusterOptions {
    * `host:port` to listen on. Given a host name, it listens on all interfaces, and the others reach it by that name.
    * @defaultValue this process's address in `members`; otherwise a free port. With `join`, the port is on the address
    * from which this machine reaches that member. It is on 127.0.0.1 without `join`, or if none of `tls`, `secret` and
-   * `insecure` is set
+   * `insecure` is set. If that member is on this machine, the process starts on 127.0.0.1; with `tls` or `secret`, it
+   * also listens on its network address once it learns of a member on another machine
    */
   listen?: string | undefined
   /** Certificates for both ends of each connection. @defaultValue none */

@@ -13,8 +13,10 @@ import { ownAddressTowards } from '../../transports/tcp/own-address.js'
 import { memoryStorage } from '../../index.js'
 import { walStorage } from '../../stores/wal/index.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
+import { relocationOf } from '../../node/peers/relocation.js'
 import type { ClusterOptions } from '../options.js'
 import { currentOptions } from '../deprecated.js'
+import { LoopbackRelocation } from './relocation.js'
 import { withTrialSettings } from './local-trial.js'
 
 /** How the process becomes a member. */
@@ -286,7 +288,13 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
   // Don't bind to a host name: it may not resolve yet at startup, or may resolve to a proxy in front of this machine.
   const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '') : address
   const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
-  return new Tcp({ listen, tls, secret, insecure, onWarning })
+  const tcp = new Tcp({ listen, tls, secret, insecure, onWarning })
+  const isChosen = (options.listen ?? own ?? options.node?.addresses?.[id]) === undefined
+  if (isChosen && options.join !== undefined && address === LOOPBACK_ANY_PORT) {
+    const hasCredentials = tls !== undefined || secret !== undefined
+    relocationOf.set(tcp, new LoopbackRelocation({ id, transport: tcp, hasCredentials }))
+  }
+  return tcp
 }
 
 async function freePortFor(options: ClusterOptions, onWarning: TransportContext['onWarning']): Promise<string> {

@@ -4,6 +4,7 @@ import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Configuration, Member } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
+import { ownAddressOf, peerAddresses, type Relocation, relocationOf } from '../peers/relocation.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Membership } from './membership.js'
 import type { PendingCalls } from './pending-call.js'
@@ -20,6 +21,9 @@ const TIMEOUT_MS = 20_000
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 300_000
 
+/** Delay before the members' addresses are checked again, if one of them couldn't be resolved or routed to. */
+const RELOCATION_PAUSE_MS = 5_000
+
 type Changes = Pick<Membership, 'isIdle' | 'change'>
 
 export class OwnAddress {
@@ -29,6 +33,11 @@ export class OwnAddress {
   #configuration: Configuration | null = null
   /** This node's entry in the configuration, if its address is outdated; otherwise null. */
   #outdatedMember: Member | null = null
+  #ownAddress: string | null = null
+  /** When to check next whether the node must move off loopback; never while a check is in progress. */
+  #relocateAtMs = Number.NEGATIVE_INFINITY
+  /** The configuration of the last check that needs no repetition. */
+  #relocatedFor: Configuration | null = null
   #request: AbortController | null = null
   #nextAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = FIRST_PAUSE_MS
@@ -42,11 +51,15 @@ export class OwnAddress {
   /** Requests an address update if one is needed. Called at the end of each turn. */
   updateIfMoved(): void {
     const { state, options } = this.#runtime
-    const { id, ownAddress, transport, clock } = options
+    const { id, transport, clock } = options
+    const ownAddress = ownAddressOf(options)
     // With other transports, leaders can't verify addresses.
     if (ownAddress === null || transport.answersAt === undefined) return
     const { configuration } = this.#runtime
-    if (configuration !== this.#configuration) {
+    const relocation = configuration === this.#relocatedFor ? undefined : relocationOf.get(transport)
+    if (relocation !== undefined && clock.now() >= this.#relocateAtMs) void this.#relocate(relocation)
+    if (configuration !== this.#configuration || ownAddress !== this.#ownAddress) {
+      this.#ownAddress = ownAddress
       const member = findMember(configuration, id)
       this.#configuration = configuration
       this.#outdatedMember = member !== null && shouldReplaceAddress(ownAddress, member.address) ? member : null
@@ -65,6 +78,16 @@ export class OwnAddress {
    */
   cancelUpdate(): void {
     this.#request?.abort()
+  }
+
+  /** Covers a member that restarts on loopback, and one whose cluster gains its first member on another machine. */
+  async #relocate(relocation: Relocation): Promise<void> {
+    const { configuration, options, state } = this.#runtime
+    this.#relocateAtMs = Number.POSITIVE_INFINITY
+    const addresses = peerAddresses(configuration?.members ?? [], { own: options.id, leader: state.leaderId })
+    const isSettled = await relocation.follow(addresses, options.logger)
+    if (isSettled) this.#relocatedFor = configuration
+    this.#relocateAtMs = options.clock.now() + (isSettled ? 0 : RELOCATION_PAUSE_MS)
   }
 
   async #requestUpdate({ id, suffrage, address: old }: Member, address: string): Promise<void> {

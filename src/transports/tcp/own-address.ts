@@ -49,6 +49,33 @@ export async function ownAddressTowards(
   }
 }
 
+/** The local address from which this machine reaches a member on another machine. */
+export interface Route {
+  readonly member: string
+  readonly source: string
+}
+
+/**
+ * Returns the route to the first of these members that is on another machine. The result is `none` if all are on this
+ * machine, and `unknown` if those that may not be have no route or don't resolve.
+ */
+export async function routeToOtherMachine(members: readonly string[]): Promise<Route | 'none' | 'unknown'> {
+  const names = new DnsCache()
+  const routes = await Promise.all(members.map((member) => routeTo(member, names)))
+  return routes.find((route) => typeof route !== 'string') ?? (routes.includes('unknown') ? 'unknown' : 'none')
+}
+
+async function routeTo(member: string, names: DnsCache): Promise<Route | 'none' | 'unknown'> {
+  const place = parseHostPort(member)
+  if (place === null || isLoopbackHost(place.host)) return 'none'
+  const hosts = isIP(place.host) === 0 ? await names.all(place.host) : [place.host]
+  const sources = await sourcesTowards(place, names)
+  // The route to one of this machine's own addresses starts at that address.
+  const source = sources.find((each) => !isLoopbackHost(each) && !hosts.includes(each))
+  if (source !== undefined) return { member, source }
+  return sources.length === 0 ? 'unknown' : 'none'
+}
+
 /** Returns the local source addresses for reaching a host. One destination per address family is enough. */
 async function sourcesTowards({ host, port }: HostPort, names: DnsCache): Promise<readonly string[]> {
   const hosts = isIP(host) === 0 ? await names.all(host) : [host]

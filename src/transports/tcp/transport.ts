@@ -21,7 +21,8 @@ import {
   resolveOptions,
   type TcpTransportOptions,
 } from './options.js'
-import { platformOf, type TcpPlatform } from './platform.js'
+import { platformOf, type TcpPlatform, type TcpSocket } from './platform.js'
+import { listenAlsoOf } from './second-listener.js'
 import { CREDENTIAL_KEYS, type TcpCredentials } from './security/credential-options.js'
 import type { Credentials } from './security/credentials.js'
 import { Gate } from './security/gate.js'
@@ -31,7 +32,7 @@ import { Keyring } from './security/keyring.js'
 export class TcpTransport implements Transport {
   /** Maximum message size in bytes: `maxFrameBytes` minus the frame header. */
   readonly maxMessageBytes: number
-  readonly #options: ResolvedTcpOptions
+  #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform
   readonly #counters: CounterSet
   readonly #keyring: Keyring
@@ -40,6 +41,8 @@ export class TcpTransport implements Transport {
   #local: TransportLocal | null = null
   #opening: Promise<Listener> | null = null
   #listener: Listener | null = null
+  /** The latest attempt to listen on a second address. */
+  #openingSecond: Promise<Listener> | null = null
   #isStarted = false
   #connections: ConnectionManager | null = null
   #stopping: Promise<void> | null = null
@@ -61,6 +64,7 @@ export class TcpTransport implements Transport {
         this.#connections?.onNewCredentials()
       },
     })
+    listenAlsoOf.set(this, (host) => this.#listenAlso(host))
   }
 
   /**
@@ -209,10 +213,7 @@ export class TcpTransport implements Transport {
     try {
       const gate = new Gate(await this.#keyring.open(), this.#counters)
       this.#gate = gate
-      const listener = await Listener.open(this.#options, this.#platform, (socket) => {
-        if (this.#connections === null) socket.destroy()
-        else this.#connections.admit(socket)
-      })
+      const listener = await Listener.open(this.#options, this.#platform, (socket) => this.#admit(socket))
       this.#listener = listener
       if (this.isInsecure) this.#warnOfInsecurity(listener.address)
       return listener
@@ -221,6 +222,24 @@ export class TcpTransport implements Transport {
       this.#opening = null
       throw error
     }
+  }
+
+  async #listenAlso(host: string): Promise<string> {
+    if (this.#stopping !== null) throw stopped()
+    const listen = { host, port: 0 }
+    const listenText = formatHostPort(listen)
+    resolveCredentials(this.#credentials, false, listenText)
+    // Set before the port opens, so that `updateCredentials` can't remove its protection meanwhile.
+    this.#options = { ...this.#options, listen, listenText, isLoopback: false }
+    this.#openingSecond = Listener.open(this.#options, this.#platform, (socket) => this.#admit(socket))
+    this.#listener = await this.#openingSecond
+    if (this.isInsecure) this.#warnOfInsecurity(this.#listener.address)
+    return this.#listener.address
+  }
+
+  #admit(socket: TcpSocket): void {
+    if (this.#connections === null) socket.destroy()
+    else this.#connections.admit(socket)
   }
 
   /** Warns that the listener is unprotected, even if `onWarning` is not set. */
@@ -236,12 +255,12 @@ export class TcpTransport implements Transport {
   }
 
   async #end(): Promise<void> {
-    const opening = this.#opening
+    const openings = [this.#opening, this.#openingSecond]
     const closing = this.#connections?.stop()
     // A failed bind leaves nothing to close, and its caller already got the error.
-    const listener = await opening?.catch(() => null)
+    const listeners = await Promise.all(openings.map(async (opening) => opening?.catch(() => null)))
     this.#keyring.close()
-    await Promise.all([closing, listener?.close()])
+    await Promise.all([closing, ...listeners.map(async (listener) => listener?.close())])
   }
 
   /** A method rather than a getter, because TypeScript would keep a getter's narrowed type across an await. */

@@ -5,7 +5,7 @@ import dns from 'node:dns'
 import { EventEmitter } from 'node:events'
 import os from 'node:os'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ownAddressTowards } from '../../../src/transports/tcp/own-address.js'
+import { ownAddressTowards, routeToOtherMachine } from '../../../src/transports/tcp/own-address.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
 /** Mock DNS records. A lookup of a name that maps to null never completes. */
@@ -102,6 +102,20 @@ describe('TcpTransport.addressesOf', () => {
     await vi.advanceTimersByTimeAsync(500)
     expect(answers).toEqual([['10.0.0.1:1'], ['new:1'], ['new:2']])
     expect(dns.lookup).toHaveBeenCalledTimes(3)
+  })
+})
+
+describe('routeToOtherMachine', () => {
+  it.each([
+    [['local:1', '10.0.0.1:1'], { member: '10.0.0.1:1', source: '10.0.0.9' }],
+    [['[fd00::1]:1', '10.0.0.1:1'], { member: '[fd00::1]:1', source: 'fd00::9' }],
+    [['unknown:1', 'both:1'], { member: 'both:1', source: '10.0.0.9' }],
+    [['local:1', 'localhost:1', '[::1]:1', '10.0.0.9:1'], 'none'],
+    [['local:1', 'unknown:1'], 'unknown'],
+  ])('given the member addresses %j, the route to another machine is %j', async (members, route) => {
+    names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
+    expect(await routeToOtherMachine(members)).toEqual(route)
+    expect(openSockets).toBe(0)
   })
 })
 
