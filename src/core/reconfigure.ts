@@ -19,6 +19,7 @@ export function onReconfigure(core: Core, event: ReconfigureEvent): void {
     inflightMessages,
     entryBytes,
     stateVersion,
+    announcedVersions: event.announcedVersions ?? before.announcedVersions,
   }
   const isAsBefore =
     electionTimeoutMs === before.electionTimeoutMs && heartbeatIntervalMs === before.heartbeatIntervalMs

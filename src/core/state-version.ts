@@ -1,12 +1,13 @@
 // Negotiates the state machine version. It changes with a configuration entry, so at the same index on every node, and
 // snapshots record it. The leader raises it as soon as every member reports support for the new version. A quorum isn't
 // enough, because the other members would have to stop. The leader polls members with each heartbeat, and only while it
-// supports a newer version itself.
+// supports a newer version itself. For a member that can't answer, the version that it last announced counts instead.
 import { type Core, currentConfiguration } from './core.js'
 import type { StateVersionRequest, StateVersionResponse } from './messages.js'
+import { heardAt } from './progress.js'
 import { recordPeerBoot, sessionWith } from './replication.js'
 import { send } from './send.js'
-import type { Configuration, NodeId } from './types.js'
+import type { Configuration, Member, NodeId } from './types.js'
 
 /** The state machine version that applies when none is declared. */
 const FIRST_STATE_VERSION = 1
@@ -67,12 +68,25 @@ export function handleStateVersionResponse(core: Core, from: NodeId, message: St
  * one.
  */
 export function nextStateVersion(core: Core, current: Configuration): number | null {
-  const { state, options, rules } = core
+  const { options, rules } = core
   const own = ownVersion(core)
   if (own <= stateVersionOf(current)) return null
-  const versions = current.members.map(({ id }) =>
-    id === options.id ? own : (state.progress.get(id)?.stateVersion ?? 0),
-  )
+  const versions = current.members.map((member) => (member.id === options.id ? own : peerVersion(core, member)))
   const version = rules.commonStateVersion(versions)
   return version > stateVersionOf(current) ? version : null
+}
+
+/**
+ * Returns the newest version that a peer is known to support; 0 if unknown. A peer that responds speaks for itself,
+ * because it may have been rolled back since its announcement. The exception is the announcing incarnation once it was
+ * declared dead: it may have stopped applying entries, and would then never learn that a newer version is wanted.
+ */
+function peerVersion({ state, options }: Core, { id, addedAt = 0 }: Member): number {
+  const progress = state.progress.get(id)
+  if (progress === undefined) return 0
+  const announced = options.announcedVersions?.find((each) => each.id === id && each.addedAt === addedAt)
+  if (announced === undefined) return progress.stateVersion
+  const isSilent = state.now - heardAt(state, progress) >= options.electionTimeoutMs
+  const hasEnded = announced.endedBoot !== 0 && announced.endedBoot === progress.peerBoot
+  return isSilent || hasEnded ? announced.version : progress.stateVersion
 }

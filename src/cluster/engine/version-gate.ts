@@ -2,6 +2,7 @@
 // apply its commands.
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { announcementOf } from './announce-versions.js'
 import type { Engine } from './engine.js'
 import type { CommandOf } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
@@ -81,8 +82,12 @@ export class VersionGate {
 
   #tooEarlyError(): RaftError {
     const { node, state } = this.#engine
-    const reasons = node.status().configuration.members.flatMap(({ id }) => {
+    const reasons = node.status().configuration.members.flatMap((member) => {
+      const { id } = member
       const process = state.processes.of(id)?.process
+      const announced = announcementOf(state, member)?.parts['cluster']
+      if (announced !== undefined)
+        return announced < this.#need.version ? `'${id}' runs an older release of helios-raft` : []
       if (id === node.id || (process !== undefined && this.#upgraded.has(process))) return []
       return process === undefined
         ? `'${id}' isn't running`
@@ -91,7 +96,7 @@ export class VersionGate {
     const text =
       reasons.length > 0
         ? `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
-        : 'one of them has the option maxVersion, or an older version of one of your states'
+        : 'one of them has the option maxVersion or an older version of one of your states, or has only just stopped answering'
     return new RaftError(
       'RAFT_VERSION',
       `${this.#need.what} can be used once every member has reported that it supports them, and ${text}`,

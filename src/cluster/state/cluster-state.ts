@@ -4,6 +4,7 @@
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
+import type { Support } from './announcements.js'
 import { isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-schema.js'
 import { StateEmitter } from './events.js'
 import { Locks } from './locks.js'
@@ -103,6 +104,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly version: number = THIRD_VERSION
   /** Local notifications of state changes; not replicated. */
   readonly events: StateEmitter = new StateEmitter()
+  /** Returns what the local process announces with its `hello` and `beat` commands; null to announce nothing. */
+  ownSupport: (() => Support) | null = null
   #root: StateRoot = this.#make()
   #logTime = 0
   #versionInForce = 1
@@ -148,11 +151,12 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   /**
-   * Validates a command before it is proposed, because a malformed one would crash every node that applies it.
+   * Validates a command before it is proposed, because a malformed one would crash every node that applies it. Adds
+   * the local process's announcement to a `hello` or `beat`.
    * @throws RaftError RAFT_INVALID_OPTION
    */
   beforePropose(command: ClusterCommand): ClusterCommand {
-    if (isCommand(command, this.#versionInForce)) return command
+    if (isCommand(command, this.#versionInForce)) return this.#withSupport(command)
     return refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
   }
 
@@ -196,6 +200,13 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     this.events.emit('restored')
   }
 
+  #withSupport(command: ClusterCommand): ClusterCommand {
+    if (command[0] !== 'processes' || this.ownSupport === null) return command
+    const [, asked] = command
+    if (asked.type !== 'hello' && asked.type !== 'beat') return command
+    return ['processes', { ...asked, supports: this.ownSupport() }]
+  }
+
   #make(): StateRoot {
     const { queueEvent } = this.events
     const parts = makeParts(queueEvent)
@@ -207,9 +218,11 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     if (command[0] === 'processes') {
       if (this.processes.isOfNewCluster(command[1])) this.parts.maps.onClusterRecreated(context)
       const isClosed = command[1].type === 'bye'
-      return this.processes.apply(command[1], (process) => {
+      const answer = this.processes.apply(command[1], (process) => {
         for (const part of this.#root.all) part.processEnded(process, context, isClosed)
       })
+      this.processes.recordAnnouncement(command[1], answer, context.index)
+      return answer
     }
     const [name, process, asked] = command
     if (this.processes.get(process) === undefined) return { type: 'ended' }

@@ -1,5 +1,7 @@
 // Tracks which of the application's processes are alive. Each sends periodic heartbeats. The leader detects missed
 // heartbeats on its own clock (see the README); here only the order of the entries matters.
+import type { LogIndex } from '../../core/types.js'
+import { type Announcement, Announcements, type Support } from './announcements.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { Incarnation } from './part.js'
@@ -16,12 +18,19 @@ export type ProcessCommand =
       readonly aliveMs: number
       /** The bootstrap id from the node's status. It distinguishes clusters that were started from the same backup. */
       readonly foundingId: string
+      readonly supports?: Support | undefined
     }
   /**
    * A process's heartbeat. While a version upgrade is pending, `knows` is the newest state machine version that the
-   * process supports; that field is only reported as an event, not stored.
+   * process supports; that field is only reported as an event, not stored. Every heartbeat repeats `supports`, because
+   * a node loses the announcements when it restores a snapshot that an older release wrote.
    */
-  | { readonly type: 'beat'; readonly process: Incarnation; readonly knows?: number | undefined }
+  | {
+      readonly type: 'beat'
+      readonly process: Incarnation
+      readonly knows?: number | undefined
+      readonly supports?: Support | undefined
+    }
   /** The process has closed the cluster. */
   | { readonly type: 'bye'; readonly process: Incarnation }
   /**
@@ -52,7 +61,14 @@ export interface ProcessRecord {
 /** Maximum number of live processes; far more than any cluster has members. */
 const MAX_PROCESSES = 4_096
 
+interface SavedHeader {
+  readonly lastKey: Incarnation
+  readonly foundingId: string
+  readonly announcements?: readonly Announcement[] | undefined
+}
+
 export class Processes {
+  readonly announcements: Announcements = new Announcements()
   readonly #queueEvent: StateEmitter['queueEvent']
   readonly #byKey = new Map<Incarnation, ProcessRecord>()
   readonly #byId = new Map<string, ProcessRecord>()
@@ -106,13 +122,28 @@ export class Processes {
     return { type: 'ended' }
   }
 
+  /** Records the announcement in a command at `index`, which `apply` has answered with `answer`. */
+  recordAnnouncement(command: ProcessCommand, answer: ProcessAnswer, index: LogIndex): void {
+    if (answer.type !== 'alive' || (command.type !== 'hello' && command.type !== 'beat')) return
+    const record = this.#byKey.get(answer.process)
+    if (record !== undefined) this.announcements.record(record.id, command.supports, index)
+  }
+
   save(): readonly object[] {
-    return [{ lastKey: this.#lastKey, foundingId: this.#foundingId }, ...this.#byKey.values()]
+    const announcements = this.announcements.save()
+    // They go in the header, because older releases would take a record of their own for a process.
+    const header: SavedHeader = {
+      lastKey: this.#lastKey,
+      foundingId: this.#foundingId,
+      ...(announcements.length > 0 && { announcements }),
+    }
+    return [header, ...this.#byKey.values()]
   }
 
   load(record: object): void {
     if ('lastKey' in record) {
-      const { lastKey, foundingId } = record as { readonly lastKey: Incarnation; readonly foundingId: string }
+      const { lastKey, foundingId, announcements = [] } = record as SavedHeader
+      this.announcements.load(announcements)
       this.#lastKey = lastKey
       this.#foundingId = foundingId
     } else this.#put(record as ProcessRecord)
@@ -122,6 +153,8 @@ export class Processes {
     { id, after, aliveMs, foundingId }: Extract<ProcessCommand, { readonly type: 'hello' }>,
     end: (process: Incarnation) => void,
   ): ProcessAnswer {
+    // A cluster that is restored from a backup may reuse the ids for other programs.
+    if (foundingId !== this.#foundingId) this.announcements.clear()
     this.#foundingId = foundingId
     const before = this.#byId.get(id)
     const last = before?.process ?? 0

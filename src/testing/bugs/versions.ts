@@ -1,5 +1,7 @@
 // Seeded bugs in state machine versioning: which members must support the next version, the index at which it takes
 // effect, and where it is persisted.
+import type { Announcements } from '../../cluster/state/announcements.js'
+import type { ClusterState } from '../../cluster/state/cluster-state.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { NodeId } from '../../core/types.js'
 import { withApply } from './driver.js'
@@ -8,6 +10,16 @@ import { tampered } from './tampered-core.js'
 
 /** Version in the newest configuration of each node's log, committed or not. */
 const appended = new Map<NodeId, number>()
+
+const ofAnnouncements = { hazard: 'H74', profile: 'cluster', internals: {} } as const
+
+/** Returns a hook that breaks a process's announcements: immediately, and again after each snapshot restore. */
+function brokenAnnouncements(breakThem: (announcements: Announcements) => void): (state: ClusterState) => void {
+  return (state) => {
+    breakThem(state.processes.announcements)
+    state.events.on('restored', () => breakThem(state.processes.announcements))
+  }
+}
 
 export const VERSION_BUGS: BugTable = {
   'version-raised-by-quorum': {
@@ -37,5 +49,27 @@ export const VERSION_BUGS: BugTable = {
     description: 'the state machine version reverts to 1 after a snapshot',
     hazard: 'H74, H51',
     internals: { nodeRules: { versionOfSnapshot: () => 1 } },
+  },
+  'announcement-ignored': {
+    ...ofAnnouncements,
+    description: 'an upgrade waits for a member that is down, although it has announced support for the version',
+    internals: tampered(() => ({
+      before: (event) => (event.type === 'reconfigure' ? { ...event, announcedVersions: [] } : event),
+    })),
+  },
+  'announcement-survives-rollback': {
+    ...ofAnnouncements,
+    description: "a member's announcement still counts after it has registered with an older release",
+    layer: {
+      breakState: brokenAnnouncements((announcements) => {
+        const record = announcements.record.bind(announcements)
+        announcements.record = (id, support, index) => support && record(id, support, index)
+      }),
+    },
+  },
+  'announcement-lost-in-snapshot': {
+    ...ofAnnouncements,
+    description: 'snapshots omit the announcements, so an upgrade after a restart waits for a member that is down',
+    layer: { breakState: brokenAnnouncements((announcements) => void (announcements.save = () => [])) },
   },
 }

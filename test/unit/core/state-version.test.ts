@@ -2,7 +2,9 @@
 // it.
 import { describe, expect, it } from 'vitest'
 import { encodeConfiguration, largestConfigurationBytes } from '../../../src/core/configuration-codec.js'
+import type { AnnouncedVersion } from '../../../src/core/event.js'
 import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
+import { DEFAULT_NODE } from '../../support/core-node.js'
 
 const HEARTBEAT_MS = 50
 
@@ -108,6 +110,34 @@ describe('activating the next state machine version', () => {
     expect(leader.state.quorum.incoming).toHaveLength(3)
     expect(leader.state.log.lastIndex).toBe(3)
     expect(inForce(leader)).toBe(2)
+  })
+})
+
+describe('announced state machine versions', () => {
+  const ELECTION_ROUNDS = 5
+
+  /** Creates a leader that has `c`'s announcement, and runs it for longer than an election timeout. */
+  function versionAfter(announced: Partial<AnnouncedVersion>, answerOfC?: number): number {
+    const announcedVersions = [{ id: 'c', addedAt: 0, version: 2, endedBoot: 0, ...announced }]
+    const leader = newLeader()
+    leader.step({ ...DEFAULT_NODE, type: 'reconfigure', now: leader.clock, stateVersion: 2, announcedVersions })
+    for (let count = 0; count < ELECTION_ROUNDS; count++) {
+      if (answerOfC !== undefined) leader.receive('c', heartbeatResponse({ term: 1, sentMs: leader.clock, boot: 1 }))
+      round(leader, answerOfC === undefined ? { b: 2 } : { b: 2, c: answerOfC })
+    }
+    return inForce(leader)
+  }
+
+  it("the leader counts a silent member's announced version", () => {
+    expect([versionAfter({}), versionAfter({ version: 1 })]).toEqual([2, 1])
+  })
+
+  it('the leader ignores the announcement of an earlier member with the same id', () => {
+    expect(versionAfter({ addedAt: 7 })).toBe(1)
+  })
+
+  it("a responding member's answer overrides its announcement, unless the announcing incarnation was declared dead", () => {
+    expect([0, 7, 1].map((endedBoot) => versionAfter({ endedBoot }, 1))).toEqual([1, 1, 2])
   })
 })
 

@@ -1,8 +1,10 @@
 // One run of the `cluster` profile: processes that use the production locks, roles, jobs, maps and queues, a fault
 // phase, and then a recovery check.
+import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
 import { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { clusterRules } from '../../../../dist/cluster/rules.js'
+import type { NodeId } from '../../../../dist/core/types.js'
 import { consoleLogger } from '../../../../dist/node/platform/console-logger.js'
 import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
 import type { Internals } from '../../../../dist/node/rules/internals.js'
@@ -16,6 +18,7 @@ import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
 import type { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
 import { Application } from './application.js'
+import { checkFirstUse, type Program } from './first-use.js'
 import { HolderFaults } from './holder-faults.js'
 import type { ClusterLayerBug } from '../../../../dist/testing/bugs/cluster-layer-bug.js'
 import { LayerMachine } from './layer-machine.js'
@@ -27,6 +30,8 @@ import type { LayerCluster } from './recovery.js'
 const GONE_RATIO = 0.3
 /** Fraction of runs that use a queue. If all did, queue entries would crowd out everything else. */
 const QUEUE_RATIO = 0.5
+/** Fraction of the other runs that end with the first use of a queue while a process is down. */
+const FIRST_USE_RATIO = 0.5
 
 export interface LayerRunOptions {
   readonly bug?: ClusterLayerBug | undefined
@@ -51,6 +56,8 @@ class LayerRun {
   readonly #random: SimulationRandom
   readonly #bug: ClusterLayerBug | undefined
   readonly #application: Application
+  readonly #program: Program = { version: undefined }
+  readonly #apis = new Map<NodeId, LocalCluster>()
 
   constructor(settings: LayerSettings, random: SimulationRandom, options: LayerRunOptions) {
     const { shape, aliveMs, links, disk } = settings
@@ -59,7 +66,7 @@ class LayerRun {
     this.#bug = options.bug
     this.cluster = new Cluster({
       shape,
-      stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry)),
+      stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry), this.#program.version),
       internals: options.internals,
       wrappers: options.wrappers,
       onIncarnation: (incarnation) => this.#onIncarnation(incarnation),
@@ -113,8 +120,18 @@ class LayerRun {
       )
       healAll(cluster)
     }
+    await this.#useFirstQueue()
     await expectAgreement(cluster, { withinMs: 10 * electionTimeoutMs, query: (machine) => machine.digest() })
     await stopAll(cluster)
+  }
+
+  async #useFirstQueue(): Promise<void> {
+    const [{ cluster }, application, random] = [this, this.#application, this.#random.fork('first use')]
+    if (application.world.queue !== null || cluster.ids.length < 3 || !random.chance(FIRST_USE_RATIO)) return
+    const { aliveMs, shape } = this.#settings
+    const times = { aliveMs, electionTimeoutMs: shape.options.electionTimeoutMs }
+    await application.expectService(cluster.ids, 'all processes were healed')
+    await checkFirstUse({ ...times, cluster, application, random, program: this.#program, apis: this.#apis })
   }
 
   #onIncarnation(incarnation: LayerIncarnation): () => void {
@@ -131,6 +148,11 @@ class LayerRun {
     })
     bug?.breakEngine?.(engine)
     const member = this.#application.add(incarnation, new LocalCluster(engine))
-    return () => member.begin()
+    this.#apis.set(node.id, member.cluster)
+    return () => {
+      if (stateMachine.version === stateMachine.state.version)
+        announceVersions(node, stateMachine.state, { cluster: stateMachine })
+      member.begin()
+    }
   }
 }

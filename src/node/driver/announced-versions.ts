@@ -1,0 +1,48 @@
+// While an upgrade of the state machine is pending, passes to the core which versions the members have announced. The
+// announcements come from `helios-raft/cluster`; a plain node has none, and waits for an answer from every member.
+import type { AnnouncedVersion } from '../../core/event.js'
+import { stateVersionOf } from '../../core/state-version.js'
+import type { Member } from '../../core/types.js'
+import { coreSettings } from '../options/settings.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+export type AnnouncedSupport = Pick<AnnouncedVersion, 'version' | 'endedBoot'>
+
+/** Keyed by RaftNode, because this is not public API. The function returns undefined unless that node is running. */
+export const announcedVersionsOfNode: WeakMap<object, () => AnnouncedVersions | undefined> = new WeakMap()
+
+export class AnnouncedVersions {
+  /** The boot number of this incarnation. */
+  readonly boot: number
+  /** Returns what a member has announced, up to `wantedVersion`; null if nothing. */
+  source: ((member: Member, wantedVersion: number) => AnnouncedSupport | null) | null = null
+  readonly #runtime: NodeRuntime
+  /** The list that the core has, as JSON. */
+  #reported = '[]'
+
+  constructor(runtime: NodeRuntime, boot: number) {
+    this.#runtime = runtime
+    this.boot = boot
+  }
+
+  get maxVersion(): number {
+    return this.#runtime.settings.maxVersion
+  }
+
+  /** Informs the core of any change. Called after applying entries or installing a snapshot. */
+  sync(wantedVersion: number): void {
+    const { configuration, settings, state } = this.#runtime
+    // A leader that still applies the entries of earlier terms may not have seen that an announcement was withdrawn.
+    const isCurrent = state.role === 'leader' && state.lastApplied >= state.termFirstIndex
+    const isPending = isCurrent && wantedVersion > stateVersionOf(configuration)
+    if (this.source === null || (!isPending && this.#reported === '[]')) return
+    const announcedVersions = (isPending ? (configuration?.members ?? []) : []).flatMap((member) => {
+      const support = this.source?.(member, wantedVersion) ?? null
+      return support === null ? [] : { id: member.id, addedAt: member.addedAt ?? 0, ...support }
+    })
+    const text = JSON.stringify(announcedVersions)
+    if (text === this.#reported) return
+    this.#reported = text
+    this.#runtime.push({ type: 'reconfigure', ...coreSettings(settings.values, wantedVersion), announcedVersions })
+  }
+}

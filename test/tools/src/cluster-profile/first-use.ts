@@ -1,0 +1,81 @@
+// The last step of a `cluster` run that has used no queue: one process is killed, and another adds the first job. The
+// job must be accepted unless the killed process last ran an older release, in which case the version must not rise.
+import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
+import type { Cluster } from '../../../../dist/cluster/types.js'
+import type { NodeId } from '../../../../dist/core/types.js'
+import { textOf } from '../../../../dist/errors.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { healAll } from '../../../../dist/testing/liveness/liveness.js'
+import type { Application } from './application.js'
+import type { LayerCluster } from './recovery.js'
+
+/** Time allowed for the first job, in election timeouts and on top of `aliveMs`. */
+const FIRST_JOB_TIMEOUTS = 30
+
+/** The program that processes start with. */
+export interface Program {
+  /** The newest state version of an older release, which announces nothing; undefined for this release. */
+  version: number | undefined
+}
+
+interface FirstUseOptions {
+  readonly cluster: LayerCluster
+  readonly application: Application
+  readonly random: SimulationRandom
+  readonly aliveMs: number
+  readonly electionTimeoutMs: number
+  readonly program: Program
+  /** The API of each process's latest incarnation. */
+  readonly apis: ReadonlyMap<NodeId, Cluster>
+}
+
+export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
+  const { cluster, random, program } = options
+  const gone = random.pick(cluster.ids)
+  const survivors = cluster.ids.filter((id) => id !== gone)
+  const isRolledBack = random.chance(0.5)
+  if (isRolledBack) program.version = 1
+  await restart(options, [gone], cluster.ids)
+  program.version = undefined
+  cluster.inject({ type: 'crash', node: gone })
+  if (random.chance(0.5)) await restart(options, survivors, survivors)
+  if (cluster.invariants.violation !== null) return
+  const problem = await addFirstJob(options, random.pick(survivors))
+  const version = cluster.invariants.configurations.newest?.configuration.stateVersion ?? 1
+  if (isRolledBack && version >= QUEUES_VERSION)
+    cluster.invariants.fail(
+      'announced-version',
+      `the version rose to ${version}, but ${gone} last ran an older release`,
+    )
+  else if (!isRolledBack && problem !== null)
+    cluster.invariants.fail('announced-version', `the first job waits for ${gone}, which ran this release: ${problem}`)
+  healAll(cluster)
+}
+
+/** Restarts the processes `ids`, and waits until those in `running` serve. */
+async function restart(
+  { cluster, application }: FirstUseOptions,
+  ids: readonly NodeId[],
+  running: readonly NodeId[],
+): Promise<void> {
+  for (const node of ids) cluster.inject({ type: 'crash', node })
+  for (const node of ids) cluster.inject({ type: 'restart', node })
+  await application.expectService(running, `${ids.join()} restarted`)
+}
+
+/** Returns why the job wasn't accepted, or null if it was. */
+async function addFirstJob(options: FirstUseOptions, id: NodeId): Promise<string | null> {
+  const { cluster, apis, aliveMs, electionTimeoutMs } = options
+  const timeoutMs = aliveMs + FIRST_JOB_TIMEOUTS * electionTimeoutMs
+  let problem: string | null | undefined
+  apis
+    .get(id)
+    ?.queue('first')
+    .add('job', { timeoutMs })
+    .then(
+      () => (problem = null),
+      (error: unknown) => (problem = textOf(error)),
+    )
+  await cluster.run(cluster.nowMs + timeoutMs, () => problem !== undefined)
+  return problem === undefined ? 'it got no answer' : problem
+}

@@ -1,0 +1,31 @@
+// The announced versions in the cluster's state.
+import { expect, it } from 'vitest'
+import { Announcements, MAX_ANNOUNCEMENTS } from '../../../../src/cluster/state/announcements.js'
+import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
+
+const supports = { parts: { cluster: 3 }, boot: 1 }
+
+function hello(state: ClusterState, fields: object): void {
+  const command = { type: 'hello', id: 'a', after: 0, aliveMs: 1_000, foundingId: 'first', ...fields } as const
+  state.apply(['processes', command], { index: 1, term: 1, timestamp: 1, version: 1 })
+}
+
+it.each([-1, 0, 1])('the oldest announcement is evicted only beyond the limit (limit + %i)', (excess) => {
+  const announcements = new Announcements()
+  for (let at = 0; at < MAX_ANNOUNCEMENTS + excess; at++) announcements.record(`n${at}`, supports, at)
+  expect(announcements.of('n0') === undefined).toBe(excess > 0)
+})
+
+it('an announcement does not change the digest, which is compared with that of older releases', () => {
+  const [newer, older] = [new ClusterState(), new ClusterState()]
+  hello(newer, { supports })
+  hello(older, {})
+  expect([newer.processes.announcements.of('a')?.parts, newer.digest()]).toEqual([supports.parts, older.digest()])
+})
+
+it('announcements from a backup are dropped when the restored cluster starts', () => {
+  const state = new ClusterState()
+  hello(state, { supports })
+  hello(state, { id: 'b', foundingId: 'second', supports })
+  expect(state.processes.announcements.save().map(({ id }) => id)).toEqual(['b'])
+})
