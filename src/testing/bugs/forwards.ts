@@ -85,6 +85,17 @@ export const FORWARD_BUGS: BugTable = {
       before: (event) => withFields(event, 'proposeResponse', { boot }),
     })),
   },
+  'boots-compared-across-stores': {
+    description: "a leader ignores the proposals of a member's new store if its old store had a higher boot number",
+    hazard: 'H66',
+    profile: 'deployments',
+    internals: tampered(({ state }) => ({
+      before: (event) => {
+        const [request, origin] = [received(event, 'proposeRequest'), originOf(state, event)]
+        return request !== null && origin !== undefined && request.boot < origin.boot ? null : event
+      },
+    })),
+  },
   'forward-result-dropped': {
     description: 'the response to a forwarded proposal waits for the disk, and its result is lost in the meantime',
     hazard: 'H116',

@@ -38,7 +38,10 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   await restart(options, [gone], cluster.ids)
   program.version = undefined
   cluster.inject({ type: 'crash', node: gone })
-  if (random.chance(0.5)) await restart(options, survivors, survivors)
+  if (random.chance(0.5)) {
+    await takeSnapshots(options, survivors)
+    await restart(options, survivors, survivors)
+  }
   if (cluster.invariants.violation !== null) return
   const problem = await addFirstJob(options, random.pick(survivors))
   const version = cluster.invariants.configurations.newest?.configuration.stateVersion ?? 1
@@ -50,6 +53,16 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   else if (!isRolledBack && problem !== null)
     cluster.invariants.fail('announced-version', `the first job waits for ${gone}, which ran this release: ${problem}`)
   healAll(cluster)
+}
+
+/** Makes the processes take snapshots, so that a restart doesn't replay the killed process's announcements. */
+async function takeSnapshots({ cluster, apis, aliveMs }: FirstUseOptions, ids: readonly NodeId[]): Promise<void> {
+  for (const id of ids)
+    void apis
+      .get(id)
+      ?.node.takeSnapshot()
+      .catch(() => {})
+  await cluster.run(cluster.nowMs + aliveMs, () => false)
 }
 
 /** Restarts the processes `ids`, and waits until those in `running` serve. */
