@@ -38,10 +38,8 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   await restart(options, [gone], cluster.ids)
   program.version = undefined
   cluster.inject({ type: 'crash', node: gone })
-  if (random.chance(0.5)) {
-    await takeSnapshots(options, survivors)
-    await restart(options, survivors, survivors)
-  }
+  await takeSnapshots(options, survivors)
+  await restart(options, survivors, survivors)
   if (cluster.invariants.violation !== null) return
   const problem = await addFirstJob(options, random.pick(survivors))
   const version = cluster.invariants.configurations.newest?.configuration.stateVersion ?? 1
