@@ -14,6 +14,7 @@ import { ignore } from '../node/platform/promises.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
+import { announceVersions } from './engine/announce-versions.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withTags } from '../node/rules/member-tags.js'
@@ -111,6 +112,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
     // The stores are opened before the transport starts, so the transport is still unused and can be reused.
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, startupLogger)
   }
+  announceVersions(node, state, machine.parts)
   await disk?.afterStart(node, membership, logger)
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.

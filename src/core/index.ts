@@ -14,6 +14,7 @@ export type {
   ReadEvent,
   ReceiveEvent,
   ReconfigureEvent,
+  AnnouncedVersion,
   SnapshotInstalledEvent,
   SnapshotReceivedEvent,
   SnapshotTakenEvent,

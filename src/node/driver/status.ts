@@ -10,6 +10,7 @@ import type { RaftError, RaftErrorCode } from '../../errors.js'
 import { rejoinAdvice } from '../peers/bootstrap.js'
 import { VOTE_RESPONSE_TIMEOUTS } from '../peers/peers.js'
 import type { Divergence } from '../agreement/divergence.js'
+import { ownAddressOf } from '../peers/relocation.js'
 import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
 import { successorOf } from '../../core/storage-stall.js'
@@ -167,7 +168,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     peers: peersOf(state, facts),
     divergence: structuredClone(facts.agreement.divergence),
     explanation: explanationOf(state, facts, configuration),
-    address: options.ownAddress,
+    address: ownAddressOf(options),
     wallTimeMs: facts.wallTimeMs,
     slowestWriteMs: facts.slowestWriteMs,
     commitMs: facts.commitMs,
@@ -210,7 +211,7 @@ export function idleStatus(
     peers: [],
     divergence: null,
     explanation: end.explanation,
-    address: options.ownAddress,
+    address: ownAddressOf(options),
     ...(end.failure === null ? {} : { failure: { code: end.failure.code, systemCode: systemCodeOf(end.failure) } }),
   })
 }

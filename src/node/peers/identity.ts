@@ -54,6 +54,7 @@ export class Identity {
   readonly #runtime: NodeRuntime
   readonly #cloneGuard: CloneGuard
   readonly #run: Uint8Array
+  readonly #startedAt: number
   /**
    * The bootstrap nonce (the random id of a newly created cluster) that this node's handshake had at startup. Peers
    * that connected at that time still know this node by it.
@@ -66,6 +67,7 @@ export class Identity {
   constructor(runtime: NodeRuntime, identity: StoreIdentity) {
     this.#runtime = runtime
     this.#identity = identity
+    this.#startedAt = runtime.clock.now()
     this.#offeredNonce = identity.nonce
     this.#cloneGuard = new CloneGuard(runtime)
     this.#run = makeIncarnationToken(runtime.options)
@@ -300,7 +302,8 @@ export class Identity {
           `or replaced, and its votes are lost with it; ${advice}`,
       )
     }
-    if (isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)) {
+    const seemsOlder = isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)
+    if (seemsOlder && !this.#mayHaveMissedReplacement(peer.nodeId)) {
       throw identityError(
         `peer '${peer.nodeId}' comes with store '${peer.storeId}', which is older than that of the member, '${storeId}': it was replaced; ` +
           'stop it, or wipe it and add it under an id of its own',
@@ -312,6 +315,18 @@ export class Identity {
           'runs elsewhere, or its machine was rolled back with its memory or with a clock that is behind; stop any copy, set the clock and restart it',
       )
     }
+  }
+
+  /**
+   * Whether a member may have been added again with a new store, without this node knowing. That store looks older if
+   * its clock was behind, and it may now be the leader, the only node that can update this node's configuration.
+   */
+  #mayHaveMissedReplacement(peer: NodeId): boolean {
+    const { state, clock, settings } = this.#runtime
+    const hasLeader =
+      state.role === 'leader' ||
+      clock.now() - Math.max(state.leaderContactAt, this.#startedAt) < settings.electionTimeoutMs
+    return !hasLeader && !this.#cloneGuard.isConnected(peer)
   }
 
   #checkCapacity({ nodeId, maxMessageBytes }: Pick<Hello, 'nodeId' | 'maxMessageBytes'>): void {

@@ -16,6 +16,7 @@ import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity, PeerHello } from './identity.js'
 import { identityError } from './store-identity.js'
+import { ownAddressOf, peerAddresses, relocationOf } from './relocation.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
@@ -313,13 +314,14 @@ export class Joining {
   }
 
   /** Sends the join request, following redirects to the leader. */
-  async #ask(first: Endpoint, own: string): Promise<Outcome> {
+  async #ask(first: Endpoint, given: string): Promise<Outcome> {
     const failure = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
       address: first.address,
       reason,
       toldBy,
     })
     let place = first
+    let own = given
     let term: Term = 0
     // The contacted node redirects only non-members to the leader. A node that has a configuration finds the leader
     // itself.
@@ -335,10 +337,19 @@ export class Joining {
       hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === place.id)
       if (isLost) return failure('member', explainLost(place.id, hasRoute, this.#identity.heardOf(place.id)))
+      own = await this.#addressFor(answer, own)
       place = leader ?? place
       term = answer.term
     }
     return failure('member', 'the leader changes: asking again')
+  }
+
+  /** Returns the address to announce to the members that a redirect lists. On loopback, they may not reach `own`. */
+  async #addressFor({ configuration, member: leader }: MembershipResponse, own: string): Promise<string> {
+    const { id, transport, logger } = this.#runtime.options
+    const relocation = relocationOf.get(transport)
+    await relocation?.follow(peerAddresses(configuration?.members ?? [], { own: id, leader }), logger)
+    return relocation?.address ?? own
   }
 
   /**
@@ -396,7 +407,8 @@ export class Joining {
 
   /** The address at which other nodes can reach this one; null if it can't be determined. */
   get #ownAddress(): string | null {
-    const { id, ownAddress, transport } = this.#runtime.options
+    const { id, transport } = this.#runtime.options
+    const ownAddress = ownAddressOf(this.#runtime.options)
     if (ownAddress !== null) return ownAddress
     if (typeof transport.address === 'string') return isUnspecified(transport.address) ? null : transport.address
     // A transport that doesn't validate addresses routes by node id, so the id can serve as the address.

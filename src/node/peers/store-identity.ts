@@ -18,8 +18,8 @@ export function makeStoreId(wallMs: number, random: string): string {
 
 /**
  * Returns a number that identifies this run of the node, so that its forwarded proposals and reads aren't confused with
- * those from before a restart. It also increases when a new store replaces a lost one, even though the new store's boot
- * count restarts at 1 (H66).
+ * those from before a restart. It also differs when a new store replaces a lost one, even though the new store's boot
+ * count restarts at 1 (H66). It is then lower if the clock is behind, so only those of one store are ordered.
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return storeCreatedAt({ storeId }) + bootCount

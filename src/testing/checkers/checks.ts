@@ -21,6 +21,8 @@ export type Check =
   | 'legal-configuration'
   /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
+  /** An upgrade waited for a stopped member that had announced support for it, or passed over one that had not. */
+  | 'announced-version'
   /**
    * A leader acted on a stale response: one from an earlier term, or one sent before the peer was re-added or lost
    * entries.
