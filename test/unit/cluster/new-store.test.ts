@@ -23,11 +23,11 @@ it.each([-3_600_000, 3_600_000])(
     await processes.bootstrap(['a', 'b'], () => nodeAt(0))
     await processes.add('c', nodeAt(0))
     await processes.until(() => processes.voters.length === 3)
-    const { term } = processes.leader.node.status()
+    const { currentTerm } = processes.leader.node.status()
     await processes.closeAndWipe('c')
     const returned = await processes.open('c', nodeAt(offsetMs))
     await processes.until(() => returned.health().ready && processes.voters.length === 3)
     await processes.settled(returned.map('m').set('k', 1))
-    expect(processes.leader.node.status().term).toBe(term)
+    expect(processes.leader.node.status().currentTerm).toBe(currentTerm)
   },
 )

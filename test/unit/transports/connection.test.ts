@@ -35,6 +35,7 @@ function connection(): { socket: StuckSocket; connection: Connection; endings: C
     maxPayloadBytes: 1000,
     ownHello: () => new Uint8Array(10),
     accept: () => 'b',
+    onHint: () => undefined,
     onEstablished: () => undefined,
     onMessage: () => undefined,
     onEnded: (_, ending) => void endings.push(ending),
