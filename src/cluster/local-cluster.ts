@@ -162,6 +162,14 @@ export class LocalCluster implements Cluster {
     return this.#closed === null ? health : { ...health, ready: false, isClosing: true }
   }
 
+  async exclude(id: string, options: CallOptions = {}): Promise<void> {
+    await this.#members.exclude(checkName('the id', id), options)
+  }
+
+  async readmit(id: string, options: CallOptions = {}): Promise<void> {
+    await this.#members.readmit(checkName('the id', id), options)
+  }
+
   async close(options: CloseOptions = {}): Promise<void> {
     const leave = leaveIn(options)
     if (this.#closed === null) {

@@ -1,6 +1,7 @@
 // The safety-critical decisions of the cluster layer, as pure functions. Tests and the simulator substitute faulty
 // versions and must detect them.
 import type { MemberHealth } from './members/member-health.js'
+import { votersToRetire, type ShrinkContext } from './members/shrinking.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
@@ -13,6 +14,13 @@ export interface ClusterRules {
   leaseMs(aliveMs: number, maxClockDriftRatio: number): number
   /** Returns whether a process has been silent too long. `heardAt` is when this node applied its last heartbeat. */
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
+  /**
+   * Returns whether a process withholds its heartbeats, so that the cluster reassigns its locks, roles and jobs.
+   * `idleChecks` counts the consecutive checks, six per `aliveMs`, at which it heard a leader and had applied nothing.
+   */
+  isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
+  /** Returns the voters that a closing voter demotes so that the others keep a majority. */
+  votersToRetire(seen: readonly MemberHealth[], context: ShrinkContext): readonly string[]
   /** Returns the ids of the members that should vote, or null if nothing should change. */
   wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null
 }
@@ -21,5 +29,7 @@ export const clusterRules: ClusterRules = {
   leaseBegins: ({ sentAt }) => sentAt,
   leaseMs: (aliveMs, maxClockDriftRatio) => aliveMs / (1 + maxClockDriftRatio),
   isSilent: ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs,
+  isStalled: ({ hasLease, idleChecks }) => !hasLease && idleChecks >= 3,
+  votersToRetire,
   wantedVoters,
 }

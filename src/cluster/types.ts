@@ -143,9 +143,26 @@ export interface Cluster extends AsyncDisposable {
    */
   health(): Health
   /**
+   * Removes the process with this id, whether it is running or down, and keeps it out across restarts. It gets no vote,
+   * lock, role or job until `readmit` is called. A spare takes its vote if there is one. Resolves once it is no longer
+   * a member.
+   * @param options - `timeoutMs` defaults to three times `aliveMs`
+   * @throws RaftError RAFT_INVALID_CONFIGURATION: the other voters could not continue, and nothing was changed.
+   *   RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_STOPPED: the id may be excluded; the call is safe to repeat.
+   *   RAFT_INVALID_OPTION, RAFT_OVERLOADED (the maps are full)
+   */
+  exclude(id: string, options?: CallOptions): Promise<void>
+  /**
+   * Undoes `exclude`. A process that still runs at its old address returns immediately, any other at its next start.
+   * Does nothing if the id isn't excluded.
+   * @throws RaftError, the same as `RaftNode.addMember`. The id may then be readmitted, and return at its next start
+   */
+  readmit(id: string, options?: CallOptions): Promise<void>
+  /**
    * Closes this process's part in the cluster. It first waits for running queue jobs to finish, for up to their
    * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, lets a non-voting
-   * member replace it as a voter if there is one, and stops the node. Aborted tasks get one second to finish; after
+   * member replace it as a voter if there is one, and stops the node. If the cluster is being scaled down below three
+   * processes, the remaining ones keep the votes. Aborted tasks get one second to finish; after
    * that, other processes may take over even if the tasks are still running. Pending calls reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the remaining members could not continue, and
    * nothing was closed. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was already
@@ -188,12 +205,18 @@ export interface Health {
   readonly voters: number
   /** Target number of voters, if enough processes have a disk. */
   readonly wanted: number
-  /** The voters that aren't responding. */
+  /** The voters that aren't responding, or that can't store or apply entries. */
   readonly missing: readonly string[]
+  /** The members without a vote that fell silent or can't store or apply entries. Absent if there are none. */
+  readonly missingNonVoters?: readonly string[]
+  /** The zone that holds a majority of the votes, so that writes stop if it fails. Absent if there is none. */
+  readonly majorityZone?: string
+  /** The ids that `exclude` keeps out. Absent if there are none. */
+  readonly excluded?: readonly string[]
   /**
    * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up and, if it is
-   * eligible to vote, the cluster can tolerate another failure. A rolling deployment therefore stops the next process
-   * only when that is safe. It then stays true as long as the cluster acknowledges this process's heartbeats.
+   * eligible to vote, has any vote that it is due and the cluster can tolerate another failure. A rolling deployment
+   * therefore stops the next process only when that is safe. It then stays true as long as the cluster acknowledges this process's heartbeats.
    */
   readonly ready: boolean
   /** Present once `close` has been called. This process is then not `ready`. */

@@ -62,6 +62,8 @@ export interface Progress {
   transfer: number
   /** Lower bound for the last index of the snapshot being sent. The peer will need the entries after it. */
   transferIndex: LogIndex
+  /** Number of snapshot bytes that the peer last reported having. Only for the status. */
+  transferOffset: number
   /** Earliest time for the next snapshot transfer, in ms (H57). */
   transferAt: number
   /** Current backoff after consecutive failed snapshot transfers, in ms; 0 if none failed. */
@@ -128,6 +130,7 @@ export function newProgress(lastIndex: LogIndex, addedAt: LogIndex): Progress {
     busyAt: Number.NEGATIVE_INFINITY,
     transfer: 0,
     transferIndex: 0,
+    transferOffset: 0,
     transferAt: 0,
     transferPauseMs: 0,
     probeSent: false,

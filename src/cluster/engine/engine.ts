@@ -10,7 +10,7 @@ import { ignore } from '../../node/platform/promises.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
 import { ShutdownReleases } from './shutdown-releases.js'
-import { Liveness, type LivenessOptions, type Registration } from './liveness.js'
+import { Liveness, type LivenessOptions, type Registration, TASKS_MS } from './liveness.js'
 import { clusterRules, type ClusterRules } from '../rules.js'
 import { FailureDetector } from './failure-detector.js'
 import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from '../state/cluster-state.js'
@@ -22,11 +22,7 @@ import { Waiters } from './waiters.js'
 /** Default timeout of a call, in ms. Same as the node's default. */
 export const CALL_TIMEOUT_MS = 5_000
 
-/**
- * How long closing waits for aborted tasks, and then for the cluster to acknowledge that this process is leaving, in
- * ms.
- */
-const TASKS_MS = 1_000
+/** How long closing waits for the cluster to acknowledge that this process is leaving, in ms. */
 const LEAVE_MS = 2_000
 
 /**

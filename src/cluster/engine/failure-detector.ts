@@ -79,7 +79,7 @@ export class FailureDetector {
     const { node, logger, wrap } = this.#options
     logger.warn(
       { node: node.id, process: id, aliveMs },
-      'A process was silent for too long: its locks, roles and jobs are reassigned. If a signal killed it, signals: true or close() avoids this delay',
+      'A process was silent for too long: its locks, roles and jobs are reassigned. It has ended, is cut off, or its disk or state machine hangs. If a signal killed it, signals: true or close() avoids this delay',
     )
     const command = wrap(['processes', { type: 'silent', process, beats }])
     // Ignore a failed proposal: this leader or its successor will try again to declare the process dead.

@@ -1,6 +1,6 @@
 // Keeps this process registered with the cluster: sends a `hello` command, then heartbeats, and registers again if the
-// process is declared dead. Also provides the single session that all commands go through, so that each is applied only
-// once.
+// process is declared dead. A process that applies nothing or is excluded sends no heartbeats. Also provides the single
+// session that all commands go through, so that each is applied only once.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -10,6 +10,7 @@ import type { Session } from '../../node/sessions/session.js'
 import { Lease } from './lease.js'
 import type { ClusterRules } from '../rules.js'
 import type { ClusterCommand, ClusterState } from '../state/cluster-state.js'
+import { EXCLUDED_MAP, exclusionText, isExcluded } from '../state/excluded.js'
 import type { Incarnation } from '../state/part.js'
 import type { ProcessAnswer } from '../state/processes.js'
 import { Waiters } from './waiters.js'
@@ -21,6 +22,8 @@ import { Waiters } from './waiters.js'
 const CHECKS_PER_ALIVE = 6
 /** A failed registration is retried after `aliveMs` divided by this number. */
 const RETRIES = 40
+/** How long aborted tasks get to finish before what they held is released, in ms. */
+export const TASKS_MS = 1_000
 
 export interface LivenessOptions {
   readonly node: AnyRaftNode
@@ -56,6 +59,10 @@ export class Liveness {
   /** Send time of the last acknowledged heartbeat. */
   #lastHeartbeatAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
+  /** The last applied index at the previous check, and the number of checks in a row that found it unchanged. */
+  #lastApplied = 0
+  #idleChecks = 0
+  #isStalled = false
 
   constructor(options: LivenessOptions) {
     const { clock, state, rules, aliveMs, maxClockDriftRatio } = options
@@ -66,10 +73,23 @@ export class Liveness {
       if (process === this.#process) this.#onEnded()
     })
     state.events.on('granted', (_, ticket) => this.waiters.changed(ticket))
+    state.events.on('changed', (map) => {
+      if (map === EXCLUDED_MAP) this.#onExclusionChange()
+    })
     state.events.on('restored', () => {
-      this.waiters.changed()
+      this.#onExclusionChange()
       if (this.#process !== null && state.processes.get(this.#process) === undefined) this.#onEnded()
     })
+  }
+
+  /** Whether this process hears a leader but applies nothing, and therefore withholds its heartbeats. */
+  get isStalled(): boolean {
+    return this.#isStalled
+  }
+
+  /** Whether this process is excluded, according to the local state. */
+  get isExcluded(): boolean {
+    return isExcluded(this.#options.state, this.#options.node.id)
   }
 
   get isClosed(): boolean {
@@ -100,7 +120,8 @@ export class Liveness {
   registered({ timeoutMs, signal }: CallOptions): Promise<Registration> {
     this.begin()
     const what = (): string => {
-      const { explanation } = this.#options.node.status()
+      const { id, explanation } = this.#options.node.status()
+      if (this.isExcluded) return `the cluster to admit this process: ${exclusionText(id)}`
       return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`
     }
     return this.waiters.until(() => this.#registration ?? undefined, { what, timeoutMs, signal })
@@ -148,7 +169,7 @@ export class Liveness {
    */
   async leave(timeoutMs: number): Promise<void> {
     const [session, process] = [this.#session, this.#process]
-    if (session === null) return
+    if (session === null || (this.isExcluded && process === null)) return
     if (process === null) return this.#leaveWhileRegistering(session, timeoutMs)
     const bye = session.propose(this.#options.wrap(['processes', { type: 'bye', process }]), { timeoutMs })
     await Promise.all([bye, session.close({ timeoutMs })])
@@ -189,7 +210,11 @@ export class Liveness {
     // again.
     this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
     const session = this.#session
+    // The session was opened by a log entry, so the local state already shows any exclusion from before this start.
+    if (this.isExcluded)
+      await this.waiters.until(() => !this.isExcluded || undefined, { ...call, what: 'this process to be readmitted' })
     this.#process ??= await this.#sendHello(session, call)
+    if (this.isExcluded) return this.#withdraw()
     // The cluster may have ended this registration before its confirmation even arrived here.
     if (state.processes.get(this.#process) === undefined) this.#process = null
     else this.#registration = { session, process: this.#process }
@@ -230,9 +255,53 @@ export class Liveness {
       // A heartbeat is due on every second check. Compare with 1.5 check intervals rather than 2, because the last
       // heartbeat may have been sent slightly after its check.
       const isDue = clock.now() - this.#lastHeartbeatAt > (1.5 * aliveMs) / CHECKS_PER_ALIVE
-      if (isDue && this.#process !== null) void this.#sendHeartbeat(this.#process)
+      this.#checkProgress()
+      if (isDue && !this.#isStalled && this.#process !== null) void this.#sendHeartbeat(this.#process)
       this.#scheduleHeartbeat()
     })
+  }
+
+  /**
+   * Detects that this process can't store or apply entries. Its heartbeats would still reach the others, so it would
+   * keep locks, roles and jobs that it can neither use nor release. Checks are counted instead of time, so that a pause
+   * of the process doesn't look like a stall.
+   */
+  #checkProgress(): void {
+    const { node, rules, logger } = this.#options
+    const { lastApplied, lastIndex, quorumOk, explanation } = node.status()
+    // A leader that has applied its whole log isn't waiting for anything, and may be the only source of new entries.
+    if (lastApplied !== this.#lastApplied || (node.isLeader && lastApplied === lastIndex)) this.#idleChecks = 0
+    else if (quorumOk) this.#idleChecks += 1
+    this.#lastApplied = lastApplied
+    const wasStalled = this.#isStalled
+    this.#isStalled = rules.isStalled({ hasLease: this.lease.isValid, idleChecks: this.#idleChecks })
+    if (!this.#isStalled || wasStalled || this.#process === null) return
+    logger.warn(
+      { node: node.id, lastApplied, reason: explanation },
+      'This process applies no entries: it sends no heartbeats until it does, so that others can take over its locks, roles and jobs',
+    )
+  }
+
+  #onExclusionChange(): void {
+    if (this.isExcluded && !this.isClosed) this.#withdraw()
+    this.waiters.changed()
+  }
+
+  /** Aborts and releases what this excluded process holds. It registers again if it is readmitted. */
+  #withdraw(): void {
+    const { node, wrap, aliveMs } = this.#options
+    const process = this.#process
+    if (process === null) return
+    this.#process = null
+    this.#registration = null
+    this.lease.end(new RaftError('RAFT_NOT_MEMBER', exclusionText(node.id)))
+    const bye = wrap(['processes', { type: 'bye', process }])
+    // If the command is lost, the leader declares this process dead instead.
+    this.waiters
+      .pause(TASKS_MS)
+      .then(() => node.propose(bye, { timeoutMs: aliveMs }))
+      .catch(() => {})
+    void this.#join()
   }
 
   /**

@@ -1,8 +1,9 @@
 // Automatic membership management, run by the leader as processes come and go: it assigns votes, removes members that
-// stay offline, and transfers leadership to a preferred member. It makes one change at a time, each from a fresh view,
+// stay offline or are excluded, and transfers leadership to a preferred member. It makes one change at a time, each from a fresh view,
 // through the node's public API.
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
+import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
@@ -16,6 +17,10 @@ export class Autopilot {
   readonly #signal: AbortSignal
   /** Time since which each voter with a higher leadership preference has been healthy. */
   #healthySince = new Map<string, number>()
+  /** The members whose stall has been logged. */
+  #stalled = new Set<string>()
+  /** Time since which each excluded member has been registered. */
+  #excludedSince = new Map<string, number>()
   /** Warnings already issued during this leadership, by topic. */
   readonly #warned = new Map<string, string>()
 
@@ -29,6 +34,7 @@ export class Autopilot {
     while (!this.#signal.aborted) {
       const membersView = this.#monitor.view()
       this.#compareOptions(membersView.seen)
+      this.#reportStalls(membersView.seen)
       try {
         if (await this.#step(membersView)) continue
       } catch (error) {
@@ -46,8 +52,10 @@ export class Autopilot {
     const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
     const forgotten = membersToRemove(seen)
     const blocking = seen.find(({ blocksRejoin }) => blocksRejoin)
+    const excluded = this.#nextExcluded(seen)
     if (voters !== null) await this.#assignVotes(membersView, voters)
     else if (blocking !== undefined) await this.#removeWipedMember(blocking)
+    else if (excluded !== undefined) await this.#removeExcluded(excluded)
     else if (forgotten.length > 0) await this.#removeAbsent(membersView, forgotten)
     else return this.#transferToPreferred(seen)
     return true
@@ -98,6 +106,29 @@ export class Autopilot {
     logger[tags?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
   }
 
+  /**
+   * Returns an excluded member to demote or remove. A running non-voter is left to remove itself, because it must
+   * receive the log to learn of its exclusion. One that stays registered runs a release that doesn't know exclusions.
+   */
+  #nextExcluded(seen: readonly MemberHealth[]): MemberHealth | undefined {
+    const { engine, presence } = this.#monitor
+    const now = engine.clock.now()
+    const excluded = seen.filter(({ isExcluded }) => isExcluded)
+    const registered = excluded.filter(({ id }) => presence.isAlive(id))
+    this.#excludedSince = new Map(registered.map(({ id }) => [id, this.#excludedSince.get(id) ?? now]))
+    return excluded.find(({ id, votes, isAway, isStalled }) => {
+      if (!votes) return isAway || isStalled || now - (this.#excludedSince.get(id) ?? now) >= 2 * engine.aliveMs
+      const others = seen.filter((one) => one.votes && one.id !== id)
+      return failureTolerance(others, ({ isResponsive }) => isResponsive) >= 0
+    })
+  }
+
+  async #removeExcluded({ id, votes }: MemberHealth): Promise<void> {
+    const { node, logger } = this.#monitor.engine
+    await (votes ? node.demote(id, { signal: this.#signal }) : node.removeMember(id, { signal: this.#signal }))
+    logger.info({ node: node.id, member: id }, votes ? 'Demoted an excluded member' : 'Removed an excluded member')
+  }
+
   async #removeAbsent({ status }: MembersView, ids: readonly string[]): Promise<void> {
     const { node, logger } = this.#monitor.engine
     const others = status.configuration.members.filter(({ id }) => !ids.includes(id))
@@ -114,23 +145,45 @@ export class Autopilot {
    * election.
    */
   async #transferToPreferred(seen: readonly MemberHealth[]): Promise<boolean> {
-    const { tags, engine } = this.#monitor
-    const { node, clock, aliveMs } = engine
+    const { tags, engine, backoff } = this.#monitor
+    const { node, clock } = engine
     const rankOf = (leadership: 'prefer' | 'avoid' | undefined): number =>
       leadership === undefined ? 0 : RANKS[leadership]
     const better = seen.filter(
       (one) =>
-        one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leadership) > rankOf(tags.leadership),
+        one.votes &&
+        one.isHealthy &&
+        !one.isGone &&
+        one.id !== node.id &&
+        rankOf(one.tags?.leadership) > rankOf(tags.leadership),
     )
     this.#healthySince = new Map(better.map(({ id }) => [id, this.#healthySince.get(id) ?? clock.now()]))
     const [best] = better
-      .filter(({ id }) => clock.now() - (this.#healthySince.get(id) ?? Number.NaN) >= aliveMs)
+      .filter(({ id }) => clock.now() - (this.#healthySince.get(id) ?? Number.NaN) >= backoff.waitMs(id))
       .toSorted((one, other) => rankOf(other.tags?.leadership) - rankOf(one.tags?.leadership))
     if (best === undefined) return false
-    // If the transfer fails, the target must stay healthy for another `aliveMs` before the next attempt.
+    // If the transfer fails, the target must stay healthy for a longer time before the next attempt.
     this.#healthySince.delete(best.id)
-    await node.transferLeadership(best.id, { signal: this.#signal })
+    try {
+      await node.transferLeadership(best.id, { signal: this.#signal })
+    } catch (error) {
+      if (!isBusy(error) && !isRaftError(error, 'RAFT_ABORTED')) backoff.recordFailure(best.id)
+      throw error
+    }
     return true
+  }
+
+  #reportStalls(seen: readonly MemberHealth[]): void {
+    const { node, logger } = this.#monitor.engine
+    for (const { id, isStalled, isResponsive } of seen) {
+      const fields = { node: node.id, member: id }
+      if (isResponsive && this.#stalled.delete(id)) logger.info(fields, `'${id}' makes progress again`)
+      if (!isStalled || this.#stalled.has(id)) continue
+      this.#stalled.add(id)
+      const causes = 'Its disk or state machine may hang or be far behind, or its link may lose large packets'
+      logger.warn(fields, `'${id}' is reachable but doesn't store or apply new entries. ${causes}: see its log`)
+    }
+    this.#stalled = new Set(seen.flatMap(({ id }) => (this.#stalled.has(id) ? id : [])))
   }
 
   #compareOptions(seen: readonly MemberHealth[]): void {

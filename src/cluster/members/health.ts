@@ -1,22 +1,34 @@
 // Computes how many more failures the cluster can tolerate, as numbers and as text.
 import type { CurrentHealth } from '../deprecated.js'
+import { exclusionText } from '../state/excluded.js'
 import { failureTolerance, weakerHalf } from '../../node/rules/failure-tolerance.js'
+import { majorityZoneOf } from './zones.js'
+import type { Presence } from './presence.js'
 import type { MembersView } from './monitor.js'
 import { type MemberHealth, votersIn } from './member-health.js'
 
-/** @param isInside - false until this process has caught up and knows which members are alive */
-export function healthOf(
-  { status, seen, outgoing }: MembersView,
-  isInside: boolean,
-): Omit<CurrentHealth, 'ready' | 'wanted'> {
+interface OwnState {
+  readonly presence: Presence
+  /** Whether this process hears a leader but applies nothing, so that its view of the others is out of date. */
+  readonly isStalled: boolean
+  readonly isExcluded: boolean
+}
+
+export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentHealth, 'ready' | 'wanted'> {
+  const { status, seen, outgoing } = membersView
+  // Until this process has caught up and registered, it doesn't know which members are alive.
+  const isInside = own.presence.isAlive(status.id) && !own.isStalled
   const incoming = seen.filter(({ votes }) => votes)
   const silent = isInside ? [...incoming, ...outgoing].filter(({ isResponsive }) => !isResponsive) : []
   const missing = [...new Set(silent.map(({ id }) => id))]
-  const counts = { voters: votersIn(status.configuration).length, missing }
-  if (!status.quorumOk) {
-    const why = status.explanation === null ? '' : `: ${status.explanation}`
-    return { ...counts, faultTolerance: -1, text: `This process hears no majority${why}` }
-  }
+  const majorityZone = majorityZoneOf(incoming)
+  const voterCount = votersIn(status.configuration).length
+  const counts = { voters: voterCount, missing, ...(majorityZone !== undefined && { majorityZone }) }
+  const why = status.explanation === null ? '' : `: ${status.explanation}`
+  if (own.isExcluded) return { ...counts, faultTolerance: -1, text: exclusionText(status.id) }
+  if (!status.quorumOk) return { ...counts, faultTolerance: -1, text: `This process hears no majority${why}` }
+  if (own.isStalled)
+    return { ...counts, faultTolerance: 0, text: `This process hears a leader, but applies no entries${why}` }
   if (!isInside)
     return { ...counts, faultTolerance: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
@@ -28,10 +40,20 @@ export function healthOf(
   )
   const answer = `${voters.filter(({ isResponsive }) => isResponsive).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
   const more = ['none may fail', 'one more may fail'][faultTolerance] ?? `${faultTolerance} more may fail`
+  const missingNonVoters = seen
+    .filter(({ id, votes, isStalled }) => !votes && (isStalled || own.presence.wasDeclaredDead(id)))
+    .map(({ id }) => id)
+    .filter((id) => !missing.includes(id))
+  const sentences = [`${answer}: ${more}`]
+  if (missing.length > 0) sentences.push(`Missing: ${quoteIds(missing)}`)
+  if (missingNonVoters.length > 0) sentences.push(`Missing non-voters: ${quoteIds(missingNonVoters)}`)
+  if (majorityZone !== undefined)
+    sentences.push(`Zone '${majorityZone}' holds a majority of the votes: writes stop if it fails`)
   return {
     ...counts,
+    ...(missingNonVoters.length > 0 && { missingNonVoters }),
     faultTolerance,
-    text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${quoteIds(missing)}`}`,
+    text: sentences.join('. '),
   }
 }
 

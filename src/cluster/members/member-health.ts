@@ -13,13 +13,13 @@ export interface MemberHealth {
   readonly tags: MemberTags | null
   /** The order in which the members joined: larger for members that were added later. */
   readonly addedAt: number
-  /** Whether the member is running, reachable, and has caught up since it started. */
+  /** Whether the member is running, reachable, making progress, and has caught up since it started. */
   readonly isResponsive: boolean
   /** Whether the member is responsive and keeps up with the log. */
   readonly isHealthy: boolean
   /**
-   * Whether the member has shut down, lost its disk, or been silent for longer than a restart takes. A non-voting
-   * member should then replace it as a voter.
+   * Whether the member has shut down, lost its disk, is excluded, or has been silent or stalled for longer than a
+   * restart takes. A non-voting member should then replace it as a voter.
    */
   readonly isGone: boolean
   /** Whether the member is no longer expected to return. */
@@ -31,20 +31,24 @@ export interface MemberHealth {
   readonly isAway: boolean
   /** Whether a process with this id is running without its disk. It can't join until this member is removed. */
   readonly blocksRejoin: boolean
+  /** Whether the member answers the leader but has made no progress for `aliveMs`. Only the leader knows this. */
+  readonly isStalled: boolean
+  /** Whether `cluster.exclude` was called for the member. */
+  readonly isExcluded: boolean
 }
 
 /**
  * How long a member must be silent to count as gone, and as not expected to return, in multiples of `aliveMs`. The
  * defaults are 30 seconds and 10 minutes.
  */
-const GONE = 3
+export const GONE = 3
 const LONG_GONE = 60
 /**
  * Maximum age of a recent heartbeat, as a fraction of `aliveMs`. Three are sent per `aliveMs`, so one may be missed.
  */
 const RECENT = 0.75
 /** A member counts as keeping up if it has lagged the commit index for less than this fraction of `aliveMs`. */
-const BEHIND = 0.1
+export const BEHIND = 0.1
 
 interface HealthContext {
   readonly status: RaftStatus
@@ -52,6 +56,9 @@ interface HealthContext {
   readonly aliveMs: number
   /** How long this node has been leader, in ms; 0 if it isn't the leader. */
   readonly ledMs: number
+  /** Returns how long the member has been reachable without making progress, in ms. */
+  readonly stalledMs: (id: string) => number
+  readonly isExcluded: (id: string) => boolean
 }
 
 export function assessMembers(members: readonly Member[], context: HealthContext): readonly MemberHealth[] {
@@ -75,11 +82,13 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   // Ignore a lost-disk report while the member is still reachable: the report then comes from a second process that
   // uses the same id.
   const hasLostDisk = peer?.lostStore === true && !isHeard
-  const isResponsive = isAlive && isHeard
+  const stalledMs = peer === undefined ? 0 : context.stalledMs(id)
+  const [isStalled, isExcluded] = [isHeard && stalledMs >= aliveMs, context.isExcluded(id)]
+  const isResponsive = isAlive && isHeard && !isStalled
   return {
-    ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive },
+    ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive, isStalled, isExcluded },
     isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
-    isGone: hasClosed || hasLostDisk || silentMs >= GONE * aliveMs,
+    isGone: hasClosed || hasLostDisk || isExcluded || Math.max(silentMs, stalledMs) >= GONE * aliveMs,
     // A process that closed cleanly and stays offline was removed on purpose. A silent one may just be partitioned.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,

@@ -3,12 +3,19 @@
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { CurrentHealth } from '../deprecated.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { excludedIds } from '../state/excluded.js'
 import { Autopilot } from './autopilot.js'
+import { exclude, readmit } from './exclusion.js'
+import { Readiness } from './readiness.js'
 import { healthOf, quoteIds } from './health.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+
+/** Default timeout of `exclude`, as a multiple of `aliveMs`: enough for the leader to give up on a silent member. */
+const EXCLUSION_TIMEOUT = 3
 
 /**
  * Manages the cluster's membership for this process. Create it before the node starts, so that it sees every log entry.
@@ -16,12 +23,13 @@ import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 export class Members {
   readonly #monitor: MemberMonitor
   readonly #registration: SelfRegistration
-  #hasBeenSafe = false
+  readonly #readiness: Readiness
 
   /** @param initialMemberCount - the number of initial members in the `members` option */
   constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, initialMemberCount = 0) {
     this.#monitor = new MemberMonitor(engine, tags, initialMemberCount)
     this.#registration = new SelfRegistration(this.#monitor)
+    this.#readiness = new Readiness(this.#monitor)
   }
 
   /**
@@ -34,36 +42,38 @@ export class Members {
   }
 
   health(): CurrentHealth {
-    const { tags, engine, presence } = this.#monitor
+    const { engine, presence } = this.#monitor
+    const { isStalled, isExcluded } = engine.liveness
     const membersView = this.#monitor.view()
-    const { status, wanted } = membersView
-    const isInside = presence.isAlive(status.id)
-    const health = healthOf(membersView, isInside)
-    // Once the cluster has been fault-tolerant, this readiness condition stays true. If it were reset by each failure,
-    // one dead process would make all other processes fail their readiness probes.
-    const isSafe = health.faultTolerance > 0 || health.voters < 3 || tags.votes !== 'may'
-    this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
-    // Readiness also requires this process's lease, which heartbeats renew and which, unlike the node's status, stays
-    // valid during a leader change.
-    return { ...health, wanted, ready: this.#hasBeenSafe && engine.liveness.lease.isValid }
+    const health = healthOf(membersView, { presence, isStalled, isExcluded })
+    const excluded = excludedIds(engine.state)
+    const ready = this.#readiness.isReady(membersView, health)
+    return { ...health, ...(excluded.length > 0 && { excluded }), wanted: membersView.wanted, ready }
   }
 
   /** @throws RaftError if the cluster could not continue without this process */
   checkLeave(): void {
-    const { status, seen } = this.#monitor.view()
-    const others = seen.filter(({ id }) => id !== status.id)
-    const voters = others.filter(({ votes }) => votes)
-    const hasSpare = others.some(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
-    if (status.suffrage !== 'voter' || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0)
-      return
-    const down = voters.filter(({ isResponsive }) => !isResponsive).map(({ id }) => id)
-    const why =
-      voters.length === 0
-        ? 'it is the last voter'
-        : `the others would have no majority while ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down`
-    const start = down.length === 0 ? 'another process with a directory' : quoteIds(down, ' or ')
-    const text = `'${status.id}' can't leave: ${why}. Start ${start} first, or close without leave`
-    throw new RaftError('RAFT_INVALID_CONFIGURATION', text)
+    const { id } = this.#monitor.engine.node
+    const problem = this.#problemWithout(id)
+    if (problem !== null)
+      throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
+  }
+
+  /** See `Cluster.exclude`. */
+  async exclude(id: string, options: CallOptions): Promise<void> {
+    const { engine } = this.#monitor
+    const left = engine.deadline({ ...options, timeoutMs: options.timeoutMs ?? EXCLUSION_TIMEOUT * engine.aliveMs })
+    // Catch up first: a process that has just started doesn't know yet which members are alive.
+    await engine.liveness.registered(left())
+    await engine.tick(left())
+    const problem = this.#problemWithout(id)
+    if (problem !== null) throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't be excluded: ${problem}`)
+    await exclude(this.#monitor, id, left)
+  }
+
+  /** See `Cluster.readmit`. */
+  readmit(id: string, options: CallOptions): Promise<void> {
+    return readmit(this.#monitor, id, this.#monitor.engine.deadline(options))
   }
 
   /**
@@ -73,5 +83,19 @@ export class Members {
    */
   close(leaves: boolean): Promise<void> {
     return leaves ? this.#registration.leave() : this.#registration.closeGracefully()
+  }
+
+  /** Returns why the cluster could not continue without this member, and the way out; null if it could. */
+  #problemWithout(id: string): string | null {
+    const { seen } = this.#monitor.view()
+    const others = seen.filter((one) => one.id !== id && !one.isExcluded)
+    const voters = others.filter(({ votes }) => votes)
+    const isVoter = seen.some((one) => one.id === id && one.votes)
+    const hasSpare = others.some(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+    if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
+    if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'
+    const down = voters.filter(({ isResponsive }) => !isResponsive).map((voter) => voter.id)
+    const why = `the others would have no majority while ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down`
+    return `${why}. Start ${quoteIds(down, ' or ')} first`
   }
 }

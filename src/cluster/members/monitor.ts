@@ -4,9 +4,12 @@ import type { Configuration } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine/engine.js'
-import { Waiters } from '../engine/waiters.js'
+import { type WaitOptions, Waiters } from '../engine/waiters.js'
 import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
+import { isExcluded } from '../state/excluded.js'
+import { LeadershipBackoff } from './leadership-backoff.js'
 import { Presence } from './presence.js'
+import { StallTracker } from './stall-tracker.js'
 import { type MemberHealth, assessMembers, votersIn } from './member-health.js'
 
 /**
@@ -34,20 +37,24 @@ export class MemberMonitor {
   /** This process's member tags. */
   readonly tags: MemberTags
   readonly presence: Presence
-  readonly #initialMemberCount: number
+  readonly backoff: LeadershipBackoff
+  /** The number of initial members in the `members` option. */
+  readonly initialMemberCount: number
+  readonly #stalls: StallTracker
   readonly #waiters: Waiters
   #changes = 0
   #leadsSince = 0
   #committed: Configuration | null = null
 
-  /** @param initialMemberCount - the number of initial members in the `members` option */
   constructor(engine: Engine, tags: MemberTags, initialMemberCount: number) {
     const { node, state, clock } = engine
     this.engine = engine
     this.tags = tags
-    this.#initialMemberCount = initialMemberCount
+    this.initialMemberCount = initialMemberCount
     this.#waiters = new Waiters(clock)
     this.presence = new Presence(state, clock, () => this.#onChange())
+    this.backoff = new LeadershipBackoff(engine)
+    this.#stalls = new StallTracker(engine, this.presence)
     node.on('configuration', (configuration) => {
       this.#committed = configuration
       this.#onChange()
@@ -63,21 +70,24 @@ export class MemberMonitor {
    * peers' progress yet
    */
   view(by: 'peers' | 'log' = 'peers'): MembersView {
-    const { node, clock, aliveMs } = this.engine
+    const { node, clock, state, aliveMs } = this.engine
     const status = node.status()
+    this.#stalls.observe(status)
     const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
     const context = {
       status: by === 'log' ? { ...status, peers: [] } : status,
       presence: this.presence,
       aliveMs,
       ledMs,
+      stalledMs: (id: string) => this.#stalls.stalledMs(id),
+      isExcluded: (id: string) => isExcluded(state, id),
     }
     const { members, votersOutgoing } = status.configuration
     const [seen, outgoing] = [assessMembers(members, context), assessMembers(votersOutgoing, context)]
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Without an explicit `voters` option, the target is at least the current number of voters, so that no voter is
     // demoted.
-    const usual = Math.max(DEFAULT_VOTERS, this.#initialMemberCount, seen.filter(({ votes }) => votes).length)
+    const usual = Math.max(DEFAULT_VOTERS, this.initialMemberCount, seen.filter(({ votes }) => votes).length)
     return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
   }
 
@@ -95,10 +105,34 @@ export class MemberMonitor {
    * Resolves when a process registers or closes, when the members or the leader change, after the poll interval, or
    * when the signal aborts.
    */
-  async nextChange(signal: AbortSignal): Promise<void> {
+  async nextChange(signal?: AbortSignal): Promise<void> {
     const before = this.#changes
     const wait = { what: 'a change of the members', timeoutMs: this.engine.aliveMs / POLLS_PER_ALIVE, signal }
     await this.#waiters.until(() => this.#changes !== before || undefined, wait).catch(() => {})
+  }
+
+  /**
+   * Resolves once the condition holds. It is checked at each membership event.
+   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED
+   */
+  async until(holds: () => boolean, options: WaitOptions): Promise<void> {
+    await this.#waiters.until(() => holds() || undefined, options)
+  }
+
+  /**
+   * Requests a membership change and retries while the leader is busy: many processes may leave concurrently, but the
+   * cluster makes one change at a time.
+   */
+  async changeWhile(isDue: () => boolean, ask: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+    while (isDue()) {
+      try {
+        await ask()
+        return
+      } catch (error) {
+        if (!isBusy(error)) throw error
+        await this.nextChange(signal)
+      }
+    }
   }
 
   #onChange(): void {

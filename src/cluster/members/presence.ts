@@ -33,6 +33,7 @@ export class Presence {
     state.events.on('restored', () => {
       this.#last.clear()
       this.#since = clock.now()
+      for (const { id } of state.processes.all()) this.#last.set(id, { at: this.#since, hasClosed: false })
     })
   }
 
@@ -46,6 +47,11 @@ export class Presence {
 
   hasClosed(id: string): boolean {
     return this.#last.get(id)?.hasClosed ?? false
+  }
+
+  /** Returns whether this node saw the process registered, and it has since been declared dead. */
+  wasDeclaredDead(id: string): boolean {
+    return this.#last.get(id)?.hasClosed === false && !this.isAlive(id)
   }
 
   /** Returns a lower bound on the time since the process's last heartbeat, in ms. */

@@ -2,9 +2,10 @@
 // hands over its vote before it exits.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { exclusionText } from '../state/excluded.js'
 import { quorumLossWarning } from './health.js'
 import { hasTags, tagsOf, withTags } from '../../node/rules/member-tags.js'
-import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
+import { type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
 
 /**
@@ -18,6 +19,8 @@ const LEAVE_MS = 5_000
  * How long a closing process waits for the other voters to confirm that they are running, as a fraction of `aliveMs`.
  */
 const VOTER_PROBE_RATIO = 0.05
+/** How long a process whose exit costs the quorum waits to see whether the others are closing too, in ms. */
+const OTHERS_CLOSING_MS = 500
 
 export class SelfRegistration {
   readonly #monitor: MemberMonitor
@@ -26,6 +29,10 @@ export class SelfRegistration {
    * start.
    */
   #wasRemoved = false
+  /** Whether this process has caught up and found that it is excluded. Until then it may have been readmitted. */
+  #knowsExclusion = false
+  /** Whether this excluded process has requested its own removal, which may take effect after it is readmitted. */
+  #removesItself = false
   /** Whether this process was a non-voter when it began to close. */
   #wasSpare = false
   #lastHeardLeaderAt: number
@@ -62,11 +69,11 @@ export class SelfRegistration {
       if (tags.votes === 'diskless') await this.#remove(signal)
       else await this.#awaitVoteTransfer(signal)
       if (this.#wasSpare) await this.#demoteIfSecondVoter(signal)
+      await this.#shrink(signal)
     }).catch((error: unknown) =>
       logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without handing over the vote'),
     )
-    const warning = quorumLossWarning(node.id, await this.#countVoters())
-    if (warning !== null) logger.warn({ node: node.id }, warning)
+    await this.#warnOfQuorumLoss()
   }
 
   /**
@@ -85,25 +92,40 @@ export class SelfRegistration {
   }
 
   async #step({ status, seen, wanted }: MembersView, call: CallOptions): Promise<void> {
-    const { tags, engine } = this.#monitor
+    const { tags, engine, presence } = this.#monitor
     const { node, clock, liveness, aliveMs } = engine
     if (status.configuration.members.length === 0) return
     const own = status.configuration.members.find(({ id }) => id === node.id)
+    this.#recordExclusion(status)
     // The leader automatically removes only members whose lease has expired. If this process was removed while its
     // lease was valid, the removal was deliberate.
-    this.#wasRemoved = own === undefined && (this.#wasRemoved || liveness.lease.isValid)
+    const isDeliberate = !this.#removesItself && (this.#wasRemoved || liveness.lease.isValid)
+    this.#wasRemoved = own === undefined && (liveness.isExcluded ? this.#knowsExclusion : isDeliberate)
+    if (own !== undefined && liveness.lease.isValid) this.#removesItself = false
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
     const mayBeRemoved = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
     if (mayBeRemoved && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
-    if (!hasTags(own, tags)) await node.updateMember(node.id, { metadata: withTags(tags, own.metadata) }, call)
+    if (liveness.isExcluded) {
+      // Wait until the leader has moved the vote, and until everything that this process held is released.
+      if (own.suffrage !== 'learner' || presence.isAlive(node.id)) return
+      this.#removesItself = true
+      await node.removeMember(node.id, call)
+    } else if (!hasTags(own, tags)) await node.updateMember(node.id, { metadata: withTags(tags, own.metadata) }, call)
     else if (own.suffrage === 'voter' && tags.votes !== 'may') await node.demote(node.id, call)
     else if (own.suffrage === 'learner' && tags.votes === 'may' && !leaderHasAutopilot(status)) {
       // A leader on an older release doesn't promote learners automatically, so this process requests its own
       // promotion.
       if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
     }
+  }
+
+  #recordExclusion({ id, ready }: MembersView['status']): void {
+    const { liveness, logger } = this.#monitor.engine
+    const knows = liveness.isExcluded && (ready || this.#knowsExclusion)
+    if (knows && !this.#knowsExclusion) logger.warn({ node: id }, exclusionText(id))
+    this.#knowsExclusion = knows
   }
 
   /**
@@ -141,13 +163,48 @@ export class SelfRegistration {
       const voters = this.#monitor.view().seen.filter(({ votes }) => votes)
       return voters.length === 2 && voters.some(({ id }) => id === node.id)
     }
-    await this.#change(isOneOfTwo, () => node.demote(node.id, { signal }), signal)
+    await this.#monitor.changeWhile(isOneOfTwo, () => node.demote(node.id, { signal }), signal)
+  }
+
+  /** Leaves the votes to the voters that keep running, if the cluster is being scaled down. See `votersToRetire`. */
+  async #shrink(signal: AbortSignal): Promise<void> {
+    const { engine, presence, initialMemberCount } = this.#monitor
+    const { node, rules, logger, aliveMs } = engine
+    const context = { id: node.id, presence, aliveMs, initialMemberCount }
+    const next = (): string | undefined => rules.votersToRetire(this.#monitor.view().seen, context)[0]
+    for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
+      const retired = id
+      const demote = async (): Promise<void> => {
+        await node.demote(retired, { signal })
+        logger.info({ node: node.id, member: retired }, 'Demoted a voter, so that the others keep a majority')
+      }
+      await this.#monitor.changeWhile(() => next() === retired, demote, signal)
+      // A follower may get the answer before the entry.
+      const isDemoted = (): boolean => next() !== retired
+      await this.#monitor.until(isDemoted, { what: 'a voter to be demoted', signal })
+    }
+  }
+
+  /** Warns if this process's exit stops all writes, unless the other processes are closing too. */
+  async #warnOfQuorumLoss(): Promise<void> {
+    const { engine, presence } = this.#monitor
+    const { node, logger } = engine
+    const seen = await this.#countVoters()
+    const warningNow = (): string | null =>
+      quorumLossWarning(
+        node.id,
+        seen.map((one) => (presence.hasClosed(one.id) ? { ...one, isResponsive: false } : one)),
+      )
+    const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS }
+    await this.#monitor.until(() => warningNow() === null, wait).catch(() => {})
+    const warning = warningNow()
+    if (warning !== null) logger.warn({ node: node.id }, warning)
   }
 
   async #remove(signal: AbortSignal): Promise<void> {
     const { node } = this.#monitor.engine
     const isMember = (): boolean => node.status().suffrage !== 'none'
-    await this.#change(isMember, () => node.removeMember(node.id, { signal }), signal)
+    await this.#monitor.changeWhile(isMember, () => node.removeMember(node.id, { signal }), signal)
   }
 
   /**
@@ -169,22 +226,6 @@ export class SelfRegistration {
     const byAge = others.toSorted((one, other) => presence.silentMs(one.id) - presence.silentMs(other.id))
     const down = byAge.slice(count - 1)
     return seen.map((one) => (down.includes(one) ? { ...one, isResponsive: false } : one))
-  }
-
-  /**
-   * Requests a membership change and retries while the leader is busy: many processes may leave concurrently, but the
-   * cluster makes one change at a time.
-   */
-  async #change(isDue: () => boolean, ask: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
-    while (isDue()) {
-      try {
-        await ask()
-        return
-      } catch (error) {
-        if (!isBusy(error)) throw error
-        await this.#monitor.nextChange(signal)
-      }
-    }
   }
 
   async #within(ms: number, work: (signal: AbortSignal) => Promise<void>): Promise<void> {

@@ -3,14 +3,15 @@
 // change, so the choice can't oscillate.
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
+import { countFailureDomains, majorityZoneOf, survivesZone, zoneOf, zonesOf } from './zones.js'
 
 type MemberList = readonly MemberHealth[]
 
 /** Maximum number of spares considered. More would add work without producing a better set. */
 const MAX_SPARES = 9
 /**
- * The cluster never automatically shrinks below this many voters. If it shrank to one voter and that machine were lost,
- * the other two replicas would be intact but unable to elect a leader.
+ * The leader never shrinks the cluster below this many voters. If it shrank to one voter and that machine were lost,
+ * the other two replicas would be intact but unable to elect a leader. Only a closing voter does: see `shrinking.ts`.
  */
 const MIN_VOTERS = 3
 
@@ -24,7 +25,8 @@ export function wantedVoters(seen: readonly MemberHealth[], wanted: number): rea
   for (const [out, into] of exchangesOf(voters, sparesAmong(seen))) {
     const set = [...voters.filter((voter) => !out.includes(voter)), ...into]
     const score = [...scoreOf(set, wanted), -out.length - into.length]
-    if (isBetter(score, best.score) && isAllowed({ voters, set, out, wanted })) best = { set, score }
+    const exchange = { voters, set, out, wanted }
+    if (isBetter(score, best.score) && isAllowed(exchange) && keepsZones(exchange, seen)) best = { set, score }
   }
   return best.set === voters ? null : best.set.map(({ id }) => id)
 }
@@ -68,8 +70,12 @@ function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[
     ...staying.map((one) => staying.filter((other) => sharesFailureDomain(one, other)).length),
   )
   const hasZones = staying.some((voter) => zoneOf(voter) !== undefined)
+  const tolerance = Math.min(failureTolerance(set, stays), maxFailures(wanted))
   return [
-    Math.min(failureTolerance(set, stays), maxFailures(wanted)),
+    Math.min(tolerance, 1),
+    // The machines of a zone fail together, so surviving any zone is worth more than surviving a second machine.
+    Number(tolerance >= 1 && zonesOf(set).every((zone) => survivesZone(set, zone, stays))),
+    tolerance,
     // Prefer at least two voters, so that acknowledged writes are on two disks.
     Math.min(staying.length, wanted, 2),
     Number(set.length < MIN_VOTERS || set.length % 2 === 1),
@@ -102,16 +108,26 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   return toleratesMore && set.length >= MIN_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost
 }
 
+/** Returns whether the new voters survive the loss of every zone that the current ones survive. */
+function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHealth[]): boolean {
+  // Fewer than three voters tolerate no failure, so there is nothing to keep.
+  if (Math.min(voters.length, wanted) < MIN_VOTERS) return true
+  const keeps = (counts: (voter: MemberHealth) => boolean): boolean =>
+    zonesOf(set).every((zone) => survivesZone(set, zone, counts) || !survivesZone(voters, zone, counts))
+  if (!keeps(stays) || !keeps(({ isResponsive }) => isResponsive)) return false
+  // While the only member of a third zone restarts, more voters in one zone seem to cost nothing. But they couldn't be
+  // demoted when it returns, because that would lower the tolerance for machines.
+  const grows = set.length >= voters.length + 2
+  const eligible = seen.filter(({ tags, isExcluded }) => !isExcluded && (tags === null || tags.votes === 'may'))
+  return !grows || majorityZoneOf(set) === undefined || countFailureDomains(eligible) < MIN_VOTERS
+}
+
 function stays({ isGone, tags }: MemberHealth): boolean {
   return !isGone && (tags === null || tags.votes === 'may')
 }
 
 function maxFailures(voters: number): number {
   return Math.floor((voters - 1) / 2)
-}
-
-function zoneOf({ tags }: MemberHealth): string | undefined {
-  return tags?.zone
 }
 
 /** Returns whether two members share a failure domain. A process without a zone is its own failure domain. */

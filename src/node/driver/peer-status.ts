@@ -46,6 +46,8 @@ export interface PeerStatus {
    * back far enough.
    */
   readonly lagBytes?: number | undefined
+  /** In the `snapshot` state, the number of snapshot bytes that the peer last reported having; otherwise absent. */
+  readonly snapshotOffset?: number | undefined
   /**
    * Entries that the peer acknowledged and then lost to a disk rollback. Describes the latest such loss under this
    * leader; null if none.
@@ -93,6 +95,7 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
       withLaterStore.includes(id) || hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
     roundTripMs: roundTripMs(id),
     lagBytes: lagBytesOf(progress.matchIndex, state, facts),
+    ...(progress.state === 'snapshot' && { snapshotOffset: progress.transferOffset }),
     lostEntries: progress.lostEntries === null ? null : { ...progress.lostEntries },
   }))
 }

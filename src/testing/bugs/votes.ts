@@ -158,6 +158,58 @@ export const VOTE_BUGS: BugTable = {
       },
     },
   },
+  'stalled-keeps-beating': {
+    ...ofVotes,
+    hazard: 'H87',
+    description: 'a process that applies nothing keeps sending heartbeats, and so keeps its locks, roles and jobs',
+    layer: { rules: { isStalled: () => false } },
+  },
+  'stalled-voter-keeps-vote': {
+    ...ofVotes,
+    hazard: 'H87',
+    description: 'a voter that answers but stores or applies nothing keeps its vote although there is a spare',
+    layer: withFalseHealth(({ isStalled }) => (isStalled ? { isGone: false } : {})),
+  },
+  'votes-ignore-zones': {
+    ...ofVotes,
+    description: 'spares get votes although that gives one zone a majority',
+    layer: withFalseHealth(({ tags }) => (tags === null ? {} : { tags: { ...tags, zone: undefined } })),
+  },
+  'closing-voter-never-shrinks': {
+    ...ofVotes,
+    description: 'the last but one voter keeps its vote when it shuts down, so the remaining process has no majority',
+    layer: { rules: { votersToRetire: () => [] } },
+  },
+  'closing-voter-always-shrinks': {
+    ...ofVotes,
+    description: 'stopping a whole cluster in order leaves all votes with the process that is stopped last',
+    layer: {
+      rules: {
+        votersToRetire: (seen, context) => {
+          const presence = { hasClosed: () => true, silentMs: () => Number.POSITIVE_INFINITY }
+          return clusterRules.votersToRetire(seen, { ...context, presence })
+        },
+      },
+    },
+  },
+  'ready-before-vote': {
+    ...ofVotes,
+    description: 'a process that joins fewer than three voters is ready before it has its vote',
+    layer: {
+      breakProcess: ({ liveness }, members) => {
+        const health = members.health.bind(members)
+        members.health = () => {
+          const real = health()
+          return { ...real, ready: real.ready || (real.voters < 3 && liveness.lease.isValid) }
+        }
+      },
+    },
+  },
+  'excluded-registers-again': {
+    ...ofVotes,
+    description: 'an excluded process ignores its exclusion, and registers again after a restart',
+    layer: { breakEngine: ({ liveness }) => void Object.defineProperty(liveness, 'isExcluded', { value: false }) },
+  },
   'damaged-disks-found-anew': {
     ...ofVotes,
     hazard: 'H88, H112',

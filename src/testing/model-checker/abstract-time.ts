@@ -70,6 +70,7 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
     progress.waitingSince = now
     progress.transferAt = now
     progress.transferPauseMs = 0
+    progress.transferOffset = 0
     progress.busyAt = Number.NEGATIVE_INFINITY
     progress.stuckSince = null
     progress.lostAt = null

@@ -3,7 +3,7 @@
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
-import { isReady, mayVote, type Pod } from './pod.js'
+import { isHung, isReady, mayVote, type Pod } from './pod.js'
 
 export class FaultBudget {
   readonly #fleet: Fleet
@@ -89,6 +89,7 @@ export class FaultBudget {
   /** Returns whether the process failed silently, so recently that the leader may still promote it. */
   #failedRecently(pod: Pod): boolean {
     const { cluster, settings } = this.#fleet
-    return mayVote(pod) && pod.byeIndex === null && cluster.nowMs - pod.changedAtMs < settings.aliveMs
+    const isRecent = isHung(pod) || cluster.nowMs - pod.changedAtMs < settings.aliveMs
+    return mayVote(pod) && pod.byeIndex === null && isRecent
   }
 }

@@ -5,6 +5,7 @@ import type { FaultBudget } from './fault-budget.js'
 import { Clone } from './clone.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
+import { survivesZone, zonesOf } from './zones.js'
 
 /**
  * How long a fault waits for the fault budget to allow it, and how long a repair may take, as multiples of `aliveMs`.
@@ -41,11 +42,27 @@ export class DeploymentFaults {
     if (this.#random.chance(0.6)) this.#later(() => this.#fleet.start(pod))
   }
 
-  async isolate(hindrance: 'cut' | 'pause', chosen?: Pod): Promise<void> {
+  async isolate(hindrance: NonNullable<Pod['hindrance']>, chosen?: Pod): Promise<void> {
     const pod = chosen ?? (await this.#victim())
     if (pod === null || (pod === chosen && !this.#budget.mayFail(pod))) return
     this.#fleet.isolate(pod, hindrance)
     this.#later(async () => this.#fleet.isolate(pod, null), pod === chosen ? 2 : 0.5)
+  }
+
+  /** Kills or cuts off every process in a zone whose loss the voters survive. */
+  async loseZone(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await fleet.poll(TURN, () => this.areOver && this.#budget.isCalm))) return
+    const voters = fleet.running.filter((pod) => fleet.votes(pod))
+    const zones = zonesOf(fleet.running).filter((zone) => survivesZone(voters, zone))
+    if (zones.length === 0 || voters.length < 3 || fleet.settings.voters === 1) return
+    const [zone, isCut] = [random.pick(zones), random.chance(0.3)]
+    for (const pod of fleet.running.filter(({ tags }) => tags.zone === zone)) {
+      if (isCut) fleet.isolate(pod, 'cut')
+      else fleet.kill(pod)
+      this.#later(async () => (isCut ? fleet.isolate(pod, null) : fleet.start(pod)))
+    }
+    fleet.cluster.coverage.count('deployments.zoneOutage')
   }
 
   async loseDisk(): Promise<void> {

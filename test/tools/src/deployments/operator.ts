@@ -35,13 +35,13 @@ export class Operator {
     const fleet = this.#fleet
     const isBlind = this.#budget.isCalm && this.#budget.faultTolerance() >= 1
     for (const old of this.#random.shuffle(fleet.running)) {
-      if (order === 'oneMore' && !(await this.#addLike([old]))) return
+      if (order === 'oneMore' && !(await this.addLike([old]))) return
       if (!(await this.#close([old], isBlind))) return
-      if (order === 'oneLess' && !(await this.#addLike([old]))) return
+      if (order === 'oneLess' && !(await this.addLike([old]))) return
       if (order !== 'restartEach') continue
       await fleet.run(this.#random.pick([0, 0.1, 0.5]))
       await fleet.start(old)
-      if (!(await this.#ready([old]))) return
+      if (!(await this.ready([old]))) return
     }
     fleet.cluster.coverage.count('deployments.done')
   }
@@ -50,7 +50,7 @@ export class Operator {
   async replace(order: 'newFirst' | 'allAtOnce'): Promise<void> {
     const { running, cluster } = this.#fleet
     const old = this.#random.shuffle(running).slice(0, MAX_PROCESSES - running.length)
-    if (old.length === 0 || !(await this.#addLike(old))) return
+    if (old.length === 0 || !(await this.addLike(old))) return
     for (const some of order === 'allAtOnce' ? [old] : old.map((pod) => [pod])) if (!(await this.#close(some))) return
     cluster.coverage.count('deployments.done')
   }
@@ -73,7 +73,7 @@ export class Operator {
     const fleet = this.#fleet
     const old = this.#random.pick(fleet.running)
     const added = await this.#add(2)
-    if (!(await this.#ready(added))) return
+    if (!(await this.ready(added))) return
     const youngest = fleet.configuration.members.toSorted((one, other) => (other.addedAt ?? 0) - (one.addedAt ?? 0))[0]
     for (const pod of added) if (pod.id === youngest?.id) await hang(pod)
     await fleet.run(1)
@@ -82,7 +82,7 @@ export class Operator {
 
   async scaleUp(count: number = this.#random.integer(1, 3)): Promise<void> {
     const added = await this.#add(count)
-    if (this.#random.chance(0.7)) await this.#ready(added)
+    if (this.#random.chance(0.7)) await this.ready(added)
   }
 
   /** Closes a random set of processes concurrently, limited by the fault budget. */
@@ -99,10 +99,13 @@ export class Operator {
     const pod = this.#random.pick(fleet.running)
     if (!(await fleet.poll(TURN, () => this.#budget.isCalm || this.#budget.mayClose([pod])))) return
     fleet.close(pod, true)
-    await this.#closed([pod])
+    await this.closed([pod])
   }
 
-  /** Shuts down all processes one by one and restarts all but one. The cluster must recover without that machine. */
+  /**
+   * Shuts down all processes one by one and restarts all but one. The cluster must recover without that machine,
+   * unless the pauses made the shutdown a scale-down to it. The `shrink-is-due` check verifies that.
+   */
   async outage(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await this.#isSound())) return
@@ -112,10 +115,12 @@ export class Operator {
     for (const pod of all) {
       if (isOrderly) fleet.close(pod)
       else fleet.kill(pod)
-      await this.#closed([pod])
+      await this.closed([pod])
       await fleet.run(pod === all[0] && random.chance(0.5) ? GONE + 0.5 : random.between(0, 0.2))
     }
-    for (const pod of random.shuffle(all).slice(1)) await fleet.start(pod)
+    const voters = all.filter((pod) => fleet.votes(pod))
+    const lost = random.pick(all.filter((pod) => voters.length >= 3 || !voters.includes(pod)))
+    for (const pod of random.shuffle(all)) if (pod !== lost) await fleet.start(pod)
     this.#checker.isExcused = false
     fleet.changes += 1
     fleet.cluster.coverage.count('deployments.outage')
@@ -132,15 +137,16 @@ export class Operator {
     return added
   }
 
-  async #addLike(old: readonly Pod[]): Promise<boolean> {
+  /** Starts a new process for each old one, and returns whether all became ready. */
+  async addLike(old: readonly Pod[]): Promise<boolean> {
     const fleet = this.#fleet
     if (fleet.running.length + old.length > MAX_PROCESSES) return false
     const added: Pod[] = []
     for (const { tags } of old) added.push(await fleet.add(tags.votes))
-    return this.#ready(added)
+    return this.ready(added)
   }
 
-  #ready(pods: readonly Pod[]): Promise<boolean> {
+  ready(pods: readonly Pod[]): Promise<boolean> {
     return this.#fleet.poll(READY, () => pods.every(isReady))
   }
 
@@ -152,7 +158,7 @@ export class Operator {
     const spares = this.#budget.sparesBeside(pods)
     const mayKeep = spares === 0 ? pods.length : Math.max(0, voting().length - spares)
     for (const pod of pods) fleet.close(pod)
-    if (!(await this.#closed(pods))) return false
+    if (!(await this.closed(pods))) return false
     if (voting().length <= mayKeep) return true
     const kept = voting().map(({ id }) => id)
     fleet.cluster.invariants.fail(
@@ -162,7 +168,8 @@ export class Operator {
     return false
   }
 
-  async #closed(pods: readonly Pod[]): Promise<boolean> {
+  /** Waits until these processes have exited, and returns whether the run can continue. */
+  async closed(pods: readonly Pod[]): Promise<boolean> {
     const fleet = this.#fleet
     const isClosing = ({ state }: Pod): boolean => state === 'closing'
     const isOver = (pod: Pod): boolean => !isClosing(pod) && fleet.cluster.process(pod.id)?.state !== 'stopping'

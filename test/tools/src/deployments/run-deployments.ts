@@ -7,14 +7,18 @@ import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
 import { emptyFounders } from './empty-founders.js'
+import { excludeAndReadmit } from './exclusions.js'
 import { FaultBudget } from './fault-budget.js'
 import { Fleet } from './fleet.js'
 import { DeploymentFaults } from './faults.js'
+import { watchHang } from './hang-faults.js'
 import { Operator } from './operator.js'
 import { greetFromEarlierCluster, meetSecondCluster } from './other-clusters.js'
 import { isReady } from './pod.js'
+import { ReadinessChecker } from './readiness-checker.js'
 import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
+import { SmallClusters } from './small-clusters.js'
 import { loseAllInitialMembers } from './total-loss.js'
 import { VotesChecker } from './votes-checker.js'
 import { Writer } from './writer.js'
@@ -57,7 +61,11 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
   await bootstrapFleet(fleet, random.fork('bystander'))
   const checker = new VotesChecker(fleet)
-  fleet.onEvent = () => checker.look()
+  const readiness = new ReadinessChecker(fleet)
+  fleet.onEvent = () => {
+    checker.look()
+    readiness.check()
+  }
   const writer = new Writer(fleet, random.fork('writer'))
   writer.begin()
   await operate(fleet, checker, random.fork('operations'))
@@ -94,6 +102,11 @@ async function operate(fleet: Fleet, checker: VotesChecker, random: SimulationRa
   const allowance = new FaultBudget(fleet, random.fork('allowance'))
   const operator = new Operator(fleet, { allowance, checker, random })
   const deploymentFaults = new DeploymentFaults(fleet, allowance, random)
+  const small = new SmallClusters(fleet, operator, random)
+  const whenCalm = async (act: () => Promise<void>): Promise<void> => {
+    if (await fleet.poll(1, () => deploymentFaults.areOver && allowance.isCalm && fleet.running.every(isReady)))
+      await act()
+  }
   const acts: Readonly<Record<Operation, () => Promise<void>>> = {
     oneMore: () => operator.roll('oneMore'),
     oneLess: () => operator.roll('oneLess'),
@@ -113,6 +126,15 @@ async function operate(fleet: Fleet, checker: VotesChecker, random: SimulationRa
     oldDisk: () => deploymentFaults.rollBackDisk(),
     damagedDisk: () => deploymentFaults.damageDisk(),
     copiedDisk: () => deploymentFaults.startClone(),
+    hungDisk: () => deploymentFaults.isolate('hungDisk'),
+    hungApply: () => deploymentFaults.isolate('hungApply'),
+    watchedHang: () => whenCalm(() => watchHang(fleet, allowance, random)),
+    zoneOutage: () => deploymentFaults.loseZone(),
+    exclude: () => whenCalm(() => excludeAndReadmit(fleet, allowance, random)),
+    grow: () => whenCalm(() => small.grow()),
+    replaceSmall: () => whenCalm(() => small.replace()),
+    restartSmall: () => whenCalm(() => small.restart()),
+    shrink: () => whenCalm(() => small.shrink()),
   }
   await operator.scaleUp(fleet.settings.joiners)
   deploymentFaults.copyDisks()

@@ -17,9 +17,18 @@ export const MAX_PROCESSES = 9
 export const GONE = 3
 export const LONG_GONE = 60
 
+/**
+ * The documented time for which other voters must have been away before a closing voter shrinks the cluster: in ms, and
+ * as a multiple of `aliveMs` for a process that lists three or more `members`.
+ */
+export const SHRINK_PAUSE_MS = 1_000
+export const LONG_SHRINK_PAUSE = 4
+
 /** Coverage buckets that a batch of runs must hit. */
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
   ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
+  ...['excluded', 'hungApply', 'hungDisk', 'stalledReplaced', 'zoneOutage'],
+  ...['small.grown', 'small.replaced', 'small.restarted', 'small.shrunk'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
   ...['bystander', 'secondCluster'],
   ...['failingDns', 'rejoined', 'slowCluster', 'withoutJoin'].map((name) => `emptyFounders.${name}`),
@@ -52,6 +61,15 @@ export type Operation =
   | 'oldDisk'
   | 'damagedDisk'
   | 'copiedDisk'
+  | 'hungDisk'
+  | 'hungApply'
+  | 'watchedHang'
+  | 'zoneOutage'
+  | 'exclude'
+  | 'grow'
+  | 'replaceSmall'
+  | 'restartSmall'
+  | 'shrink'
 
 export interface DeploymentSettings {
   /** The cluster's shape. Its voters are the initial members. */
@@ -74,14 +92,18 @@ export interface DeploymentSettings {
 
 const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAtOnce', 'allAtOnce', 'restartEach']
 const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
-const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage']
+const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage', 'exclude']
 const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
-const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
+const HANGS: readonly Operation[] = ['hungDisk', 'hungApply', 'watchedHang']
+const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', 'zoneOutage', ...DISKS, ...HANGS]
+const SMALL: readonly Operation[] = ['grow', 'replaceSmall', 'replaceSmall', 'restartSmall', 'shrink', 'shrink']
 const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...FAULTS]
 
 /** Fractions of runs that wait for the `GONE` and `LONG_GONE` thresholds. */
 const PATIENT_RATIO = 0.25
 const VERY_PATIENT_RATIO = 0.01
+/** Fraction of the runs with one or two initial members that stay at three processes or fewer. */
+const SMALL_RATIO = 0.5
 
 export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const electionTimeoutMs = random.pick([500, 1_000])
@@ -90,7 +112,12 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const timings = { electionTimeoutMs, heartbeatIntervalMs: Math.floor(electionTimeoutMs / 3) }
   const founders = random.pick([1, 1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, random.pick([4, 5, 5, 7])])
   const patience = random.chance(VERY_PATIENT_RATIO) ? LONG_GONE : random.chance(PATIENT_RATIO) ? GONE : 0
-  const mix = random.pick([ALL, ALL, [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING], [...FAULTS, ...SCALING]])
+  const usual = random.pick([ALL, ALL, [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING], [...FAULTS, ...SCALING]])
+  const isSmall = founders <= 3 && random.chance(founders < 3 ? SMALL_RATIO : SMALL_RATIO / 10)
+  const mix = isSmall ? SMALL : usual
+  const joiners = random.pick(
+    isSmall ? [0, Math.max(0, 2 - founders), 3 - founders] : founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2],
+  )
   return {
     shape: { voters: founders, options: { ...timings, ...(random.chance(0.3) ? { snapshot } : {}) } },
     links: { ...HEALTHY_LINKS, latencyMs: [latencyMs / 10, latencyMs], duplicateRatio: random.pick([0, 0, 0.05]) },
@@ -100,7 +127,7 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
     kinds: random.pick([['may'], ['may'], ['may', 'may', 'diskless'], ['may', 'may', 'never', 'diskless']] as const),
     zones: random.pick([[undefined], [undefined], ['north', 'south'], ['north', 'south', 'west']]),
     leadership: random.chance(0.1) ? [undefined, 'prefer', 'avoid'] : [undefined],
-    joiners: Math.min(random.pick(founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2]), MAX_PROCESSES - founders),
+    joiners: Math.min(joiners, MAX_PROCESSES - founders),
     operations: Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)),
     patience,
   }

@@ -1,8 +1,10 @@
 // The state to which a cluster must converge on its own once the faults stop. It is derived from the documentation, not
 // from the leader's own rule.
+import { tagsOf } from '../../../../dist/node/rules/member-tags.js'
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
 import { GONE, LONG_GONE } from './settings.js'
+import { majorityZoneOf, survivesZone, zonesOf } from './zones.js'
 
 const DEFAULT_VOTERS = 5
 
@@ -16,7 +18,7 @@ export function unsettled(fleet: Fleet): string | null {
   const stale = members.find((pod) => pod.state === 'down' && !fleet.votes(pod) && isGivenUp(fleet, pod))
   if (stale !== undefined) return `${stale.id} is gone, and still listed`
   const voters = members.filter((pod) => fleet.votes(pod))
-  const problem = problemOf(fleet, voters)
+  const problem = problemOf(fleet, voters) ?? zoneProblemOf(fleet, voters)
   const ids = (pods: readonly Pod[]): string => pods.map(({ id }) => id).join()
   return problem === null ? null : `${ids(voters)} vote and ${ids(running.filter(mayVote))} could: ${problem}`
 }
@@ -33,9 +35,31 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
   if (alive < Math.min(able.length, wanted, 2)) return 'what is acknowledged is on one disk'
   const faultTolerance = alive - Math.floor(voters.length / 2) - 1
   const possible = Math.floor((Math.min(able.length, wanted) - 1) / 2)
+  if (hasSpare && voters.length >= 3 && !mayGrow(fleet, voters)) return null
   return faultTolerance < possible && gone.every((pod) => isGivenUp(fleet, pod))
     ? `they tolerate ${faultTolerance} of ${possible}`
     : null
+}
+
+/** Returns whether some two spares can get votes without making the cluster depend on a zone. */
+function mayGrow(fleet: Fleet, voters: readonly Pod[]): boolean {
+  const spares = fleet.running.filter((pod) => mayVote(pod) && !voters.includes(pod))
+  const listed = fleet.configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? []).filter(mayVote)
+  const zones = zonesOf(listed)
+  const isSafe = (grown: readonly Pod[]): boolean =>
+    zones.every((zone) => survivesZone(grown, zone) || (zones.length < 3 && !survivesZone(voters, zone)))
+  return spares.some((one, at) => spares.slice(at + 1).some((other) => isSafe([...voters, one, other])))
+}
+
+function zoneProblemOf({ configuration, running, pods }: Fleet, voters: readonly Pod[]): string | null {
+  const untagged = configuration.members.find((member) => {
+    const pod = pods.get(member.id)
+    return pod?.state === 'running' && tagsOf(member)?.zone !== pod.tags.zone
+  })
+  if (untagged !== undefined) return `the zone of ${untagged.id} isn't recorded`
+  const zone = majorityZoneOf(voters)
+  const mistaken = running.find(({ cluster }) => cluster?.health().majorityZone !== zone)
+  return mistaken === undefined ? null : `health() of ${mistaken.id} doesn't report ${zone} as the majority zone`
 }
 
 /**

@@ -4,10 +4,14 @@ import type { Configuration, NodeId } from '../../../../dist/core/types.js'
 import type { IndexedConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
 import { describe, isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
-import { mayVote, type Pod } from './pod.js'
+import { isHung, mayVote, type Pod } from './pod.js'
+import { LONG_SHRINK_PAUSE, SHRINK_PAUSE_MS } from './settings.js'
+import { survivesZone, zonesOf } from './zones.js'
 
 /** How long the leader may consider a failed process alive, or a recovered one missing, as a multiple of `aliveMs`. */
 const UNNOTICED = 1
+/** The fraction of a duration that has really passed when a fast clock has measured all of it. */
+const FAST_CLOCK = 0.9
 
 export class VotesChecker {
   /** Set while more processes are down than the cluster tolerates, which suspends the quorum check. */
@@ -73,7 +77,23 @@ export class VotesChecker {
     }
     if (moved.length === 0) return
     coverage.count('deployments.votersChanged')
-    if (!moved.some(({ leaves }) => leaves)) this.#checkChange({ old, next, index }, before)
+    if (moved.some(({ leaves }) => leaves)) return
+    this.#checkChange({ old, next, index }, before)
+    // A member whose disk is lost is removed, and added again.
+    if (next.length < Math.min(old.length, 3) && removed.length === 0) this.#checkShrink(old, next)
+  }
+
+  /** Checks that a cluster goes below three voters only for a closing voter, and only after the documented pause. */
+  #checkShrink(old: readonly Pod[], next: readonly Pod[]): void {
+    const { cluster, settings } = this.#fleet
+    if (settings.voters === 1) return
+    const [closing] = old.filter(({ state }) => state === 'closing').toSorted((a, b) => b.closedAtMs - a.closedAtMs)
+    const isListed = closing !== undefined && cluster.isListed(closing.id) && settings.shape.voters >= 3
+    const pauseMs = isListed ? LONG_SHRINK_PAUSE * settings.aliveMs : SHRINK_PAUSE_MS
+    const hasLeft = (pod: Pod): boolean => pod === closing || cluster.nowMs - pod.closedAtMs >= FAST_CLOCK * pauseMs
+    if (closing !== undefined && old.every((pod) => next.includes(pod) || hasLeft(pod))) return
+    const ids = (pods: readonly Pod[]): string => pods.map(({ id }) => id).join()
+    cluster.invariants.fail('shrink-is-due', `the voters went from ${ids(old)} to ${ids(next)}`)
   }
 
   /**
@@ -90,6 +110,10 @@ export class VotesChecker {
     const toleranceOf = (voters: readonly Pod[]): number =>
       voters.filter(counts).length - Math.floor(voters.length / 2) - 1
     const asked = ((settings.voters ?? Number.POSITIVE_INFINITY) - 1) / 2
+    const isLost = (zone: string): boolean => survivesZone(old, zone, counts) && !survivesZone(next, zone, counts)
+    const lostZone = old.length >= 3 && asked >= 1 ? zonesOf(next).find(isLost) : undefined
+    if (lostZone !== undefined)
+      cluster.invariants.fail('change-keeps-zones', `the voters at ${index} no longer survive the zone ${lostZone}`)
     if (toleranceOf(next) >= Math.min(toleranceOf(old), asked)) return
     const describeVoters = (voters: readonly Pod[]): string =>
       `${voters.map(({ id }) => id).join()} bear ${toleranceOf(voters)}`
@@ -101,6 +125,8 @@ export class VotesChecker {
 
   #maySeemAlive(pod: Pod, index: number): boolean {
     const { cluster, settings } = this.#fleet
+    // The `stalled-is-replaced` check bounds how long a stalled process stays registered.
+    if (isHung(pod) && this.#fleet.isRegistered(pod)) return true
     const hasReported = pod.byeIndex !== null && pod.byeIndex < index
     return this.#fleet.isSound(pod) || (!hasReported && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
   }

@@ -1,0 +1,67 @@
+// Measures, on the leader, how long each member has answered Raft heartbeats without making progress. A hung disk or a
+// link that loses large packets shows in the member's match index. A hung state machine shows only in that its process
+// stops sending heartbeats through the log.
+import type { PeerStatus } from '../../node/driver/peer-status.js'
+import type { RaftStatus } from '../../node/driver/status.js'
+import type { Engine } from '../engine/engine.js'
+import { BEHIND } from './member-health.js'
+import type { Presence } from './presence.js'
+
+/**
+ * The most that one sample adds to a stall, as a fraction of `aliveMs`. A longer gap between samples means that this
+ * leader was paused, which says nothing about its peers.
+ */
+const LONGEST_STEP = 0.25
+
+interface Sample {
+  readonly matchIndex: number
+  readonly snapshotOffset: number
+  /** How long the member has lacked committed entries and stored nothing, in ms. */
+  readonly notStoringMs: number
+  /** How long the member has neither caught up further nor sent a heartbeat through the log, in ms. */
+  readonly notApplyingMs: number
+}
+
+export class StallTracker {
+  readonly #engine: Engine
+  readonly #presence: Presence
+  #samples = new Map<string, Sample>()
+  #sampledAt = 0
+
+  constructor(engine: Engine, presence: Presence) {
+    this.#engine = engine
+    this.#presence = presence
+  }
+
+  /** Returns how long the member has been reachable without making progress, in ms; 0 on a follower. */
+  stalledMs(id: string): number {
+    const sample = this.#samples.get(id)
+    return sample === undefined ? 0 : Math.max(sample.notStoringMs, sample.notApplyingMs)
+  }
+
+  /** Takes a sample of each peer. Call it several times per `aliveMs`. */
+  observe({ peers, commitIndex }: RaftStatus): void {
+    const { clock, liveness, aliveMs } = this.#engine
+    const stepMs = Math.min(clock.now() - this.#sampledAt, LONGEST_STEP * aliveMs)
+    this.#sampledAt = clock.now()
+    // If the leader's own heartbeats are late, the whole cluster is slow and no single member is to blame.
+    const observed = liveness.lease.isValid || liveness.isClosed ? peers : []
+    const present = observed.filter(({ lastContactMs }) => lastContactMs !== null && lastContactMs < aliveMs)
+    this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, { commitIndex, stepMs })]))
+  }
+
+  #sampleOf(peer: PeerStatus, { commitIndex, stepMs }: { commitIndex: number; stepMs: number }): Sample {
+    const { id, matchIndex, snapshotOffset = 0, behindMs = 0 } = peer
+    const before = this.#samples.get(id)
+    if (before === undefined || this.#presence.hasClosed(id))
+      return { matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0 }
+    const hasAdvanced = matchIndex > before.matchIndex || snapshotOffset > before.snapshotOffset
+    const isCatchingUp = hasAdvanced && (peer.state === 'snapshot' || behindMs >= BEHIND * this.#engine.aliveMs)
+    const addedMs = peer.silent === true ? 0 : stepMs
+    return {
+      ...{ matchIndex, snapshotOffset },
+      notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
+      notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + addedMs, this.#presence.silentMs(id)),
+    }
+  }
+}

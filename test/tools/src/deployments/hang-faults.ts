@@ -1,0 +1,43 @@
+// Hangs the disk or the state machine of one process in a calm cluster, and checks how the others react.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { FaultBudget } from './fault-budget.js'
+import type { Fleet } from './fleet.js'
+import { mayVote, type Pod } from './pod.js'
+import { GONE } from './settings.js'
+
+/** Time within which a stalled follower is declared dead, and then named by `health()`, as multiples of `aliveMs`. */
+const DECLARED_DEAD = 3
+const NAMED = 1
+/** Additional time for a stalled leader to notice its stall and be replaced, in election timeouts. */
+const LEADER_REPLACED = 20
+
+export async function watchHang(fleet: Fleet, budget: FaultBudget, random: SimulationRandom): Promise<void> {
+  const { cluster, settings } = fleet
+  const leader = fleet.running.find(({ id }) => id === cluster.leader?.id)
+  const pod = leader !== undefined && random.chance(0.25) ? leader : random.pick(fleet.running)
+  if (!budget.mayFail(pod)) return
+  const hang = random.pick(['hungDisk', 'hungApply'] as const)
+  const others = fleet.running.filter((other) => other !== pod)
+  const expect = async (alives: number, what: string, holds: () => boolean): Promise<void> => {
+    if (!(await fleet.poll(alives, holds)) && !fleet.hasFailed)
+      cluster.invariants.fail('stalled-is-replaced', `${pod.id} has a ${hang}, and ${what}`)
+  }
+  // A preferred voter may be given leadership before its stall shows.
+  const mayLead = pod === leader || settings.leadership.length > 1
+  const leaderMs = mayLead ? LEADER_REPLACED * settings.shape.options.electionTimeoutMs : 0
+  fleet.isolate(pod, hang)
+  await expect(DECLARED_DEAD + leaderMs / settings.aliveMs, 'is still registered', () => !fleet.isRegistered(pod))
+  const isForgotten = (): boolean => fleet.configuration.members.every(({ id }) => id !== pod.id)
+  await expect(NAMED, "health() doesn't name it", () => isForgotten() || others.every((other) => names(other, pod)))
+  cluster.coverage.count(`deployments.${hang}`)
+  if (fleet.votes(pod) && others.some((other) => mayVote(other) && !fleet.votes(other))) {
+    await expect(GONE + 1, 'keeps its vote beside a spare', () => !fleet.votes(pod))
+    cluster.coverage.count('deployments.stalledReplaced')
+  }
+  fleet.isolate(pod, null)
+}
+
+function names({ cluster }: Pod, { id }: Pod): boolean {
+  const { missing = [], missingNonVoters = [] } = cluster?.health() ?? {}
+  return [...missing, ...missingNonVoters].includes(id)
+}

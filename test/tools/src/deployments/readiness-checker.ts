@@ -1,0 +1,28 @@
+// Checks that a process that joins fewer than three voters isn't ready before it has its vote.
+import type { Cluster } from '../../../../dist/cluster/types.js'
+import type { Fleet } from './fleet.js'
+import { isReady, mayVote } from './pod.js'
+
+export class ReadinessChecker {
+  readonly #fleet: Fleet
+  /** The started processes that have been a voter or a spare. They rightly stay ready when the voters change. */
+  readonly #entitled = new WeakSet<Cluster>()
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet
+  }
+
+  /** Call it after each event. */
+  check(): void {
+    const fleet = this.#fleet
+    for (const pod of fleet.pods.values()) {
+      const { cluster, heardAtMs } = pod
+      if (cluster === null || heardAtMs === null || this.#entitled.has(cluster)) continue
+      const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter').length
+      if (!mayVote(pod) || fleet.votes(pod) || voters >= Math.min(3, fleet.settings.voters ?? 3))
+        this.#entitled.add(cluster)
+      else if (isReady(pod))
+        fleet.cluster.invariants.fail('ready-has-vote', `${pod.id} is ready without a vote, beside ${voters} voters`)
+    }
+  }
+}

@@ -1,0 +1,91 @@
+// Operations on clusters of up to three voting processes, with nothing but starts, readiness and plain closes. The
+// `majority-alive` check verifies that the remaining processes can continue after each step.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Fleet } from './fleet.js'
+import type { Operator } from './operator.js'
+import { mayVote, type Pod } from './pod.js'
+import { LONG_SHRINK_PAUSE, SHRINK_PAUSE_MS } from './settings.js'
+
+/** Added to the documented pause, as a multiple of `aliveMs`, for slow clocks and for entries still in flight. */
+const MARGIN = 0.5
+
+export class SmallClusters {
+  readonly #fleet: Fleet
+  readonly #operator: Operator
+  readonly #random: SimulationRandom
+
+  constructor(fleet: Fleet, operator: Operator, random: SimulationRandom) {
+    this.#fleet = fleet
+    this.#operator = operator
+    this.#random = random
+  }
+
+  async grow(): Promise<void> {
+    if (this.#able.length < 3 && (await this.#addOne())) this.#count('grown')
+  }
+
+  /** Replaces each process of a cluster of one or two: starts the new one, waits for `ready`, closes the old one. */
+  async replace(): Promise<void> {
+    const able = this.#able
+    if (able.length > 2 || !this.#mayShrink) return
+    for (const old of this.#random.shuffle(able)) {
+      if (!(await this.#addOne()) || !this.#mayShrink || !(await this.#close(old))) return
+    }
+    this.#count('replaced')
+  }
+
+  /** Restarts one of two voters. */
+  async restart(): Promise<void> {
+    const [fleet, able] = [this.#fleet, this.#able]
+    const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter')
+    if (able.length !== 2 || voters.length !== 2 || !this.#mayShrink) return
+    const pod = this.#random.pick(able)
+    if (!(await this.#close(pod))) return
+    await fleet.run(this.#random.pick([0, 0.1, 0.5]))
+    await fleet.start(pod)
+    if (await this.#expectReady(pod)) this.#count('restarted')
+  }
+
+  /** Closes all voting processes but one, with the documented pause in between. */
+  async shrink(): Promise<void> {
+    const { settings } = this.#fleet
+    const able = this.#able
+    if (able.length < 2 || able.length > 3 || !this.#mayShrink) return
+    // Snapshots don't record that a process has closed, so a node that installs one needs the longer pause.
+    const isLong = settings.shape.voters >= 3 || settings.shape.options.snapshot !== undefined
+    const pause = MARGIN + (isLong ? LONG_SHRINK_PAUSE : SHRINK_PAUSE_MS / settings.aliveMs)
+    for (const [at, pod] of this.#random.shuffle(able).slice(1).entries()) {
+      if (at > 0) await this.#fleet.run(pause)
+      if (!(await this.#close(pod))) return
+    }
+    this.#count('shrunk')
+  }
+
+  get #able(): readonly Pod[] {
+    return this.#fleet.running.filter(mayVote)
+  }
+
+  /** A tiebreaker is never left as the only voter. */
+  get #mayShrink(): boolean {
+    return this.#able.every(({ tags }) => tags.leadership !== 'avoid')
+  }
+
+  async #addOne(): Promise<boolean> {
+    return this.#expectReady(await this.#fleet.add('may'))
+  }
+
+  async #expectReady(pod: Pod): Promise<boolean> {
+    if (await this.#operator.ready([pod])) return true
+    this.#fleet.cluster.invariants.fail('liveness', `no liveness: ${pod.id} doesn't become ready in a calm cluster`)
+    return false
+  }
+
+  #close(pod: Pod): Promise<boolean> {
+    this.#fleet.close(pod)
+    return this.#operator.closed([pod])
+  }
+
+  #count(bucket: string): void {
+    this.#fleet.cluster.coverage.count(`deployments.small.${bucket}`)
+  }
+}
