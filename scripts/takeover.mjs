@@ -2,6 +2,7 @@
 // program in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
 // ever ran the job concurrently, or none took over.
 // With --deploy, each process in turn is stopped with SIGTERM while it runs the job, and restarted.
+// With --hang, the holder's disk hangs instead: see takeover-hang.mjs.
 // Needs a built dist, and registry access for the dependencies.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -10,12 +11,19 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { measureHang } from './takeover-hang.mjs'
+
+if (process.argv.length === 3 && process.argv[2] === '--hang') {
+  await measureHang()
+  process.exit(0)
+}
 
 const isDeployment = process.argv[2] === '--deploy'
 if (process.argv.length > (isDeployment ? 3 : 2)) {
   console.log(
-    'usage: npm run takeover [-- --deploy]: kills the process that does the job of the README, and waits for the next.\n' +
-      '--deploy stops it by SIGTERM instead and starts it again, three times',
+    'usage: npm run takeover [-- --deploy | --hang]: kills the process that does the job of the README, and waits for the next.\n' +
+      '--deploy stops it by SIGTERM instead and starts it again, three times.\n' +
+      "--hang measures how long a role is unattended after its holder's disk hangs",
   )
   process.exit(process.argv[2] === '--help' ? 0 : 2)
 }

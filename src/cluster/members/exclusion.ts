@@ -36,7 +36,7 @@ export async function exclude(monitor: MemberMonitor, id: string, left: Deadline
 export async function readmit(monitor: MemberMonitor, id: string, left: Deadline): Promise<void> {
   const { engine } = monitor
   const { node, state, logger } = engine
-  await engine.tick(left())
+  await node.read(() => undefined, left())
   const former = state.parts.maps.table(EXCLUDED_MAP)?.entries.get(id)?.value as FormerMember | undefined
   if (former === undefined) return
   await engine.propose('maps', { type: 'delete', map: EXCLUDED_MAP, key: id }, left())

@@ -65,7 +65,7 @@ export class Members {
     const left = engine.deadline({ ...options, timeoutMs: options.timeoutMs ?? EXCLUSION_TIMEOUT * engine.aliveMs })
     // Catch up first: a process that has just started doesn't know yet which members are alive.
     await engine.liveness.registered(left())
-    await engine.tick(left())
+    await engine.node.read(() => undefined, left())
     const problem = this.#problemWithout(id)
     if (problem !== null) throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't be excluded: ${problem}`)
     await exclude(this.#monitor, id, left)

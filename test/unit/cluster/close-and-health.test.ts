@@ -121,6 +121,16 @@ describe('health', () => {
     expect(sim.of('pod').health()).toMatchObject({ faultTolerance: -1, ready: false })
   })
 
+  it('health() names the zone that holds a majority of the votes, until the votes are spread', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], (id) => ({ zone: id === 'c' ? 'south' : 'north' }))
+    await sim.run(ALIVE_MS)
+    const text =
+      "3 of 3 voters answer: one more may fail. Zone 'north' holds a majority of the votes: writes stop if it fails"
+    expect(sim.of('c').health()).toMatchObject({ majorityZone: 'north', text })
+    await sim.add('d', { zone: 'west' })
+    await sim.until(() => sim.of('c').health().majorityZone === undefined)
+  })
+
   it('health() also counts the outgoing voters during joint consensus', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => ({ voters: 3 }))
     await sim.add('spare', { voters: 3 })

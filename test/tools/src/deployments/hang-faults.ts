@@ -2,8 +2,8 @@
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
 import type { Fleet } from './fleet.js'
-import { mayVote, type Pod } from './pod.js'
-import { GONE } from './settings.js'
+import { isReady, mayVote, type Pod } from './pod.js'
+import { GONE, MAX_PROCESSES } from './settings.js'
 
 /** Time within which a stalled follower is declared dead, and then named by `health()`, as multiples of `aliveMs`. */
 const DECLARED_DEAD = 3
@@ -13,6 +13,11 @@ const LEADER_REPLACED = 20
 
 export async function watchHang(fleet: Fleet, budget: FaultBudget, random: SimulationRandom): Promise<void> {
   const { cluster, settings } = fleet
+  const hasSpare = fleet.running.some((pod) => mayVote(pod) && !fleet.votes(pod))
+  if (!hasSpare && fleet.running.length < MAX_PROCESSES && random.chance(0.5)) {
+    const added = await fleet.add('may')
+    if (!(await fleet.poll(DECLARED_DEAD, () => isReady(added) && budget.isCalm))) return
+  }
   const leader = fleet.running.find(({ id }) => id === cluster.leader?.id)
   const pod = leader !== undefined && random.chance(0.25) ? leader : random.pick(fleet.running)
   if (!budget.mayFail(pod)) return

@@ -94,9 +94,10 @@ const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAt
 const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
 const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage', 'exclude']
 const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
-const HANGS: readonly Operation[] = ['hungDisk', 'hungApply', 'watchedHang']
-const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', 'zoneOutage', ...DISKS, ...HANGS]
-const SMALL: readonly Operation[] = ['grow', 'replaceSmall', 'replaceSmall', 'restartSmall', 'shrink', 'shrink']
+const ZONES: readonly Operation[] = ['zoneOutage', 'zoneOutage']
+const HANGS: readonly Operation[] = ['hungDisk', 'hungApply', 'watchedHang', 'watchedHang', 'watchedHang']
+const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...ZONES, ...DISKS, ...HANGS]
+const SMALL: readonly Operation[] = ['grow', 'replaceSmall', 'restartSmall', 'shrink']
 const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...FAULTS]
 
 /** Fractions of runs that wait for the `GONE` and `LONG_GONE` thresholds. */

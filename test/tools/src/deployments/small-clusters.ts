@@ -34,8 +34,9 @@ export class SmallClusters {
     this.#count('replaced')
   }
 
-  /** Restarts one of two voters. */
+  /** Restarts one of two voters, after adding the second if necessary. */
   async restart(): Promise<void> {
+    if (this.#able.length === 1 && !(await this.#addOne())) return
     const [fleet, able] = [this.#fleet, this.#able]
     const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter')
     if (able.length !== 2 || voters.length !== 2 || !this.#mayShrink) return
