@@ -24,6 +24,13 @@ describe('the deployments profile', () => {
     ['damaged-disks-found-anew', 'one-cluster'],
     ['silence-taken-for-absence', 'one-cluster'],
     ['copy-speaks-first', 'copy-stays-out'],
+    ['stalled-keeps-beating', 'stalled-is-replaced'],
+    ['stalled-voter-keeps-vote', 'stalled-is-replaced'],
+    ['votes-ignore-zones', 'change-keeps-zones'],
+    ['closing-voter-always-shrinks', 'shrink-is-due'],
+    ['ready-before-vote', 'ready-has-vote'],
+    ['closing-voter-never-shrinks', 'majority-alive'],
+    ['excluded-registers-again', 'excluded-stays-out'],
   ] as const)(
     'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
     async (bug, expected) => {

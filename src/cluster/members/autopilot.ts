@@ -19,7 +19,7 @@ export class Autopilot {
   #healthySince = new Map<string, number>()
   /** The members whose stall has been logged. */
   #stalled = new Set<string>()
-  /** Time since which each excluded member has been registered. */
+  /** Time since which this leader has seen each excluded process as a member. */
   #excludedSince = new Map<string, number>()
   /** Warnings already issued during this leadership, by topic. */
   readonly #warned = new Map<string, string>()
@@ -111,15 +111,17 @@ export class Autopilot {
    * receive the log to learn of its exclusion. One that stays registered runs a release that doesn't know exclusions.
    */
   #nextExcluded(seen: readonly MemberHealth[]): MemberHealth | undefined {
-    const { engine, presence } = this.#monitor
+    const { engine } = this.#monitor
     const now = engine.clock.now()
     const excluded = seen.filter(({ isExcluded }) => isExcluded)
-    const registered = excluded.filter(({ id }) => presence.isAlive(id))
-    this.#excludedSince = new Map(registered.map(({ id }) => [id, this.#excludedSince.get(id) ?? now]))
-    return excluded.find(({ id, votes, isAway, isStalled }) => {
-      if (!votes) return isAway || isStalled || now - (this.#excludedSince.get(id) ?? now) >= 2 * engine.aliveMs
+    this.#excludedSince = new Map(excluded.map(({ id }) => [id, this.#excludedSince.get(id) ?? now]))
+    return excluded.find(({ id, votes, isAway, isStalled, isResponsive }) => {
+      // A process that has just been added looks offline until its first response, so give it time.
+      const forMs = now - (this.#excludedSince.get(id) ?? now)
+      const isOverdue = forMs >= engine.aliveMs
+      if (!votes) return isOverdue && (isAway || isStalled || (isResponsive && forMs >= 2 * engine.aliveMs))
       const others = seen.filter((one) => one.votes && one.id !== id)
-      return failureTolerance(others, ({ isResponsive }) => isResponsive) >= 0
+      return failureTolerance(others, (one) => one.isResponsive) >= 0
     })
   }
 
@@ -208,7 +210,7 @@ export class Autopilot {
  * wouldn't rejoin automatically.
  */
 function membersToRemove(seen: readonly MemberHealth[]): readonly string[] {
-  const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
+  const away = seen.filter((one) => !one.votes && one.tags !== null && one.isGone && one.isAway && !one.isExcluded)
   const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)
   const kept = mayReturn.toSorted((one, other) => other.addedAt - one.addedAt).slice(0, MAX_AWAY)
   return away.filter((one) => !kept.includes(one)).map(({ id }) => id)

@@ -8,12 +8,14 @@ import { BEHIND } from './member-health.js'
 import type { Presence } from './presence.js'
 
 /**
- * The most that one sample adds to a stall, as a fraction of `aliveMs`. A longer gap between samples means that this
- * leader was paused, which says nothing about its peers.
+ * The most that one response adds to a stall, as a fraction of `aliveMs`. A longer gap between responses means that the
+ * member was unreachable, or that this leader was paused.
  */
 const LONGEST_STEP = 0.25
 
 interface Sample {
+  /** When the member last responded. A stall grows only with responses, so that a crash doesn't count as one. */
+  readonly contactAt: number
   readonly matchIndex: number
   readonly snapshotOffset: number
   /** How long the member has lacked committed entries and stored nothing, in ms. */
@@ -26,7 +28,6 @@ export class StallTracker {
   readonly #engine: Engine
   readonly #presence: Presence
   #samples = new Map<string, Sample>()
-  #sampledAt = 0
 
   constructor(engine: Engine, presence: Presence) {
     this.#engine = engine
@@ -41,25 +42,25 @@ export class StallTracker {
 
   /** Takes a sample of each peer. Call it several times per `aliveMs`. */
   observe({ peers, commitIndex }: RaftStatus): void {
-    const { clock, liveness, aliveMs } = this.#engine
-    const stepMs = Math.min(clock.now() - this.#sampledAt, LONGEST_STEP * aliveMs)
-    this.#sampledAt = clock.now()
+    const { liveness, aliveMs } = this.#engine
     // If the leader's own heartbeats are late, the whole cluster is slow and no single member is to blame.
     const observed = liveness.lease.isValid || liveness.isClosed ? peers : []
     const present = observed.filter(({ lastContactMs }) => lastContactMs !== null && lastContactMs < aliveMs)
-    this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, { commitIndex, stepMs })]))
+    this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, commitIndex)]))
   }
 
-  #sampleOf(peer: PeerStatus, { commitIndex, stepMs }: { commitIndex: number; stepMs: number }): Sample {
+  #sampleOf(peer: PeerStatus, commitIndex: number): Sample {
+    const { clock, aliveMs } = this.#engine
     const { id, matchIndex, snapshotOffset = 0, behindMs = 0 } = peer
+    const contactAt = clock.now() - (peer.lastContactMs ?? 0)
     const before = this.#samples.get(id)
     if (before === undefined || this.#presence.hasClosed(id))
-      return { matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0 }
+      return { contactAt, matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0 }
     const hasAdvanced = matchIndex > before.matchIndex || snapshotOffset > before.snapshotOffset
-    const isCatchingUp = hasAdvanced && (peer.state === 'snapshot' || behindMs >= BEHIND * this.#engine.aliveMs)
-    const addedMs = peer.silent === true ? 0 : stepMs
+    const isCatchingUp = hasAdvanced && (peer.state === 'snapshot' || behindMs >= BEHIND * aliveMs)
+    const addedMs = Math.min(contactAt - before.contactAt, LONGEST_STEP * aliveMs)
     return {
-      ...{ matchIndex, snapshotOffset },
+      ...{ contactAt, matchIndex, snapshotOffset },
       notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
       notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + addedMs, this.#presence.silentMs(id)),
     }

@@ -54,6 +54,16 @@ describe('exclude', () => {
     await expect(sim.settled(back.map('m').set('k', 1))).rejects.toThrow(TEXT)
   })
 
+  it('an excluded process that was just added gets aliveMs to answer before the leader removes it', async () => {
+    await sim.kill('c')
+    await sim.settled(sim.of('a').exclude('c'))
+    const { node } = sim.leader
+    await sim.settled(node.addMember({ id: 'c', address: 'c', suffrage: 'learner' }))
+    await sim.run(ALIVE_MS / 2)
+    expect(sim.members).toContain('c')
+    await sim.until(() => !sim.members.includes('c'), ALIVE_MS)
+  })
+
   it('excluding a voter is rejected if the others would have no majority', async () => {
     await sim.close('b')
     await expect(sim.settled(sim.of('a').exclude('c'))).rejects.toThrow(

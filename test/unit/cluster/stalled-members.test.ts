@@ -157,6 +157,15 @@ describe('a process that is slow', () => {
     expect([...seen]).toEqual([])
   })
 
+  it('a killed voter is not reported as stalled, even if the leader needs nearly aliveMs to find it silent', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    for (const { node } of sim.running.values()) node.reconfigure({ electionTimeoutMs: ALIVE_MS / 2 })
+    await sim.run(250)
+    await sim.kill(sim.followers[0]!)
+    await sim.run(GONE_MS)
+    expect(sim.warnings.filter((text) => text.includes('is reachable'))).toEqual([])
+  })
+
   it('a voter that lags but advances keeps its vote and stays registered', async () => {
     await sim.bootstrap(['a', 'b', 'c'], faulty)
     await sim.add('spare', faulty('spare'))

@@ -6,6 +6,8 @@ import type { Fleet } from './fleet.js'
 
 /** Time allowed for each call, and for a restarted process to learn of its exclusion, as a multiple of `aliveMs`. */
 const STEP = 10
+/** A join request whose response was lost is repeated, and may add the process once more after it has left. */
+const MAX_JOINS = 2
 
 export async function excludeAndReadmit(fleet: Fleet, budget: FaultBudget, random: SimulationRandom): Promise<void> {
   const { invariants, coverage } = fleet.cluster
@@ -32,8 +34,10 @@ export async function excludeAndReadmit(fleet: Fleet, budget: FaultBudget, rando
   const isInside = (): boolean => fleet.votes(pod) || fleet.isRegistered(pod)
   // It becomes a member for a moment, to find out whether it is still excluded.
   await fleet.run(STEP, () => isInside() || isMember())
-  await fleet.run(STEP, () => isInside() || !isMember())
-  if (await fleet.run(0.3, isInside)) return fail('is excluded, and has a vote or is registered')
-  if (isMember()) return fail('is excluded, and stays a member')
+  for (let joins = 1; isMember(); joins++) {
+    if (joins > MAX_JOINS) return fail('is excluded, and keeps joining')
+    if (!(await fleet.run(STEP, () => isInside() || !isMember()))) return fail('is excluded, and stays a member')
+    if (await fleet.run(0.3, isInside)) return fail('is excluded, and has a vote or is registered')
+  }
   if (await call('readmit')) coverage.count('deployments.excluded')
 }
