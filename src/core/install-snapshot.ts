@@ -99,6 +99,7 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
     }
     onAcknowledged(core, from, index)
   } else if (transfer === progress.transfer) {
+    progress.transferOffset = offset
     output.snapshotAnswers.push({ from, transfer, outcome, offset })
     if (outcome === 'refused') failTransfer(core, progress)
   }

@@ -128,6 +128,16 @@ export type Check =
   | 'majority-alive'
   /** After a change of voters, the cluster tolerates fewer failures than before. */
   | 'change-bears-more'
+  /** After a change of voters, the cluster no longer survives the loss of a zone that it survived before. */
+  | 'change-keeps-zones'
+  /** The cluster went below three voters, although it wasn't being scaled down. */
+  | 'shrink-is-due'
+  /** A process that can't store or apply stayed registered or kept its vote, or `health()` didn't name it. */
+  | 'stalled-is-replaced'
+  /** A process was ready without the vote that it was due. */
+  | 'ready-has-vote'
+  /** An excluded process was registered, had a vote or stayed a member. */
+  | 'excluded-stays-out'
   /** A voter shut down without transferring its voter status, although a non-voting member was ready to take over. */
   | 'vote-handed-over'
   /** A diskless process, or one with `votes: false`, is a voter. */
