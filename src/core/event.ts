@@ -3,7 +3,7 @@
 import type { MembershipChange } from './membership-change.js'
 import type { Message } from './messages.js'
 import type { SnapshotSource } from './state.js'
-import type { HardState, LogIndex, Member, NodeId, ProposedType, SnapshotMeta } from './types.js'
+import type { AnnouncedVersion, HardState, LogIndex, Member, NodeId, ProposedType, SnapshotMeta } from './types.js'
 
 /** A timer tick. The driver must send one no later than `Output.deadline`. */
 export interface TickEvent {
@@ -240,16 +240,6 @@ export interface ReconfigureEvent {
   readonly stateVersion?: number | undefined
   /** What the members have announced. @defaultValue the list of the previous event */
   readonly announcedVersions?: readonly AnnouncedVersion[] | undefined
-}
-
-/** The state machine version that a member last announced through the log. It counts while the member can't answer. */
-export interface AnnouncedVersion {
-  readonly id: NodeId
-  /** The member's `addedAt`, which distinguishes it from a later member with the same id. */
-  readonly addedAt: LogIndex
-  readonly version: number
-  /** The boot number that made the announcement, if that incarnation has closed or was declared dead; otherwise 0. */
-  readonly endedBoot: number
 }
 
 /** Any input event of the core. The driver passes them to `step`, one at a time. */

@@ -14,7 +14,6 @@ export type {
   ReadEvent,
   ReceiveEvent,
   ReconfigureEvent,
-  AnnouncedVersion,
   SnapshotInstalledEvent,
   SnapshotReceivedEvent,
   SnapshotTakenEvent,

@@ -96,3 +96,13 @@ export interface SnapshotMeta {
   /** The index of the entry that introduced `configuration`. */
   readonly configurationIndex: LogIndex
 }
+
+/** The state machine version that a member last announced through the log. It counts while the member can't answer. */
+export interface AnnouncedVersion {
+  readonly id: NodeId
+  /** The member's `addedAt`, which distinguishes it from a later member with the same id. */
+  readonly addedAt: LogIndex
+  readonly version: number
+  /** The boot number that made the announcement, if that incarnation has closed or was declared dead; otherwise 0. */
+  readonly endedBoot: number
+}

@@ -19,7 +19,7 @@ export interface TransportLocal {
   /**
    * Validates a peer's hello and returns the peer's id. The transport is responsible for binding that id to a
    * credential. If this throws (RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION), close the connection. If the error
-   * has a string `hint`, at most 448 ASCII characters, first send that to the peer for its `refused`.
+   * has a string `hint`, at most 448 ASCII characters, first send that to the peer (`receiveRefusalHint`).
    */
   accept(hello: Uint8Array): NodeId
   /**
@@ -27,7 +27,7 @@ export interface TransportLocal {
    * member that has lost its disk is added again only if it or the leader dials the other.
    * @param address - the address that this side dialled, if it did
    */
-  refused?(hint: string, address?: string): void
+  receiveRefusalHint?(hint: string, address?: string): void
   /**
    * Delivers a message to the node, which takes ownership of it. Never throws. `from` must be the id that `accept`
    * returned, never one that the peer claims later.

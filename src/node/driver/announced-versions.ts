@@ -1,8 +1,7 @@
 // While an upgrade of the state machine is pending, passes to the core which versions the members have announced. The
 // announcements come from `helios-raft/cluster`; a plain node has none, and waits for an answer from every member.
-import type { AnnouncedVersion } from '../../core/event.js'
 import { stateVersionOf } from '../../core/state-version.js'
-import type { Member } from '../../core/types.js'
+import type { AnnouncedVersion, Member } from '../../core/types.js'
 import { coreSettings } from '../options/settings.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 

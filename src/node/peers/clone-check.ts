@@ -52,7 +52,7 @@ export class CloneCheck {
         return node.hello
       },
       accept: (hello) => this.#accept(hello),
-      refused: (hint, address) => node.refused?.(hint, address),
+      receiveRefusalHint: (hint, address) => node.receiveRefusalHint?.(hint, address),
       receive: (from, message) => {
         if (isPeer(from)) node.receive(from, message)
       },

@@ -86,7 +86,7 @@ export class Inbound {
         return identity.hello
       },
       accept: (hello) => handshakes.accept(hello),
-      refused: (hint, address) => handshakes.onRefused(hint, address),
+      receiveRefusalHint: (hint, address) => handshakes.onRefused(hint, address),
       receive: (from, message) => this.#receive(from, message),
       peerStatus: (peer, status) => this.#onPeerStatus(peer, status),
     }

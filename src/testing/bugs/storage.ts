@@ -103,6 +103,12 @@ export const STORAGE_BUGS: BugTable = {
       },
     }),
   ),
+  'covered-damage-is-fatal': {
+    description: 'a leader stops for damaged entries that a snapshot could replace',
+    hazard: 'H81',
+    profile: 'deployments',
+    internals: { nodeRules: { repairsLog: () => false } },
+  },
   'large-entry-not-read': storeBug('H34', 'a read returns nothing if its first entry exceeds maxBytes', (store) => ({
     read: async (first, last, maxBytes) => {
       const entries = await store.read(first, last, maxBytes)

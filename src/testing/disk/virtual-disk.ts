@@ -255,7 +255,11 @@ export class VirtualDisk {
     const { random } = this.#options
     if (this.snapshots.latestIndex > 0 && random.chance(0.5)) return this.snapshots.rot()
     if (this.lastIndex <= after) return false
-    const index = random.integer(after + 1, this.lastIndex)
+    return this.rotEntry(random.integer(after + 1, this.lastIndex))
+  }
+
+  /** Like `rot`, for the entry at `index` of a disk that isn't corrupt yet. */
+  rotEntry(index: LogIndex): boolean {
     if (this.#medium === null || this.#medium.rot(index)) this.#rottenFrom = index
     return this.isRotten
   }

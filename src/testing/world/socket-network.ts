@@ -162,7 +162,7 @@ class SocketTransport extends VirtualTransport {
         return local.hello
       },
       accept: (hello) => this.#reportHello(hello, () => local.accept(hello)),
-      refused: (hint, address) => local.refused?.(hint, address),
+      receiveRefusalHint: (hint, address) => local.receiveRefusalHint?.(hint, address),
       receive: (from, message) => {
         if (watch.loses?.(from, local.id, message) === true) return
         const sender = network.listenerAt(from)

@@ -332,7 +332,7 @@ export class VirtualNetwork {
     } catch (error) {
       watch?.onHello?.(by, other, error)
       const hint = refusalHintOf(error)
-      if (hint !== null) other.local?.refused?.(hint, VirtualNetwork.addressOf(by.id))
+      if (hint !== null) other.local?.receiveRefusalHint?.(hint, VirtualNetwork.addressOf(by.id))
       return false
     }
   }

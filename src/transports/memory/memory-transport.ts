@@ -168,7 +168,7 @@ export class MemoryTransport implements Transport {
     } catch (error) {
       // The node reports the reason itself. For the transport, the handshake has simply failed.
       const hint = refusalHintOf(error)
-      if (hint !== null) peer.#local?.refused?.(hint, this.#id)
+      if (hint !== null) peer.#local?.receiveRefusalHint?.(hint, this.#id)
       return false
     }
   }

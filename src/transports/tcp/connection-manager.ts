@@ -205,7 +205,7 @@ export class ConnectionManager implements ConnectionOwner {
   }
 
   onHint({ dialled }: Connection, hint: string): void {
-    if (!this.#isStopped) this.#context.local.refused?.(hint, dialled?.address)
+    if (!this.#isStopped) this.#context.local.receiveRefusalHint?.(hint, dialled?.address)
   }
 
   onEstablished(connection: Connection): void {

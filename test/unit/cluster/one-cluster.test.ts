@@ -103,7 +103,10 @@ describe('two clusters with the same id that meet', () => {
     await growFromOne()
     const second = await createSecondCluster()
     let role: AbortSignal | undefined
-    second.lead('mailer', ({ signal }) => new Promise((done) => (role = signal).addEventListener('abort', () => done())))
+    second.lead(
+      'mailer',
+      ({ signal }) => new Promise((done) => (role = signal).addEventListener('abort', () => done())),
+    )
     await all.until(() => role !== undefined)
     all.network.heal()
     await all.until(() => failures.length > 0, ALIVE_MS)

@@ -2,7 +2,7 @@
 // it.
 import { describe, expect, it } from 'vitest'
 import { encodeConfiguration, largestConfigurationBytes } from '../../../src/core/configuration-codec.js'
-import type { AnnouncedVersion } from '../../../src/core/event.js'
+import type { AnnouncedVersion } from '../../../src/core/types.js'
 import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 import { DEFAULT_NODE } from '../../support/core-node.js'
 

@@ -40,7 +40,7 @@ export class ObservedTransport extends TcpTransport {
           throw error
         }
       },
-      refused: (hint, address) => local.refused?.(hint, address),
+      receiveRefusalHint: (hint, address) => local.receiveRefusalHint?.(hint, address),
       receive: (from, message) => local.receive(from, message),
       peerStatus: (id, status) => {
         if (status === 'up') this.#connected.add(id)

@@ -6,6 +6,7 @@ import { Application } from '../cluster-profile/application.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
+import { damageCoveredEntry } from './covered-damage.js'
 import { emptyFounders } from './empty-founders.js'
 import { excludeAndReadmit } from './exclusions.js'
 import { FaultBudget } from './fault-budget.js'
@@ -36,6 +37,8 @@ const LONG_REST_RATIO = 0.1
 const TOTAL_LOSS_RATIO = 0.15
 /** Fraction of the other runs that end with empty initial members beside processes that joined later. */
 const EMPTY_FOUNDERS_RATIO = 0.25
+/** Fraction of the remaining runs that end with a damaged old entry on the leader. */
+const COVERED_DAMAGE_RATIO = 0.15
 /** Fraction of runs in which a node of an earlier cluster greets an initial member during the bootstrap. */
 const BYSTANDER_RATIO = 0.1
 
@@ -75,15 +78,16 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   writer.end()
   await expectApplication(fleet, checker)
   await expectService(fleet, writer)
-  if (!fleet.hasFailed) await threatenSecondCluster(fleet, random.fork('loss'))
+  if (!fleet.hasFailed) await injectFinalFault(fleet, random.fork('loss'))
   await stopAll(fleet.cluster)
   return fleet.cluster
 }
 
-/** Ends some runs with a situation that could lead to two clusters. */
-async function threatenSecondCluster(fleet: Fleet, random: SimulationRandom): Promise<void> {
+/** Ends some runs with a fault that the checks of the earlier phases don't allow for. */
+async function injectFinalFault(fleet: Fleet, random: SimulationRandom): Promise<void> {
   if (random.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, random)
   else if (random.chance(EMPTY_FOUNDERS_RATIO)) await emptyFounders(fleet, random)
+  else if (random.chance(COVERED_DAMAGE_RATIO)) await damageCoveredEntry(fleet, random)
   else await meetSecondCluster(fleet, random)
 }
 
