@@ -135,7 +135,7 @@ describe('a voter that is down', () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [id = ''] = await kill(1)
     await sim.open(id, { storage: memoryStorage() })
-    await sim.until(() => sim.leader.node.status().peers.some(({ lostStore }) => lostStore))
+    await sim.until(() => sim.leader.node.status().peers.some(({ lostStore, silent }) => lostStore && silent))
     expect(findings()).toMatchObject([{ severity: 'warning', cause: `'${id}' has come back without its disk.` }])
     expect(findings()[0]?.fix).not.toMatch(/remove/i)
   })
