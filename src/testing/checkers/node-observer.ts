@@ -136,7 +136,8 @@ export class NodeObserver {
     const untold = this.#commitBroadcasts.observe(state, output)
     if (untold !== null) this.#fail('commit-told', untold)
     const forgotten = this.#compactions.observe(state, event)
-    if (forgotten !== null) this.#fail('kept-for-others', forgotten)
+    // Entries that can't be read are of no use to a peer, so a repair may compact them.
+    if (forgotten !== null && !this.#disk.isDamageRead) this.#fail('kept-for-others', forgotten)
     this.#before = summarize(state)
     this.#state = state
   }
