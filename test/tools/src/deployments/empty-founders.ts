@@ -4,15 +4,19 @@
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
-import type { Pod } from './pod.js'
+import { isReady, mayVote, type Pod } from './pod.js'
+import { MAX_PROCESSES } from './settings.js'
+import { unsettled } from './settled.js'
 
 /** How long the survivors stay hidden, in ms: well beyond the time that an initial member waits to be dialled. */
 const HIDDEN_MS = 3_000
 /** Time allowed for the initial members to rejoin, as a multiple of `aliveMs`. */
 const REJOINED = 30
 
-/** Does nothing if no process with a disk would survive. */
+/** Does nothing if no process with a disk would survive. A cluster that began with one process first grows to three. */
 export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {
+  fleet.onEvent = () => {}
+  if (fleet.settings.shape.voters === 1) await growToThree(fleet)
   const { cluster, configuration } = fleet
   const founders = [...fleet.pods.values()].filter(({ id }) => cluster.isListed(id))
   const survivors = fleet.running.filter((pod) => !founders.includes(pod))
@@ -20,7 +24,6 @@ export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Pro
   const hasQuorum = isQuorumOf(configuration, (id) => survivors.some((pod) => pod.id === id))
   const areListed = founders.every(({ id }) => configuration.members.some((member) => member.id === id))
   fleet.recordEvent('world', 'emptyFounders')
-  fleet.onEvent = () => {}
   for (const pod of founders) {
     if (pod.state !== 'down') fleet.kill(pod)
     cluster.process(pod.id)?.wipe()
@@ -31,6 +34,11 @@ export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Pro
   if (!hasQuorum) await fleet.run(1)
   else if (await fleet.poll(REJOINED, areBack)) cluster.coverage.count('deployments.emptyFounders.rejoined')
   else cluster.invariants.fail('liveness', 'no liveness: the initial members have not rejoined with their empty disks')
+}
+
+async function growToThree(fleet: Fleet): Promise<void> {
+  while (fleet.running.filter(mayVote).length < 3 && fleet.running.length < MAX_PROCESSES) await fleet.add('may')
+  await fleet.poll(REJOINED, () => unsettled(fleet) === null && fleet.running.every(isReady))
 }
 
 /** The initial members know no other address, so they depend on being dialled by the leader. */

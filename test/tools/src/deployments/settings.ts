@@ -93,7 +93,7 @@ export interface DeploymentSettings {
 const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAtOnce', 'allAtOnce', 'restartEach']
 const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
 const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage', 'exclude']
-const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
+const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'damagedDisk', 'damagedDisk', 'copiedDisk']
 const ZONES: readonly Operation[] = ['zoneOutage', 'zoneOutage']
 const HANGS: readonly Operation[] = ['hungDisk', 'hungApply', 'watchedHang', 'watchedHang', 'watchedHang']
 const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...ZONES, ...DISKS, ...HANGS]
