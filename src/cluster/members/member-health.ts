@@ -59,6 +59,8 @@ interface HealthContext {
   /** Returns how long the member has been reachable without making progress, in ms. */
   readonly stalledMs: (id: string) => number
   readonly isExcluded: (id: string) => boolean
+  /** Returns how long this process has known the member, in ms. It can't have been silent for longer. */
+  readonly knownMs: (member: Member) => number
 }
 
 export function assessMembers(members: readonly Member[], context: HealthContext): readonly MemberHealth[] {
@@ -76,7 +78,7 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   const { status, presence, aliveMs } = context
   const { id, addedAt = 0 } = member
   const isKnownToRun = id === status.id || (id === status.leader?.id && status.quorumOk)
-  const silentMs = isKnownToRun ? 0 : silenceOf(id, peer, context)
+  const silentMs = isKnownToRun ? 0 : Math.min(silenceOf(id, peer, context), context.knownMs(member))
   const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
   const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
   // Ignore a lost-disk report while the member is still reachable: the report then comes from a second process that

@@ -1,10 +1,11 @@
 // State shared by the modules of this folder: this process's view of the members, the target number of voters, and a
 // way to wait for membership events.
-import type { Configuration } from '../../core/types.js'
+import type { Configuration, Member } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine/engine.js'
 import { type WaitOptions, Waiters } from '../engine/waiters.js'
+import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
 import { isExcluded } from '../state/excluded.js'
 import { LeadershipBackoff } from './leadership-backoff.js'
@@ -22,6 +23,8 @@ const DEFAULT_VOTERS = 5
  * becomes unhealthy just by time passing.
  */
 const POLLS_PER_ALIVE = 10
+/** Far more than any cluster has members. */
+const MAX_TRACKED = 1_024
 
 export interface MembersView {
   readonly status: RaftStatus
@@ -42,6 +45,8 @@ export class MemberMonitor {
   readonly initialMemberCount: number
   readonly #stalls: StallTracker
   readonly #waiters: Waiters
+  /** When each member was added, or when this process started if that is later. */
+  readonly #knownSince = new BoundedMap<string, { readonly addedAt: number; readonly at: number }>(MAX_TRACKED)
   #changes = 0
   #leadsSince = 0
   #committed: Configuration | null = null
@@ -81,6 +86,7 @@ export class MemberMonitor {
       ledMs,
       stalledMs: (id: string) => this.#stalls.stalledMs(id),
       isExcluded: (id: string) => isExcluded(state, id),
+      knownMs: (member: Member) => this.#knownMs(member),
     }
     const { members, votersOutgoing } = status.configuration
     const [seen, outgoing] = [assessMembers(members, context), assessMembers(votersOutgoing, context)]
@@ -133,6 +139,15 @@ export class MemberMonitor {
         await this.nextChange(signal)
       }
     }
+  }
+
+  #knownMs({ id, addedAt = 0 }: Member): number {
+    const now = this.engine.clock.now()
+    const known = this.#knownSince.get(id)
+    const at = known?.addedAt === addedAt ? known.at : now
+    // Set it each time, so that former members are evicted first.
+    this.#knownSince.set(id, { addedAt, at })
+    return now - at
   }
 
   #onChange(): void {

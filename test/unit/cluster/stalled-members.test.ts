@@ -200,4 +200,20 @@ describe('a process that is slow', () => {
     expect(sim.clock.now() - beganAt).toBeGreaterThan(GONE_MS + ALIVE_MS)
     expect(sim.voters).toContain(id)
   })
+
+  it('a diskless process on a slow link is not removed before its first response arrives', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    await sim.run(2 * GONE_MS)
+    const memberCounts: number[] = []
+    sim.leader.node.on('configuration', ({ members }) => void memberCounts.push(members.length))
+    const transport = sim.network.transport('pod')
+    const send = transport.send.bind(transport)
+    const slow: Transport['send'] = (to, message) =>
+      void sim.clock.schedule(sim.clock.now() + ALIVE_MS / 5, () => send(to, message))
+
+    const pod = await sim.open('pod', { storage: undefined, transport: Object.assign(transport, { send: slow }) })
+    await sim.until(() => pod.health().ready)
+
+    expect(memberCounts).toEqual([4])
+  })
 })
