@@ -62,7 +62,14 @@ export class StallTracker {
     return {
       ...{ contactAt, matchIndex, snapshotOffset },
       notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
-      notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + addedMs, this.#presence.silentMs(id)),
+      notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + addedMs, this.#silentMs(id)),
     }
+  }
+
+  /** Time since the member's last heartbeat, less the extra time that a longer `aliveMs` of its own gives it. */
+  #silentMs(id: string): number {
+    const { state, aliveMs } = this.#engine
+    const extraMs = Math.max(0, (state.processes.of(id)?.aliveMs ?? 0) - aliveMs)
+    return Math.max(0, this.#presence.silentMs(id) - extraMs)
   }
 }

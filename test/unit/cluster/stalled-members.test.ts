@@ -157,6 +157,13 @@ describe('a process that is slow', () => {
     expect([...seen]).toEqual([])
   })
 
+  it('a voter with a longer aliveMs than the leader is not reported as stalled, and keeps its vote', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], (id) => (id === 'c' ? { aliveMs: 12 * ALIVE_MS, leadership: 'avoid' } : {}))
+    await sim.add('spare')
+    await sim.run(2 * GONE_MS)
+    expect([sim.voters, sim.warnings.filter((text) => text.includes('is reachable'))]).toEqual([['a', 'b', 'c'], []])
+  })
+
   it('a killed voter is not reported as stalled, even if the leader needs nearly aliveMs to find it silent', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const { node } of sim.running.values()) node.reconfigure({ electionTimeoutMs: ALIVE_MS / 2 })
