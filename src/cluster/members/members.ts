@@ -59,6 +59,11 @@ export class Members {
       throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
   }
 
+  /** Call it when a shutdown begins, before any work that delays `close`. */
+  onShutdown(): void {
+    this.#registration.onShutdown()
+  }
+
   /** See `Cluster.exclude`. */
   async exclude(id: string, options: CallOptions): Promise<void> {
     const { engine } = this.#monitor

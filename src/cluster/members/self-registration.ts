@@ -35,13 +35,23 @@ export class SelfRegistration {
   #removesItself = false
   /** Whether this process was a non-voter when it began to close. */
   #wasSpare = false
+  /** When this process began to shut down; null until then. */
+  #closingSince: number | null = null
   #lastHeardLeaderAt: number
 
   constructor(monitor: MemberMonitor) {
     this.#monitor = monitor
     const { clock, liveness, node } = monitor.engine
     this.#lastHeardLeaderAt = clock.now()
-    liveness.closeSignal.addEventListener('abort', () => (this.#wasSpare = node.status().suffrage !== 'voter'))
+    liveness.closeSignal.addEventListener('abort', () => {
+      this.#wasSpare = node.status().suffrage !== 'voter'
+      this.onShutdown()
+    })
+  }
+
+  /** Records the start of the shutdown. Only the first call counts. */
+  onShutdown(): void {
+    this.#closingSince ??= this.#monitor.engine.clock.now()
   }
 
   /** Keeps this process's membership up to date until it closes. */
@@ -169,9 +179,12 @@ export class SelfRegistration {
   /** Leaves the votes to the voters that keep running, if the cluster is being scaled down. See `votersToRetire`. */
   async #shrink(signal: AbortSignal): Promise<void> {
     const { engine, presence, initialMemberCount } = this.#monitor
-    const { node, rules, logger, aliveMs } = engine
-    const context = { id: node.id, presence, aliveMs, initialMemberCount }
-    const next = (): string | undefined => rules.votersToRetire(this.#monitor.view().seen, context)[0]
+    const { node, rules, clock, logger, aliveMs } = engine
+    const next = (): string | undefined => {
+      const closingMs = clock.now() - (this.#closingSince ?? clock.now())
+      const context = { id: node.id, presence, aliveMs, initialMemberCount, closingMs }
+      return rules.votersToRetire(this.#monitor.view().seen, context)[0]
+    }
     for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
       const retired = id
       const demote = async (): Promise<void> => {

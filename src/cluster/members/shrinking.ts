@@ -6,7 +6,7 @@ import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 import type { Presence } from './presence.js'
 
-/** How long ago the other absent voters must have closed, as a fraction of `aliveMs` and at least in ms. */
+/** How much earlier the other absent voters must have closed, as a fraction of `aliveMs` and at least in ms. */
 const PAUSE = 0.25
 const MIN_PAUSE_MS = 1_000
 /**
@@ -23,11 +23,13 @@ export interface ShrinkContext {
   readonly aliveMs: number
   /** The number of initial members in the closing process's `members` option. */
   readonly initialMemberCount: number
+  /** How long ago the process began to close, in ms. A slow shutdown doesn't count toward the pause. */
+  readonly closingMs: number
 }
 
 /** Returns the voters to demote, in order and ending with the closing process; empty if the voters should stay. */
 export function votersToRetire(seen: readonly MemberHealth[], context: ShrinkContext): readonly string[] {
-  const { id, presence, aliveMs, initialMemberCount } = context
+  const { id, presence, aliveMs, initialMemberCount, closingMs } = context
   const voters = seen.filter(({ votes }) => votes)
   const keepsRunning = (voter: MemberHealth): boolean => voter.isResponsive && voter.id !== id
   if (!voters.some((voter) => voter.id === id) || failureTolerance(voters, keepsRunning) >= 0) return []
@@ -35,7 +37,8 @@ export function votersToRetire(seen: readonly MemberHealth[], context: ShrinkCon
   if (!voters.some((voter) => keepsRunning(voter) && voter.tags?.leadership !== 'avoid')) return []
   const hasLeft = (other: string): boolean => {
     const isShort = presence.hasClosed(other) && initialMemberCount < LISTED_MEMBERS
-    return presence.silentMs(other) >= (isShort ? Math.max(MIN_PAUSE_MS, PAUSE * aliveMs) : LONG_PAUSE * aliveMs)
+    const pauseMs = presence.silentMs(other) - closingMs
+    return pauseMs >= (isShort ? Math.max(MIN_PAUSE_MS, PAUSE * aliveMs) : LONG_PAUSE * aliveMs)
   }
   const absent = voters.filter((voter) => !voter.isResponsive && voter.id !== id).map((voter) => voter.id)
   return absent.every(hasLeft) ? [...absent, id] : []

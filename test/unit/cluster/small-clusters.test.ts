@@ -64,6 +64,20 @@ describe('shrinking', () => {
     await write('b')
   })
 
+  it('a cluster that is stopped all at once keeps its voters, although one process is slow to close', async () => {
+    await growTo(['a', 'b', 'c'])
+    let hasRole = false
+    // A task that ignores its signal delays the close by a second.
+    sim.of('b').lead('mailer', () => new Promise(() => (hasRole = true)))
+    await sim.until(() => hasRole)
+    await sim.close('c')
+    await sim.run(200)
+    await sim.close('b')
+    await sim.close('a')
+    for (const id of ['b', 'c']) await sim.open(id, { join: 'a' })
+    await write('b')
+  })
+
   it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('a')
