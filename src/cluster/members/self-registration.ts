@@ -180,11 +180,14 @@ export class SelfRegistration {
   async #shrink(signal: AbortSignal): Promise<void> {
     const { engine, presence, initialMemberCount } = this.#monitor
     const { node, rules, clock, logger, aliveMs } = engine
-    const next = (): string | undefined => {
+    const toRetire = (): readonly string[] => {
       const closingMs = clock.now() - (this.#closingSince ?? clock.now())
       const context = { id: node.id, presence, aliveMs, initialMemberCount, closingMs }
-      return rules.votersToRetire(this.#monitor.view().seen, context)[0]
+      return rules.votersToRetire(this.#monitor.view().seen, context)
     }
+    const next = (): string | undefined => toRetire()[0]
+    // Demoting an absent voter leaves fewer ways to restart, and is pointless if the remaining voters are closing too.
+    if (toRetire().length > 1) await this.#awaitOthersClosing(() => next() === undefined, signal)
     for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
       const retired = id
       const demote = async (): Promise<void> => {
@@ -208,10 +211,15 @@ export class SelfRegistration {
         node.id,
         seen.map((one) => (presence.hasClosed(one.id) ? { ...one, isResponsive: false } : one)),
       )
-    const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS }
-    await this.#monitor.until(() => warningNow() === null, wait).catch(() => {})
+    await this.#awaitOthersClosing(() => warningNow() === null)
     const warning = warningNow()
     if (warning !== null) logger.warn({ node: node.id }, warning)
+  }
+
+  /** Waits briefly for a condition that holds once the other voters have closed. Never rejects. */
+  async #awaitOthersClosing(haveClosed: () => boolean, signal?: AbortSignal): Promise<void> {
+    const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS, signal }
+    await this.#monitor.until(haveClosed, wait).catch(() => {})
   }
 
   async #remove(signal: AbortSignal): Promise<void> {

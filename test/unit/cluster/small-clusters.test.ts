@@ -78,6 +78,17 @@ describe('shrinking', () => {
     await write('b')
   })
 
+  it.each([0, 20])('two voters that close %i ms apart leave the vote of a third that is away', async (gapMs) => {
+    await growTo(['a', 'b', 'c'])
+    await sim.close('c')
+    await sim.run(ALIVE_MS + 100)
+    const first = sim.of('a').close()
+    if (gapMs > 0) await sim.run(gapMs)
+    await sim.settled(Promise.all([first, sim.of('b').close()]))
+    for (const id of ['a', 'c']) await sim.open(id, id === 'c' ? { join: 'a' } : {})
+    await write('a')
+  })
+
   it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('a')
