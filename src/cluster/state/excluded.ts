@@ -17,5 +17,5 @@ export function excludedIds({ parts }: ClusterState): readonly string[] {
 
 /** Explains to an excluded process why it does nothing, and how to undo that. */
 export function exclusionText(id: string): string {
-  return `'${id}' is excluded from the cluster, and gets no vote, lock, role or job. To undo that, call cluster.readmit('${id}') on a member`
+  return `'${id}' is excluded from the cluster, and gets no vote, lock, role or job. To undo that, call cluster.readmit('${id}') on a member, and restart this process if it doesn't return`
 }

@@ -85,6 +85,18 @@ describe('readmit', () => {
     expect([sim.voters, sim.leader.health().excluded]).toEqual([['a', 'b', 'c'], undefined])
   })
 
+  it('a running process whose address is unknown returns at its next start, as its health says', async () => {
+    await sim.settled(sim.of('a').exclude('d'))
+    await sim.open('d')
+    await sim.run(GONE_MS)
+    await sim.settled(sim.of('a').readmit('d'))
+    await sim.run(GONE_MS)
+    expect(sim.of('d').health().text).toContain("restart this process if it doesn't return")
+    await sim.close('d')
+    const back = await sim.open('d')
+    await sim.until(() => back.health().ready)
+  })
+
   it('readmitting an id that is not excluded changes nothing', async () => {
     await sim.settled(sim.of('a').readmit('other'))
     expect(sim.members).toEqual(['a', 'b', 'c'])
