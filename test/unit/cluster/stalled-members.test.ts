@@ -216,11 +216,11 @@ describe('a process that is slow', () => {
     const transport = sim.network.transport('pod')
     const send = transport.send.bind(transport)
     const slow: Transport['send'] = (to, message) =>
-      void sim.clock.schedule(sim.clock.now() + ALIVE_MS / 5, () => send(to, message))
+      void sim.clock.schedule(sim.clock.now() + ALIVE_MS / 2, () => send(to, message))
 
-    const pod = await sim.open('pod', { storage: undefined, transport: Object.assign(transport, { send: slow }) })
-    await sim.until(() => pod.health().ready)
+    await sim.open('pod', { storage: undefined, transport: Object.assign(transport, { send: slow }) })
+    await sim.run(GONE_MS)
 
-    expect(memberCounts).toEqual([4])
+    expect(new Set(memberCounts)).toEqual(new Set([4]))
   })
 })
