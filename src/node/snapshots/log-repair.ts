@@ -53,7 +53,7 @@ export class LogRepair {
     runtime.push({ type: 'snapshotTaken', lastIncludedIndex: index, compactableIndex: index, expendableIndex: index })
   }
 
-  /** Returns an index from `first` on that an intact snapshot covers. */
+  /** Returns an index from `first` on that an intact snapshot covers, unless the node has closed. */
   async #coveredIndex(first: LogIndex): Promise<LogIndex> {
     for (let attempt = 0; attempt < 2; attempt++) {
       if (attempt > 0) this.#snapshotter.replace()
@@ -61,7 +61,9 @@ export class LogRepair {
         { signal: undefined, timeoutMs: SNAPSHOT_TIMEOUT_MS },
         first,
       )
-      if (await this.#isIntact(lastIncludedIndex)) return lastIncludedIndex
+      const isIntact = await this.#isIntact(lastIncludedIndex)
+      // A closed node would never answer another request for a snapshot. The caller ignores the result.
+      if (isIntact || this.#runtime.isClosed) return lastIncludedIndex
     }
     throw new Error('the new snapshot is damaged too')
   }

@@ -74,6 +74,26 @@ describe('a leader with a damaged entry that a follower needs', () => {
     expect(a.status().snapshotIndex).toBeGreaterThan(snapshotIndex)
   })
 
+  test('a leader that is stopped while it verifies its snapshot closes its stores and leaves no timer', async () => {
+    const { cluster, disk, startFollower } = await damagedLeader(6)
+    const found = (await disk.snapshotStore.latest())!
+    let resume: (() => void) | undefined
+    async function* read(): AsyncGenerator<Uint8Array> {
+      await new Promise<void>((resolve) => (resume = resolve))
+      yield bytes(0)
+    }
+    const { meta, digest, sizeBytes } = found
+    disk.snapshotStore.latest = async () => ({ meta, digest, sizeBytes, read })
+    await startFollower()
+    await cluster.runUntil(() => resume !== undefined)
+    const stopped = cluster.stop()
+    resume!()
+    await cluster.settled(stopped, 120_000)
+    await cluster.clock.run(10)
+    expect(cluster.clock.timerCount).toBe(0)
+    await expect(disk.logStore.open()).resolves.toMatchObject({ firstIndex: 1 })
+  })
+
   test('a leader with a damaged entry fails and compacts nothing if no intact snapshot can be stored', async () => {
     const { cluster, a, disk, startFollower, repairs } = await damagedLeader(6)
     await damageSnapshot(disk, true)
