@@ -1,9 +1,14 @@
 // Records a commit index that this node knows of but hasn't reached, so that after a restart it still votes for no log
 // that ends earlier (H131). It is written only when an election is near or the node stops, and deleted once the log has
 // those entries. No other operation waits for it.
-import { storeError } from '../rules/failures.js'
+import { textOf } from '../../errors.js'
+import { storeError, systemCodeOf } from '../rules/failures.js'
 import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../rules/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'
+
+const FULL_DISK_CODES: readonly (string | null)[] = ['ENOSPC', 'EDQUOT']
+/** Pause after a write that found the disk full, in election timeouts. */
+const RETRY_TIMEOUTS = 10
 
 export class KnownCommitWriter {
   readonly #runtime: LogRuntime
@@ -12,6 +17,8 @@ export class KnownCommitWriter {
   #writing: Promise<void> = Promise.resolve()
   /** Number of unfinished writes: at most one, and the final one. */
   #writeCount = 0
+  /** When to repeat a write that found the disk full; null if the last write didn't. */
+  #retryAt: number | null = null
 
   constructor(runtime: LogRuntime) {
     this.#runtime = runtime
@@ -20,8 +27,8 @@ export class KnownCommitWriter {
 
   /** Writes or deletes the marker if that is due. Called at the end of each turn. */
   renew(): void {
-    if (this.#writeCount > 0) return
     const { state, settings } = this.#runtime
+    if (this.#writeCount > 0 || (this.#retryAt !== null && state.now < this.#retryAt)) return
     // Don't wait for this node's own election timeout, because another node's may end sooner.
     const isLeaderSilent =
       state.leaderId === null || state.now - state.leaderContactAt >= settings.electionTimeoutMs / 2
@@ -34,7 +41,8 @@ export class KnownCommitWriter {
     const { state } = this.#runtime
     const known = knownCommitOf(state)
     if (known === null || reaches(state, state.log.lastIndex, known)) return
-    if (known.index !== this.#recorded?.index || known.term !== this.#recorded.term) this.#write(known)
+    const isSame = known.index === this.#recorded?.index && known.term === this.#recorded.term
+    if (!isSame || this.#retryAt !== null) this.#write(known)
   }
 
   /** Resolves when no write is in progress. Never rejects. */
@@ -46,6 +54,7 @@ export class KnownCommitWriter {
     const { markers } = this.#runtime.options.logStore
     if (markers === undefined) return
     this.#recorded = known
+    this.#retryAt = null
     this.#writeCount += 1
     this.#writing = this.#writing
       .then(() => markers.write(KNOWN_COMMIT_MARKER, known === null ? null : `${JSON.stringify(known)}\n`))
@@ -56,9 +65,11 @@ export class KnownCommitWriter {
   }
 
   #onFailed(error: unknown): void {
-    const { id, logger } = this.#runtime.options
+    const { options, state, settings, isClosed } = this.#runtime
     const failure = storeError(error)
-    if (this.#runtime.isClosed) logger.error({ node: id, reason: failure.message }, 'Known commit index not recorded')
-    else this.#runtime.fail(failure)
+    // Stopping for a full disk would erase the index from memory too, and take a vote from the coming election.
+    if (!isClosed && !FULL_DISK_CODES.includes(systemCodeOf(failure))) return this.#runtime.fail(failure)
+    this.#retryAt = state.now + RETRY_TIMEOUTS * settings.electionTimeoutMs
+    options.logger.error({ node: options.id, reason: textOf(error) }, 'Known commit index not recorded')
   }
 }

@@ -71,6 +71,19 @@ describe('a commit index that blocks an election', () => {
     },
   )
 
+  test('a voter whose disk is full keeps the commit index in memory, and records it once there is space', async () => {
+    const { cluster, disks, knownCommit } = await lostWrite({ isKnownToC: true })
+    const markers = disks.c.logStore.markers!
+    const write = markers.write.bind(markers)
+    markers.write = () => Promise.reject(Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
+    await cluster.clock.run(2_000)
+    expect(cluster.node('c').status()).toMatchObject({ leader: null, standstill: { toldBy: 'a' } })
+    expect(await knownCommit()).toBeNull()
+    markers.write = write
+    await cluster.clock.run(2_000)
+    expect(JSON.parse((await knownCommit())!)).toMatchObject({ toldBy: 'a' })
+  })
+
   test('a cluster in a standstill continues without the missing entries once the marker is deleted', async () => {
     const { cluster, disks, start, stop } = await lostWrite({ isKnownToC: true })
     await stop('c')
