@@ -44,6 +44,11 @@ export class BlockingSnapshots {
     return this.#hasBlocked === null && this.#runtime.state.role === 'leader'
   }
 
+  /** Whether this node is the leader, and expects its next snapshot to block. */
+  get isBlockingLeader(): boolean {
+    return (this.#hasBlocked ?? this.#hasSeenPause) && this.#runtime.state.role === 'leader'
+  }
+
   /**
    * Returns whether the snapshot that is due may start now. If not, ask again in each turn.
    * @param canWait - whether the policy leaves time to wait for this node's turn

@@ -259,6 +259,8 @@ export class Snapshotter {
     if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return 'none'
     const now = clock.now()
     if (now < this.#notBefore) return 'none'
+    // Handing over appends a no-op, which must not make the next leader hand over in turn.
+    if (this.#blocking.isBlockingLeader && this.#areOnlyNoops(entries, bytes)) return 'none'
     // An explicit `everyEntries` keeps the voters apart by fixed indexes. Waiting for a turn would let them drift.
     if (this.#isIntervalOver || (policy.isGiven.everyEntries && entries >= policy.everyEntries)) return 'now'
     const since = { entries, bytes, snapshotBytes: this.#latestBytes, ms: now - this.#beganAt }
@@ -266,6 +268,11 @@ export class Snapshotter {
     return isDueBySize(policy, { ...since, snapshotBytes: share * since.snapshotBytes, ms: since.ms / share })
       ? 'soon'
       : 'none'
+  }
+
+  /** Whether the entries since the latest snapshot could all be the empty ones with which terms begin. */
+  #areOnlyNoops(entries: number, bytes: number): boolean {
+    return bytes === 0 && entries <= this.#runtime.state.currentTerm - (this.#latest?.lastIncludedTerm ?? 0)
   }
 
   #begin(): Promise<void> | null {

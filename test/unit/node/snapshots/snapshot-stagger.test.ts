@@ -100,6 +100,20 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
+  test.each([{ everyMs: 2_000 }, { everyEntries: 1 }])(
+    'with %j, leadership comes to rest in an idle cluster whose snapshots block',
+    async (policy) => {
+      const { leader, nodes, clock } = await begin(policy, 0.8 * TIMEOUT_MS)
+      for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
+      await write(leader, 1, { batch: 1 })
+      await clock.run(20_000)
+      const { currentTerm } = leader.status()
+      await clock.run(20_000)
+      expect(currentTerm).toBeGreaterThan(1)
+      expect(leader.status().currentTerm).toBe(currentTerm)
+    },
+  )
+
   test('a leader whose snapshots block takes them as the leader if the others are no quorum without it', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
