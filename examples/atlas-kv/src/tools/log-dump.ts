@@ -2,7 +2,7 @@
 import type { DumpCommand } from '../config/log-options.js'
 import { StartError } from '../config/usage-error.js'
 import { entryLine } from './entry-line.js'
-import { entriesOf, withLog } from './log-reader.js'
+import { damageText, entriesOf, withLog } from './log-reader.js'
 
 /**
  * Prints the requested range of entries.
@@ -16,6 +16,7 @@ export async function dumpLog(
 ): Promise<void> {
   await withLog(directory, async (open) => {
     const { firstIndex, lastIndex } = open.log
+    for (const damage of open.skipped) warn(`skipped damaged entries that the snapshot covers: ${damageText(damage)}`)
     const held = firstIndex > lastIndex ? 'no entries' : `the entries ${firstIndex}..${lastIndex}`
     if ((from ?? firstIndex) > lastIndex || (to ?? lastIndex) < firstIndex) {
       if (from === null && to === null) return warn(`the log holds no entries; the next one is ${firstIndex}`)

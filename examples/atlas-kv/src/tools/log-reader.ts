@@ -14,6 +14,8 @@ export interface OpenLog {
   readonly directory: string
   readonly storage: NodeStorage
   readonly log: RestoredLog
+  /** The damage that `log` leaves out, as a node's start would, because the snapshot covers those entries. */
+  readonly skipped: readonly Error[]
 }
 
 /**
@@ -23,16 +25,41 @@ export interface OpenLog {
 export async function withLog<T>(directory: string, use: (open: OpenLog) => Promise<T>): Promise<T> {
   const logDirectory = await findLogDirectory(directory)
   const storage = await existingStorage(logDirectory, 'DIR')
-  const log = await storage.logStore.open({ readOnly: true }).catch((error: unknown) => {
+  const skipped: Error[] = []
+  const mayDiscard = async (index: number, damage: Error): Promise<boolean> => {
+    const isCovered = index <= (await intactSnapshotIndex(storage))
+    if (isCovered) skipped.push(damage)
+    return isCovered
+  }
+  const log = await storage.logStore.open({ readOnly: true, mayDiscard }).catch(async (error: unknown) => {
+    await storage.snapshotStore.close()
     if (!isRaftError(error)) throw error
     throw new StartError(`cannot open the log in ${JSON.stringify(logDirectory)}: ${error.message}`, { cause: error })
   })
   try {
-    return await use({ directory: logDirectory, storage, log })
+    return await use({ directory: logDirectory, storage, log, skipped })
   } finally {
     await storage.logStore.close()
     await storage.snapshotStore.close()
   }
+}
+
+/** Returns the last index in the latest snapshot, after reading all of it; 0 if there is none or it is damaged. */
+export async function intactSnapshotIndex({ snapshotStore }: NodeStorage): Promise<number> {
+  try {
+    const snapshot = await snapshotStore.latest()
+    if (snapshot === null) return 0
+    for await (const _ of snapshot.read());
+    return snapshot.meta.lastIncludedIndex
+  } catch (error) {
+    if (isRaftError(error, 'RAFT_CORRUPTION')) return 0
+    throw error
+  }
+}
+
+/** Returns what a store found to be damaged, without its advice for a node that can't start. */
+export function damageText({ message }: Error): string {
+  return message.split(/[.:] leave this node off/i)[0] ?? message
 }
 
 /**

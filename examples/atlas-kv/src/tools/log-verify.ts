@@ -1,10 +1,10 @@
 // Checks whether a node could start from its directory, and summarizes the contents. Reads every log entry and the
 // whole snapshot. The library's errors locate any corruption and explain how to fix it.
-import type { Configuration, LogEntry, RestoredLog } from 'helios-raft'
+import { type Configuration, isRaftError, type LogEntry, type RestoredLog } from 'helios-raft'
 import { decodeConfiguration } from 'helios-raft/core'
 import { errorText } from '../log/error-text.js'
 import { oneLine } from '../log/one-line.js'
-import { entriesOf, type OpenLog, Progress, withLog } from './log-reader.js'
+import { damageText, entriesOf, intactSnapshotIndex, type OpenLog, Progress, withLog } from './log-reader.js'
 
 /**
  * Verifies the log and the snapshot. Throws StartError if the log can't be opened.
@@ -14,7 +14,9 @@ export async function verifyLog(directory: string): Promise<{ readonly text: str
   return await withLog(directory, async (open) => {
     const entries = await verifyEntries(open)
     const snapshot = await verifySnapshot(open)
-    const problems = [...entries.problems, ...snapshot.problems]
+    const advice = entries.problems.length + snapshot.problems.length === 0 ? COVERED_ADVICE : COVERED_NOTE
+    const covered = [...open.skipped, ...entries.covered].map((damage) => `${damageText(damage)}. ${advice}`)
+    const problems = [...covered, ...entries.problems, ...snapshot.problems]
     const verdict = problems.length === 0 ? ['The log is intact.'] : problems.map((problem) => `DAMAGED: ${problem}`)
     const { directory: place, storage, log } = open
     const lines = [`${place}: store ${storage.store}`, ...entries.lines, ...ownerOf(log), ...snapshot.lines, ...verdict]
@@ -27,34 +29,51 @@ interface Findings {
   readonly problems: readonly string[]
 }
 
-async function verifyEntries(open: OpenLog): Promise<Findings> {
+/** Reads every entry. After damage that the snapshot covers, which is returned as `covered`, it continues behind the snapshot. */
+async function verifyEntries(open: OpenLog): Promise<Findings & { readonly covered: readonly Error[] }> {
   const { log } = open
-  const { firstIndex: first, lastIndex: last, termRuns } = log
+  const { firstIndex: first, lastIndex: last } = log
   const progress = new Progress(last - first + 1)
   const problems: string[] = []
+  const covered: Error[] = []
   let sizeBytes = 0
-  let intact = first - 1
+  let count = 0
   let before: LogEntry | null = null
-  try {
-    for await (const page of entriesOf(open, { first, last })) {
-      for (const entry of page) {
-        const problem = problemOf(entry, before)
-        if (problem !== null) problems.push(`entry ${entry.index} ${problem}`)
-        sizeBytes += entry.data.byteLength
-        before = entry
+  for (let next = first; next <= last; ) {
+    try {
+      for await (const page of entriesOf(open, { first: next, last })) {
+        for (const entry of page) {
+          const problem = problemOf(entry, before)
+          if (problem !== null) problems.push(`entry ${entry.index} ${problem}`)
+          sizeBytes += entry.data.byteLength
+          before = entry
+        }
+        next += page.length
+        count += page.length
+        progress.reached(next - first)
       }
-      intact = page.at(-1)?.index ?? intact
-      progress.reached(intact - first + 1)
+    } catch (error) {
+      const snapshotIndex = await intactSnapshotIndex(open.storage).catch(() => 0)
+      if (!isRaftError(error, 'RAFT_CORRUPTION') || snapshotIndex < next) {
+        const place = next === first ? 'at its first entry' : `after entry ${next - 1}`
+        problems.push(`the log can't be read ${place}: ${errorText(error)}`)
+        // A page may have crossed the end of the snapshot, so that both reads failed on the same damage.
+        return { lines: entryLines(log, { count, sizeBytes }), problems, covered: [] }
+      }
+      covered.push(error)
+      next = snapshotIndex + 1
+      before = null
     }
-  } catch (error) {
-    const place = intact < first ? 'at its first entry' : `after entry ${intact}`
-    problems.push(`the log can't be read ${place}: ${errorText(error)}`)
   }
+  return { lines: entryLines(log, { count, sizeBytes }), problems, covered }
+}
+
+function entryLines(log: RestoredLog, { count, sizeBytes }: { count: number; sizeBytes: number }): readonly string[] {
+  const { firstIndex: first, lastIndex: last, termRuns } = log
   const terms = [termRuns[0]?.term, termRuns.at(-1)?.term]
   const range = last < first ? `none; the next one is ${first}` : `${first}..${last} of terms ${terms.join('..')}`
-  const read = intact === last ? '' : `, of which ${intact - first + 1} could be read`
-  const lines = [`entries: ${range}, ${sizeBytes} bytes of payload${read}`, configurationLine(log)]
-  return { lines, problems }
+  const read = count === last - first + 1 ? '' : `, of which ${count} could be read`
+  return [`entries: ${range}, ${sizeBytes} bytes of payload${read}`, configurationLine(log)]
 }
 
 /** Detects problems that the store can't: entries that are intact but invalid or out of sequence. */
@@ -109,3 +128,5 @@ async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
 
 const REPLACE_NODE_ADVICE =
   'Leave this node off. Once the others have a leader, remove the member, and add it again with an empty directory'
+const COVERED_NOTE = 'The snapshot covers these entries'
+const COVERED_ADVICE = `${COVERED_NOTE}, so nothing is lost: check the disk, and start the node, which discards them by itself`

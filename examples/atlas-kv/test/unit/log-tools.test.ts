@@ -1,5 +1,5 @@
 // `atlasctl log verify` and `log dump` on both stores: their output, and how they locate corruption.
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogEntry } from 'helios-raft'
 import { encodeConfiguration } from 'helios-raft/core'
@@ -167,6 +167,50 @@ it("'atlasctl log verify' finds corruption in an older log segment file that a s
   expect(text).toMatch(
     /^DAMAGED: the log can't be read at its first entry: .*0000000001\.wal.*byte \d+.*Leave this node off/m,
   )
+})
+
+describe('damage in an older segment, with a snapshot', () => {
+  const segment = () => join(data, 'raft', 'wal', '0000000001.wal')
+  const flip = (text: string): void => {
+    const bytes = readFileSync(segment())
+    bytes[bytes.indexOf(text) + 1000] = 0
+    writeFileSync(segment(), bytes)
+  }
+
+  async function writeWithSnapshot(lastIncludedIndex: number): Promise<void> {
+    await write('wal', 1)
+    const { logStore, snapshotStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
+    await logStore.open()
+    for (let index = 3; index <= 27; index++) {
+      await logStore.write({ entries: [command(index, set(`large ${index}`, 'x'.repeat(700_000)))] })
+    }
+    const meta = { lastIncludedIndex, lastIncludedTerm: 3, lastIncludedTimestamp: AT }
+    const sink = await snapshotStore.create({ ...meta, configuration, configurationIndex: 1 })
+    await sink.write(Uint8Array.of(1))
+    await sink.commit()
+    await snapshotStore.close()
+    await logStore.close()
+  }
+
+  it.each([
+    ['a damaged entry', 15, () => flip('large 12')],
+    ['a missing segment', 27, () => rmSync(segment())],
+  ])('log verify advises starting the node if the snapshot covers %s', async (_, snapshotIndex, damage) => {
+    await writeWithSnapshot(snapshotIndex)
+    damage()
+    const { text, isHealthy } = await verifyLog(data)
+    expect(isHealthy).toBe(false)
+    expect(text).toMatch(/^DAMAGED: .*0000000001\.wal.*nothing is lost.*start the node/m)
+    expect(text).not.toContain('Leave this node off')
+  })
+
+  it('log verify advises replacing the node if the damage lies after the snapshot', async () => {
+    await writeWithSnapshot(10)
+    flip('large 12')
+    const { text } = await verifyLog(data)
+    expect(text).toMatch(/^DAMAGED: the log can't be read after entry 10: .*Leave this node off/m)
+    expect(text).not.toContain('snapshot covers')
+  })
 })
 
 it('log verify and log dump do not create a log where there is none', async () => {
