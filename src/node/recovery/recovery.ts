@@ -1,6 +1,7 @@
 // Startup recovery. Opens the stores and builds the core's initial state: the stored log, the node's identity, and the
 // state machine restored from the snapshot. The incremented boot count is durable before this node contacts any peer.
 // Closes the stores again on failure.
+import { isSoleVoter, quorumOf } from '../../core/quorum.js'
 import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
@@ -25,7 +26,7 @@ import {
   checkMeta,
   checkEntriesAfter,
 } from './stored-log.js'
-import { readKnownCommit, refuseAfterConflict } from '../rules/markers.js'
+import { KNOWN_COMMIT_MARKER, type KnownCommit, readKnownCommit, refuseAfterConflict } from '../rules/markers.js'
 import { isCoveredBySnapshot, reportRepair } from '../snapshots/log-repair.js'
 import { restore } from '../snapshots/restore-state.js'
 
@@ -53,7 +54,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     for (const warning of logStore.storePlace?.warnings ?? []) options.logger.warn({ node: options.id }, warning)
     checkNotAbandoned(opened.identity, options)
     await refuseAfterConflict(logStore.markers)
-    const knownCommit = await readKnownCommit(logStore.markers)
+    const recorded = await readKnownCommit(logStore.markers)
     checkTerms(opened)
     checkConfigurations(opened)
     const latest = await restoreLatest(options, opened, check)
@@ -70,6 +71,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     check()
     const log = resetTo === null ? opened : logAfterReset(opened, resetTo)
     const logTime = await lastTimestamp(options, log, snapshot)
+    const knownCommit = await unlessRecovered(recorded, options, log)
     check()
     const founding = isStillBootstrapping(identity, known, options.bootstrap)
       ? (options.bootstrap?.members ?? [])
@@ -108,6 +110,21 @@ function storedCommitIndex(
   return isAfterSnapshot && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term })
     ? { commitIndex: index }
     : {}
+}
+
+/**
+ * Deletes a known commit index from before `recoverCluster` made this node the only voter. An interrupted recovery, or
+ * one by an older release, leaves it behind, and no node could supply those entries any more.
+ */
+async function unlessRecovered(
+  known: KnownCommit | undefined,
+  { id, logStore }: FixedOptions,
+  log: RestoredLog,
+): Promise<KnownCommit | undefined> {
+  const isLater = known !== undefined && (log.configurations.at(-1)?.term ?? 0) > known.term
+  if (!isLater || !isSoleVoter(quorumOf(newestIn(log)), id)) return known
+  await logStore.markers?.write(KNOWN_COMMIT_MARKER, null)
+  return undefined
 }
 
 /** Allows the log store to discard damaged entries that an intact snapshot covers, and reports it if so. */

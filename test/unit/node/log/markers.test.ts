@@ -101,6 +101,16 @@ describe('a commit index that blocks an election', () => {
     await start('c')
     await cluster.runUntil(() => cluster.node('c').isLeader)
   })
+
+  test('a recovered node leads even if the recovery left its marker behind', async () => {
+    const { cluster, disks, start, stop, knownCommit } = await lostWrite({ isKnownToC: true })
+    await Promise.all([stop('b'), stop('c')])
+    await recoverCluster({ ...disks.c, member: { id: 'c', address: 'c:1' } })
+    await disks.c.logStore.markers!.write('known-commit', JSON.stringify({ index: 50, term: 1, toldBy: 'a' }))
+    await start('c')
+    await cluster.runUntil(() => cluster.node('c').isLeader)
+    expect(await knownCommit()).toBeNull()
+  })
 })
 
 describe('the last copy of an acknowledged write', () => {
