@@ -2,6 +2,7 @@
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { openCluster } from 'helios-raft/cluster'
+import { walStorage } from 'helios-raft/wal'
 import { expect, onTestFinished, test } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -9,12 +10,27 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const PATIENT = { timeoutMs: 30_000 }
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
 
+/** Keeps the two histories from using the same terms, because entries with equal index and term count as identical. */
+async function skipTerms(directory: string): Promise<void> {
+  const { logStore } = walStorage({ directory })
+  const { hardState } = await logStore.open()
+  await logStore.write({ hardState: { currentTerm: hardState.currentTerm + 1_000, votedFor: null } })
+  await logStore.close()
+}
+
 test('a process of openCluster stays off after a history conflict, keeps its folder, and rejoins once the marker is deleted', async () => {
   const [directory, copies] = [tempDirectory('helios-conflict-'), tempDirectory('helios-conflict-')]
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger }
   const start = async (id: string) => {
-    const cluster = await openCluster({ id, members: { a, b, c }, directory, secret: 'known to these processes', node })
+    const cluster = await openCluster({
+      id,
+      members: { a, b, c },
+      directory,
+      secret: 'known to these processes',
+      node,
+      aliveMs: 1_000,
+    })
     onTestFinished(() => cluster.close())
     return cluster
   }
@@ -27,13 +43,13 @@ test('a process of openCluster stays off after a history conflict, keeps its fol
   }
   await run(['a', 'b', 'c'], 'green', 1)
   cpSync(directory, copies, { recursive: true })
-  await run(['a', 'b', 'c'], 'lost', 100)
+  await run(['a', 'b', 'c'], 'lost', 40)
   for (const folder of ['node-b', 'node-c']) {
     rmSync(join(directory, folder), { recursive: true })
     cpSync(join(copies, folder), join(directory, folder), { recursive: true })
+    await skipTerms(join(directory, folder))
   }
-  // Each run ends in a later term, so that the leader's term is above that of 'a'.
-  for (let count = 0; count < 4; count++) await run(['b', 'c'], 'blue', 1)
+  await run(['b', 'c'], 'blue', 1)
 
   const holder = await start('a')
   const fatal = new Promise((resolve) => holder.node.once('fatal', resolve))
