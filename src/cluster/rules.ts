@@ -16,7 +16,8 @@ export interface ClusterRules {
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
   /**
    * Returns whether a process withholds its heartbeats, so that the cluster reassigns its locks, roles and jobs.
-   * `idleChecks` counts the consecutive checks, six per `aliveMs`, at which it heard a leader and had applied nothing.
+   * `idleChecks` counts the consecutive checks, six per `aliveMs`, at which it heard a leader and had applied nothing, or
+   * not yet the entries that were committed before the first of them.
    */
   isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
   /** Returns the voters that a closing voter demotes so that the others keep a majority. */

@@ -12,7 +12,14 @@ const ensure = fileURLToPath(new URL('scripts/ensure.mjs', root))
  * slower, so the other programs skip it. Bundled programs have few files.
  */
 const SERVERS = ['main', 'raft-example']
-export const PARTS = ['helios-raft/core', 'helios-raft', 'helios-raft/tcp', 'helios-raft/files', 'helios-raft/wal', 'helios-raft/level']
+export const PARTS = [
+  'helios-raft/core',
+  'helios-raft',
+  'helios-raft/tcp',
+  'helios-raft/files',
+  'helios-raft/wal',
+  'helios-raft/level',
+]
 
 /** A program of Atlas KV, by its name. */
 export async function run(name) {

@@ -273,7 +273,9 @@ export class Engine {
     await (transfersVote && this.#tasks.size > 0 ? this.liveness.linger(ended) : ended)
     await this.liveness.leave(LEAVE_MS).catch((error: unknown) => {
       const { id } = this.node
-      this.logger.warn(
+      // The last process of a cluster that is being stopped has no majority left, and no process to notify.
+      const isLast = [...this.state.processes.all()].every((process) => process.id === id)
+      this.logger[isLast ? 'info' : 'warn'](
         { node: id, reason: textOf(error) },
         'Could not notify the cluster that this process has closed: it will be declared dead after aliveMs',
       )

@@ -4,7 +4,7 @@
 import type { Leadership } from '../../node/api/running.js'
 import type { LivenessOptions } from './liveness.js'
 import type { Incarnation } from '../state/part.js'
-import type { ProcessRecord } from '../state/processes.js'
+import type { ProcessAnswer, ProcessRecord } from '../state/processes.js'
 import { Waiters } from './waiters.js'
 
 /**
@@ -77,12 +77,14 @@ export class FailureDetector {
 
   async #declareDead({ id, process, beats, aliveMs }: ProcessRecord, { term, signal }: Leadership): Promise<void> {
     const { node, logger, wrap } = this.#options
+    const command = wrap(['processes', { type: 'silent', process, beats }])
+    // Ignore a failed proposal: this leader or its successor will try again to declare the process dead.
+    const applied = await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => null)
+    // It has no effect if a heartbeat came first, which a leader with a stalled state machine can't know in advance.
+    if ((applied?.result as ProcessAnswer | undefined)?.type !== 'ended') return
     logger.warn(
       { node: node.id, process: id, aliveMs },
       'A process was silent for too long: its locks, roles and jobs are reassigned. It has ended, is cut off, or its disk or state machine hangs. If a signal killed it, signals: true or close() avoids this delay',
     )
-    const command = wrap(['processes', { type: 'silent', process, beats }])
-    // Ignore a failed proposal: this leader or its successor will try again to declare the process dead.
-    await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => {})
   }
 }

@@ -59,8 +59,8 @@ export class Liveness {
   /** Send time of the last acknowledged heartbeat. */
   #lastHeartbeatAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
-  /** The last applied index at the previous check, and the number of checks in a row that found it unchanged. */
-  #lastApplied = 0
+  /** The index that this process has to apply to show progress, and the number of checks since it was set. */
+  #dueIndex = 0
   #idleChecks = 0
   #isStalled = false
 
@@ -82,7 +82,7 @@ export class Liveness {
     })
   }
 
-  /** Whether this process hears a leader but applies nothing, and therefore withholds its heartbeats. */
+  /** Whether this process hears a leader but applies nothing or is far behind, and therefore withholds its heartbeats. */
   get isStalled(): boolean {
     return this.#isStalled
   }
@@ -262,23 +262,24 @@ export class Liveness {
   }
 
   /**
-   * Detects that this process can't store or apply entries. Its heartbeats would still reach the others, so it would
+   * Detects that this process can't store or apply entries, or is far behind. Its heartbeats would still reach the others, so it would
    * keep locks, roles and jobs that it can neither use nor release. Checks are counted instead of time, so that a pause
    * of the process doesn't look like a stall.
    */
   #checkProgress(): void {
     const { node, rules, logger } = this.#options
-    const { lastApplied, lastIndex, quorumOk, explanation } = node.status()
+    const { lastApplied, lastIndex, commitIndex, quorumOk, explanation } = node.status()
     // A leader that has applied its whole log isn't waiting for anything, and may be the only source of new entries.
-    if (lastApplied !== this.#lastApplied || (node.isLeader && lastApplied === lastIndex)) this.#idleChecks = 0
-    else if (quorumOk) this.#idleChecks += 1
-    this.#lastApplied = lastApplied
+    if (lastApplied >= this.#dueIndex || (node.isLeader && lastApplied === lastIndex)) {
+      this.#idleChecks = 0
+      this.#dueIndex = Math.max(lastApplied + 1, commitIndex)
+    } else if (quorumOk) this.#idleChecks += 1
     const wasStalled = this.#isStalled
     this.#isStalled = rules.isStalled({ hasLease: this.lease.isValid, idleChecks: this.#idleChecks })
     if (!this.#isStalled || wasStalled || this.#process === null) return
     logger.warn(
-      { node: node.id, lastApplied, reason: explanation },
-      'This process applies no entries: it sends no heartbeats until it does, so that others can take over its locks, roles and jobs',
+      { node: node.id, lastApplied, commitIndex, ...(explanation !== null && { reason: explanation }) },
+      'This process applies no entries, or too slowly: it sends no heartbeats until it catches up, so that others can take over its locks, roles and jobs',
     )
   }
 

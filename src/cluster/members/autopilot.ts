@@ -3,6 +3,7 @@
 // through the node's public API.
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
+import { leadershipOfferOfNode } from '../../node/calls/leadership-offer.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
@@ -167,7 +168,8 @@ export class Autopilot {
     // If the transfer fails, the target must stay healthy for a longer time before the next attempt.
     this.#healthySince.delete(best.id)
     try {
-      await node.transferLeadership(best.id, { signal: this.#signal })
+      // Only an offer, so that a voter whose state machine is stalled or behind can decline.
+      await leadershipOfferOfNode.get(node)?.(best.id, this.#signal)
     } catch (error) {
       if (!isBusy(error) && !isRaftError(error, 'RAFT_ABORTED')) backoff.recordFailure(best.id)
       throw error
@@ -177,10 +179,10 @@ export class Autopilot {
 
   #reportStalls(seen: readonly MemberHealth[]): void {
     const { node, logger } = this.#monitor.engine
-    for (const { id, isStalled, isResponsive } of seen) {
+    for (const { id, isStalled, isResponsive, isExcluded } of seen) {
       const fields = { node: node.id, member: id }
       if (isResponsive && this.#stalled.delete(id)) logger.info(fields, `'${id}' makes progress again`)
-      if (!isStalled || this.#stalled.has(id)) continue
+      if (!isStalled || isExcluded || this.#stalled.has(id)) continue
       this.#stalled.add(id)
       const causes = 'Its disk or state machine may hang or be far behind, or its link may lose large packets'
       logger.warn(fields, `'${id}' is reachable but doesn't store or apply new entries. ${causes}: see its log`)

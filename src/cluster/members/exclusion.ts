@@ -3,27 +3,27 @@
 import type { MemberSpec } from '../../core/types.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { fullError, setCommandOf } from '../maps/checks.js'
-import { EXCLUDED_MAP } from '../state/excluded.js'
+import { EXCLUDED_KEY, EXCLUDED_MAP, type Exclusion, exclusionsOf } from '../state/excluded.js'
 import type { MemberMonitor } from './monitor.js'
-
-/** What `readmit` needs to add a member again; null for an id that was no member when it was excluded. */
-type FormerMember = Pick<MemberSpec, 'address' | 'metadata'> | null
 
 /** Returns the options for the next step of a call, with the remaining time. */
 type Deadline = () => CallOptions
 
-/** Excludes the id, and resolves once it is no longer a member. @throws RaftError */
-export async function exclude(monitor: MemberMonitor, id: string, left: Deadline): Promise<void> {
+/**
+ * Excludes the id, and resolves once it is no longer a member.
+ * @param check - throws if the cluster can't do without it, given the earlier exclusions
+ * @throws RaftError
+ */
+export async function exclude(monitor: MemberMonitor, id: string, left: Deadline, check: () => void): Promise<void> {
   const { engine } = monitor
   const { node, logger } = engine
   const find = (): MemberSpec | undefined => node.status().configuration.members.find((member) => member.id === id)
-  const member = find()
-  const former: FormerMember =
-    member === undefined ? null : { address: member.address, metadata: { ...member.metadata } }
-  // Version 0 keeps the address that an earlier call recorded.
-  const command = setCommandOf({ map: EXCLUDED_MAP, key: id }, former, { ifVersion: 0 })
-  const answer = await engine.propose('maps', command, left())
-  if (answer.type === 'full') throw fullError(answer.limit)
+  await update(monitor, left, (all) => {
+    check()
+    if (all.some(([each]) => each === id)) return null
+    const member = find()
+    return [...all, [id, member === undefined ? null : { address: member.address, metadata: { ...member.metadata } }]]
+  })
   logger.info({ node: node.id, member: id }, 'Excluded a process from the cluster')
   const what = `'${id}' to be removed. It is excluded, and will be removed once the other voters can do without it`
   const { timeoutMs, signal } = left()
@@ -37,13 +37,30 @@ export async function readmit(monitor: MemberMonitor, id: string, left: Deadline
   const { engine } = monitor
   const { node, state, logger } = engine
   await node.read(() => undefined, left())
-  const former = state.parts.maps.table(EXCLUDED_MAP)?.entries.get(id)?.value as FormerMember | undefined
+  const [, former] = exclusionsOf(state).all.find(([each]) => each === id) ?? []
   if (former === undefined) return
-  await engine.propose('maps', { type: 'delete', map: EXCLUDED_MAP, key: id }, left())
+  await update(monitor, left, (all) => all.filter(([each]) => each !== id))
   logger.info({ node: node.id, member: id }, 'Readmitted a process to the cluster')
   if (former === null) return
   // A running process that was removed receives no entries, so it learns of its readmission only by being added.
   const isOutside = (): boolean => node.status().configuration.members.every((member) => member.id !== id)
   const add = (): Promise<unknown> => node.addMember({ id, ...former, suffrage: 'learner' }, left())
   await monitor.changeWhile(isOutside, add, left().signal)
+}
+
+/** Replaces the exclusions unless `change` returns null. Starts over, until the deadline, if another call came first. */
+async function update(
+  { engine }: MemberMonitor,
+  left: Deadline,
+  change: (all: readonly Exclusion[]) => readonly Exclusion[] | null,
+): Promise<void> {
+  for (;;) {
+    const { all, version } = exclusionsOf(engine.state)
+    const next = change(all)
+    if (next === null) return
+    const command = setCommandOf({ map: EXCLUDED_MAP, key: EXCLUDED_KEY }, next, { ifVersion: version })
+    const answer = await engine.propose('maps', command, left())
+    if (answer.type === 'full') throw fullError(answer.limit)
+    if (answer.type === 'changed') return
+  }
 }

@@ -28,7 +28,11 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
   if (own.isExcluded) return { ...counts, faultTolerance: -1, text: exclusionText(status.id) }
   if (!status.quorumOk) return { ...counts, faultTolerance: -1, text: `This process hears no majority${why}` }
   if (own.isStalled)
-    return { ...counts, faultTolerance: 0, text: `This process hears a leader, but applies no entries${why}` }
+    return {
+      ...counts,
+      faultTolerance: 0,
+      text: `This process hears a leader, but applies no entries, or too slowly${why}`,
+    }
   if (!isInside)
     return { ...counts, faultTolerance: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)

@@ -39,6 +39,7 @@ export class Members {
   begin(): void {
     this.#monitor.engine.node.onLeadership(({ signal }) => new Autopilot(this.#monitor, signal).run())
     void this.#registration.keep()
+    void this.#readiness.confirmVoters()
   }
 
   health(): CurrentHealth {
@@ -71,9 +72,10 @@ export class Members {
     // Catch up first: a process that has just started doesn't know yet which members are alive.
     await engine.liveness.registered(left())
     await engine.node.read(() => undefined, left())
-    const problem = this.#problemWithout(id)
-    if (problem !== null) throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't be excluded: ${problem}`)
-    await exclude(this.#monitor, id, left)
+    await exclude(this.#monitor, id, left, () => {
+      const problem = this.#problemWithout(id)
+      if (problem !== null) throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't be excluded: ${problem}`)
+    })
   }
 
   /** See `Cluster.readmit`. */

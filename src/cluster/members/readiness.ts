@@ -1,6 +1,7 @@
 // Decides when a starting process becomes ready: once a rolling deployment may safely stop the next one.
 import type { CurrentHealth } from '../deprecated.js'
-import { GONE } from './member-health.js'
+import { ignore } from '../../node/platform/promises.js'
+import { GONE, votersIn } from './member-health.js'
 import type { MemberMonitor, MembersView } from './monitor.js'
 
 type Counts = Pick<CurrentHealth, 'faultTolerance' | 'voters'>
@@ -8,11 +9,34 @@ type Counts = Pick<CurrentHealth, 'faultTolerance' | 'voters'>
 export class Readiness {
   readonly #monitor: MemberMonitor
   #hasBeenSafe = false
+  /** Set while `confirmVoters` is waiting. */
+  #awaitsVoters = false
   /** When this process first found that only its vote was missing. */
   #awaitsVoteSince: number | null = null
 
   constructor(monitor: MemberMonitor) {
     this.#monitor = monitor
+  }
+
+  /**
+   * Waits until more than a majority of the voters has stored this process's registration. A voter that was killed
+   * just before this process started looks alive for a while, both in the replayed log and to a new leader.
+   */
+  async confirmVoters(): Promise<void> {
+    const { tags, engine } = this.#monitor
+    const { node, liveness, aliveMs } = engine
+    const signal = liveness.closeSignal
+    this.#awaitsVoters = tags.votes === 'may'
+    while (this.#awaitsVoters && !this.#hasBeenSafe && !liveness.isClosed) {
+      await liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY }).catch(ignore)
+      const { configuration, lastApplied } = node.status()
+      const voters = votersIn(configuration).length
+      const needed = Math.floor(voters / 2) + 2
+      const count =
+        voters < 3 ? 0 : await node.replicas(lastApplied, needed, { timeoutMs: aliveMs / 10, signal }).catch(() => 0)
+      this.#awaitsVoters = count < needed
+      if (this.#awaitsVoters) await this.#monitor.nextChange(signal)
+    }
   }
 
   isReady(membersView: MembersView, counts: Counts): boolean {
@@ -29,7 +53,7 @@ export class Readiness {
     const { status, wanted } = membersView
     if (!status.ready || !status.quorumOk || !presence.isAlive(status.id)) return false
     if (tags.votes !== 'may') return true
-    if (faultTolerance <= 0 && voters >= 3) return false
+    if (voters >= 3 && (faultTolerance <= 0 || this.#awaitsVoters)) return false
     if (status.suffrage !== 'voter' && voters < Math.min(3, wanted)) return false
     if (!this.#monitor.isVoterChangePending(status) && !this.#isDueVote(membersView)) return true
     // The leader knows more about the other members and may never make the change that this process expects. Limit the

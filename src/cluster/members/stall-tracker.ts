@@ -28,6 +28,8 @@ export class StallTracker {
   readonly #engine: Engine
   readonly #presence: Presence
   #samples = new Map<string, Sample>()
+  /** This node's last applied index at the previous sample. */
+  #lastApplied = 0
 
   constructor(engine: Engine, presence: Presence) {
     this.#engine = engine
@@ -41,15 +43,18 @@ export class StallTracker {
   }
 
   /** Takes a sample of each peer. Call it several times per `aliveMs`. */
-  observe({ peers, commitIndex }: RaftStatus): void {
+  observe({ peers, commitIndex, lastApplied }: RaftStatus): void {
     const { liveness, aliveMs } = this.#engine
     // If the leader's own heartbeats are late, the whole cluster is slow and no single member is to blame.
     const observed = liveness.lease.isValid || liveness.isClosed ? peers : []
     const present = observed.filter(({ lastContactMs }) => lastContactMs !== null && lastContactMs < aliveMs)
-    this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, commitIndex)]))
+    // While this leader applies nothing, it sees no heartbeats either.
+    const isApplying = lastApplied >= commitIndex || lastApplied > this.#lastApplied
+    this.#lastApplied = lastApplied
+    this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, commitIndex, isApplying)]))
   }
 
-  #sampleOf(peer: PeerStatus, commitIndex: number): Sample {
+  #sampleOf(peer: PeerStatus, commitIndex: number, isApplying: boolean): Sample {
     const { clock, aliveMs } = this.#engine
     const { id, matchIndex, snapshotOffset = 0, behindMs = 0 } = peer
     const contactAt = clock.now() - (peer.lastContactMs ?? 0)
@@ -62,7 +67,7 @@ export class StallTracker {
     return {
       ...{ contactAt, matchIndex, snapshotOffset },
       notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
-      notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + addedMs, this.#silentMs(id)),
+      notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + (isApplying ? addedMs : 0), this.#silentMs(id)),
     }
   }
 

@@ -1,18 +1,34 @@
-// The ids that `cluster.exclude` keeps out of the cluster. They are the keys of an ordinary map, so that members on
-// every state version can apply the commands.
+// The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary map, so that members on every
+// state version can apply the commands. All share one key, so that concurrent calls can't exclude every voter.
+import type { MemberSpec } from '../../core/types.js'
 import type { ClusterState } from './cluster-state.js'
 
 /** The map's name, which is too long for applications to use. */
 export const EXCLUDED_MAP: string = 'excluded'.padEnd(1_025)
+export const EXCLUDED_KEY = 'ids'
+
+/** An excluded id, and what `readmit` needs to add it again; null if it was no member when it was excluded. */
+export type Exclusion = readonly [id: string, former: Pick<MemberSpec, 'address' | 'metadata'> | null]
+
+/** Returns the exclusions in the local state, and the version of their key. */
+export function exclusionsOf({ parts }: ClusterState): {
+  readonly all: readonly Exclusion[]
+  readonly version: number
+} {
+  const entry = parts.maps.table(EXCLUDED_MAP)?.entries.get(EXCLUDED_KEY)
+  return { all: (entry?.value ?? []) as readonly Exclusion[], version: entry?.version ?? 0 }
+}
 
 /** Returns whether the id is excluded, according to the local state. */
-export function isExcluded({ parts }: ClusterState, id: string): boolean {
-  return parts.maps.table(EXCLUDED_MAP)?.entries.has(id) === true
+export function isExcluded(state: ClusterState, id: string): boolean {
+  return exclusionsOf(state).all.some(([each]) => each === id)
 }
 
 /** Returns the excluded ids, sorted. */
-export function excludedIds({ parts }: ClusterState): readonly string[] {
-  return [...(parts.maps.table(EXCLUDED_MAP)?.entries.keys() ?? [])].sort()
+export function excludedIds(state: ClusterState): readonly string[] {
+  return exclusionsOf(state)
+    .all.map(([id]) => id)
+    .toSorted()
 }
 
 /** Explains to an excluded process why it does nothing, and how to undo that. */

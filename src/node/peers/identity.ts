@@ -295,7 +295,7 @@ export class Identity {
       const advice =
         tagsOf(member) === null
           ? `remove '${peer.nodeId}' from the cluster and add it again`
-          : 'the leader adds it again as a new one'
+          : 'the leader adds it again as a new one, unless a majority of the disks is lost, which takes recoverCluster'
       throw new HelloRefusal(
         'lostStore',
         `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +

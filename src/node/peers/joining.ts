@@ -92,7 +92,7 @@ export class Joining {
   get explanation(): string | null {
     const { state } = this.#runtime
     if (!this.#isActive || state.log.configurations.length > 0 || this.#isInitialMember) return null
-    const places = this.#runtime.options.join.join(', ') || (this.#redirect ?? '')
+    const places = [...new Set(this.#runtime.options.join)].join(', ') || (this.#redirect ?? '')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, and keeps retrying${problem}`
   }
@@ -336,7 +336,16 @@ export class Joining {
       const leader = findMember(answer.configuration, answer.member)
       hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === place.id)
-      if (isLost) return failure('member', explainLost(place.id, hasRoute, this.#identity.heardOf(place.id)))
+      if (isLost)
+        return failure(
+          'member',
+          explainLost(
+            place.id,
+            hasRoute,
+            this.#identity.heardOf(place.id),
+            this.#redirect !== null || this.#earlier.isKnown,
+          ),
+        )
       own = await this.#addressFor(answer, own)
       place = leader ?? place
       term = answer.term
@@ -446,9 +455,9 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
   }
 }
 
-function explainLost(asked: NodeId, hasRoute: boolean, hello: PeerHello | null): string {
+function explainLost(asked: NodeId, hasRoute: boolean, hello: PeerHello | null, clusterExists: boolean): string {
   if (!hasRoute && hello?.nonce === '') {
-    return hello.hasList
+    return hello.hasList && !clusterExists
       ? `the cluster has not been created yet: '${asked}' is waiting for the other initial members`
       : `'${asked}' belongs to no cluster yet, and is waiting to be added too`
   }

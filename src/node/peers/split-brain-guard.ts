@@ -5,13 +5,14 @@
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
+import { AbandonedError } from '../options/healing.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { EarlierCluster } from './earlier-cluster.js'
 import type { Identity } from './identity.js'
 import type { ForeignNode } from './refusal-hint.js'
-import { AbandonedError, isCreatorOf, storeCreatedAt } from './store-identity.js'
+import { isCreatorOf, storeCreatedAt } from './store-identity.js'
 
 /** How often the meeting with one cluster is logged, in ms. */
 const REPEAT_MS = 60_000
@@ -121,7 +122,8 @@ export class SplitBrainGuard {
     options.logger.error(
       { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce },
       `Two clusters with the same id have met: '${peer}' belongs to the other one. One of them was created from empty stores, or is left over from ` +
-        'before a recovery. Unless its only member stops by itself, stop its nodes, move their directories elsewhere, and add them again',
+        'before a recovery. Unless it stops by itself, check which of the two has your data, by lastIndex in the status and by when each ' +
+        "logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
     )
   }
 

@@ -5,6 +5,7 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { isSameMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
+import { AbandonedError } from '../options/healing.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 
@@ -98,17 +99,6 @@ export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 
 
 /** Prefix of the stored nonce of an abandoned cluster. It is kept in the nonce because every log store persists that. */
 export const ABANDONED = 'abandoned-'
-
-/** RAFT_IDENTITY: the store holds a second cluster, which its only member has abandoned. */
-export class AbandonedError extends RaftError {
-  constructor(cause: string, { healing }: Pick<FixedOptions, 'healing'>) {
-    const rejoin = healing.setsAside
-      ? 'At its next start it sets its folder aside and joins the older cluster'
-      : 'To join the older cluster, move its directory elsewhere, start it with join instead of a bootstrap list, and have it added again'
-    const text = `${cause}. It has stopped serving the second one. Its store keeps the writes that it accepted meanwhile`
-    super('RAFT_IDENTITY', `${text}. ${rejoin}. To keep the second cluster instead, run recoverCluster on that store`)
-  }
-}
 
 /** @throws AbandonedError if the store's cluster was abandoned */
 export function checkNotAbandoned(identity: StoreIdentity | null, options: FixedOptions): void {

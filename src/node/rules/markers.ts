@@ -27,7 +27,7 @@ export async function refuseAfterConflict(markers: StoredMarkers | undefined): P
   throw new RaftError(
     'RAFT_INVARIANT',
     `this node stays off, because its cluster contradicted its history (${text.trim()}), and it may hold the last copy of acknowledged ` +
-      `writes: ${CONFLICT_ADVICE}; to let the cluster overwrite them in place, delete ${markers.describe(CONFLICT_MARKER)}`,
+      `writes: ${CONFLICT_ADVICE}; the conflict is recorded in ${markers.describe(CONFLICT_MARKER)}`,
   )
 }
 

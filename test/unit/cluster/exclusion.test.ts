@@ -13,6 +13,16 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 describe('exclude', () => {
+  it('concurrent calls for every voter leave one process that can readmit the others', async () => {
+    const calls = ['a', 'b', 'c'].map((id) => sim.of('a').exclude(id === 'a' ? 'b' : id === 'b' ? 'c' : 'a'))
+    const outcomes = await sim.settled(Promise.allSettled(calls))
+
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected'])
+    expect(sim.of('a').health().excluded).toEqual(['b', 'c'])
+    await sim.settled(sim.of('a').readmit('b'))
+    await sim.until(() => sim.of('b').health().ready)
+  })
+
   it.each(['a', 'c'])('a running leader excluded by %s loses its role, and a spare takes its vote', async (caller) => {
     await sim.add('spare')
     await sim.settled(sim.leader.node.transferLeadership('c'))

@@ -146,6 +146,17 @@ describe('readiness', () => {
     expect(await suffrageWhenReady(() => sim.open('new'))).toBe('voter')
   })
 
+  it('a voter that restarts just after another was killed is not ready until that one is back', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    await sim.kill('a')
+    await sim.kill('c')
+    const restarted = await sim.open('c')
+
+    await expect(sim.until(() => restarted.health().ready, 2 * ALIVE_MS)).rejects.toThrow('not within')
+    await sim.open('a')
+    await sim.until(() => restarted.health().ready)
+  })
+
   it('a voter that returns with an empty disk is not ready before it has its vote again', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [id = ''] = sim.followers

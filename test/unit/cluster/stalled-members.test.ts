@@ -4,7 +4,7 @@ import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, ProcessCluster } from './process-cluster.js'
 
-type Fault = 'disk' | 'apply' | 'link'
+type Fault = 'disk' | 'apply' | 'slow apply' | 'link'
 
 /** The delay of each answer to a snapshot chunk on a slow link, in ms. */
 const SNAPSHOT_ANSWER_MS = 400
@@ -43,7 +43,7 @@ function faulty(id: string): ClusterOptions {
     return write(batch)
   }
   const app: StateMachine<string, void> = {
-    apply: () => whileHung(id, 'apply'),
+    apply: () => (faults.get(id) === 'slow apply' ? pause(ALIVE_MS / 4) : whileHung(id, 'apply')),
     async *snapshot() {},
     async restore() {},
   }
@@ -127,6 +127,32 @@ describe('a process that makes no progress', () => {
     for (const other of othersThan('d')) expect(other.health()).toMatchObject({ missingNonVoters: ['d'], text })
     expect(sim.of('d').health().text).toMatch(/^This process hears a leader, but applies no entries/)
     expect(sim.members).toContain('d')
+  })
+
+  it('a follower that still applies entries, but is far behind, loses its role and is named', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], faulty)
+    const [id = ''] = sim.followers
+    await holdRole(id)
+    faults.set(id, 'slow apply')
+
+    await sim.settled(Promise.all(Array.from({ length: 100 }, () => sim.leader.state('app').propose('x'))))
+
+    await sim.until(() => ![id, null].includes(sim.leader.leaderOf('mailer')), 3 * ALIVE_MS)
+    await sim.until(() => sim.leader.health().missing.includes(id), 2 * ALIVE_MS)
+    await sim.run(2 * ALIVE_MS)
+    expect(sim.leader.health().missing).toEqual([id])
+  })
+
+  it('a leader whose state machine hangs blames no healthy process in its log', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], faulty)
+    const { id } = sim.leader.node
+
+    await inject(id, 'apply')
+    await sim.run(2 * GONE_MS)
+
+    expect(
+      sim.warnings.filter((line) => line.startsWith(id) && /was silent for too long|is reachable but/.test(line)),
+    ).toEqual([])
   })
 
   it('a preferred leader that stalls whenever it leads waits longer each time before it leads again', async () => {
