@@ -99,3 +99,9 @@ export function withArticle(noun: string): string {
   // Words such as "uint", "unique", "URL" and "user" start with a "you" sound and take "a".
   return /^(?:[aeio]|u(?!int|ni|rl|ser))/i.test(noun) ? `an ${noun}` : `a ${noun}`
 }
+
+/** Returns the hint of an error thrown by `TransportLocal.accept`; null if it has none. */
+export function refusalHintOf(error: unknown): string | null {
+  const hint = (error as { readonly hint?: unknown } | null | undefined)?.hint
+  return typeof hint === 'string' ? hint : null
+}

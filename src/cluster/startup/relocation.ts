@@ -3,7 +3,7 @@
 // machine's own name does on Debian. A process without credentials never moves, and logs why it can't be reached.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Logger } from '../../interfaces/logger.js'
-import type { Relocation } from '../../node/peers/relocation.js'
+import type { Relocation } from '../../node/platform/relocation.js'
 import { type Route, routeToOtherMachine } from '../../transports/tcp/own-address.js'
 import { formatHostPort } from '../../transports/tcp/options.js'
 import { listenAlsoOf } from '../../transports/tcp/second-listener.js'

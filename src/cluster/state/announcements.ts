@@ -3,7 +3,6 @@
 //
 // Announcements are extra fields of `hello` and `beat`, which older releases ignore and drop from their snapshots.
 // Replicas may therefore differ here: no command's result may depend on an announcement, and the digest omits them.
-import type { LogIndex } from '../../core/types.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 
 /** The versions that a process supports. Its fields are stored in the log, so they must not change. */
@@ -19,7 +18,7 @@ export interface Support {
 export interface Announcement extends Support {
   readonly id: string
   /** Index of the entry that last carried the announcement. */
-  readonly index: LogIndex
+  readonly index: number
 }
 
 /**
@@ -36,7 +35,7 @@ export class Announcements {
   }
 
   /** Records a `hello` or `beat`. One without `support` comes from an older release, and withdraws the announcement. */
-  record(id: string, support: Support | undefined, index: LogIndex): void {
+  record(id: string, support: Support | undefined, index: number): void {
     if (support === undefined) this.#byId.delete(id)
     else this.#byId.set(id, { ...support, id, index })
   }

@@ -1,14 +1,19 @@
 // The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary map, so that members on every
 // state version can apply the commands. All share one key, so that concurrent calls can't exclude every voter.
-import type { MemberSpec } from '../../core/types.js'
 import type { ClusterState } from './cluster-state.js'
 
 /** The map's name, which is too long for applications to use. */
 export const EXCLUDED_MAP: string = 'excluded'.padEnd(1_025)
 export const EXCLUDED_KEY = 'ids'
 
-/** An excluded id, and what `readmit` needs to add it again; null if it was no member when it was excluded. */
-export type Exclusion = readonly [id: string, former: Pick<MemberSpec, 'address' | 'metadata'> | null]
+/** What `readmit` needs to add a member again. */
+interface FormerMember {
+  readonly address: string
+  readonly metadata: Readonly<Record<string, string>>
+}
+
+/** An excluded id and its member, or null if it was no member when it was excluded. */
+export type Exclusion = readonly [id: string, former: FormerMember | null]
 
 /** Returns the exclusions in the local state, and the version of their key. */
 export function exclusionsOf({ parts }: ClusterState): {

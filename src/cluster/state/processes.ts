@@ -1,6 +1,5 @@
 // Tracks which of the application's processes are alive. Each sends periodic heartbeats. The leader detects missed
 // heartbeats on its own clock (see the README); here only the order of the entries matters.
-import type { LogIndex } from '../../core/types.js'
 import { type Announcement, Announcements, type Support } from './announcements.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
@@ -123,7 +122,7 @@ export class Processes {
   }
 
   /** Records the announcement in a command at `index`, which `apply` has answered with `answer`. */
-  recordAnnouncement(command: ProcessCommand, answer: ProcessAnswer, index: LogIndex): void {
+  recordAnnouncement(command: ProcessCommand, answer: ProcessAnswer, index: number): void {
     if (answer.type !== 'alive' || (command.type !== 'hello' && command.type !== 'beat')) return
     const record = this.#byKey.get(answer.process)
     if (record !== undefined) this.announcements.record(record.id, command.supports, index)

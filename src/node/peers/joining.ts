@@ -16,7 +16,7 @@ import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity, PeerHello } from './identity.js'
 import { identityError } from './store-identity.js'
-import { ownAddressOf, peerAddresses, relocationOf } from './relocation.js'
+import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000

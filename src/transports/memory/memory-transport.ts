@@ -7,7 +7,7 @@ import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import { monotonicNow } from '../../timers.js'
-import { refusalHintOf } from '../refusal-hint.js'
+import { refusalHintOf } from '../../values.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
 

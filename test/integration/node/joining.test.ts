@@ -10,7 +10,6 @@ import {
 } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
-import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { Counter } from '../../support/counter.js'
 
 type Node = RaftNode<number, number>
@@ -225,12 +224,16 @@ function withoutLeaderHints(transport: Transport): Transport {
   const start = transport.start.bind(transport)
   return Object.assign(transport, {
     start: (local: TransportLocal) =>
-      start(
-        Object.create(local, { hello: { get: () => encodeHello({ ...decodeHello(local.hello), maxVersion: 2 }) } }),
-      ),
+      start(Object.create(local, { hello: { get: () => withMaxVersion(local.hello, 2) } })),
     send: (to: Parameters<Transport['send']>[0], message: Message) => {
       const isHint = message.type === 'membershipResponse' && message.outcome === 'notLeader'
       send(to, isHint ? { ...message, member: '', configuration: null } : message)
     },
   })
+}
+
+/** Overwrites the newest protocol version in a hello, which follows the magic number, the format and the oldest version. */
+function withMaxVersion(hello: Uint8Array, version: number): Uint8Array {
+  new DataView(hello.buffer, hello.byteOffset).setUint16(7, version)
+  return hello
 }
