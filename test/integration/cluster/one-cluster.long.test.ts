@@ -41,7 +41,7 @@ async function start(id: string, options: ClusterOptions): Promise<Cluster> {
 }
 
 async function kill(...ids: string[]): Promise<void> {
-  await Promise.all(ids.map((id) => running.get(id)?.node.stop({ transferMs: 0 })))
+  await Promise.all(ids.map(async (id) => running.get(id)?.node.stop({ transferMs: 0 })))
   for (const id of ids) running.delete(id)
 }
 
