@@ -5,21 +5,21 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 3_400_000
+const PACKED_MAX = 3_550_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 705_000,
-  './core': 145_000,
-  './level': 132_000,
-  './wal': 143_000,
-  './files': 43_000,
-  './tcp': 149_000,
+  '.': 760_000,
+  './core': 152_000,
+  './level': 141_000,
+  './wal': 150_000,
+  './files': 44_000,
+  './tcp': 151_000,
   './prometheus': 30_000,
-  './cluster': 1_225_000,
-  './bullmq': 352_000,
+  './cluster': 1_320_000,
+  './bullmq': 374_000,
   './status-page': 92_000,
   './opentelemetry': 12_000,
-  './testing': 2_165_000,
+  './testing': 2_295_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */

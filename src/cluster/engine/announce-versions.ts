@@ -1,10 +1,9 @@
 // Announces the versions that this process supports, and passes the other members' announcements to the node, which
 // counts them for members that can't answer. Versions are compared per state machine: in a sum, a newer release of this
 // library could hide an older version of one of the application's states.
-import type { Member } from '../../core/types.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type AnnouncedSupport, announcedVersionsOfNode } from '../../node/driver/announced-versions.js'
-import type { Announcement, Support } from '../state/announcements.js'
+import type { Support } from '../state/announcements.js'
 import type { ClusterState } from '../state/cluster-state.js'
 
 type Parts = Readonly<Record<string, Pick<AnyStateMachine, 'version' | 'wantedVersion'>>>
@@ -22,17 +21,11 @@ export function announceVersions(node: object, state: ClusterState, parts: Parts
     return { parts: newest, boot, ...(Number.isFinite(maxVersion) && { max: maxVersion }) }
   }
   announced.source = (member, wantedVersion): AnnouncedSupport | null => {
-    const announcement = announcementOf(state, member)
+    const announcement = state.processes.announcements.ofMember(member)
     if (announcement === undefined) return null
     const version = Math.min(wantedVersion - shortfall(announcement, parts), announcement.max ?? wantedVersion)
     return { version, endedBoot: state.processes.of(member.id) === undefined ? announcement.boot : 0 }
   }
-}
-
-/** Returns the member's announcement. One from before it was added belongs to an earlier member with the same id. */
-export function announcementOf({ processes }: ClusterState, { id, addedAt = 0 }: Member): Announcement | undefined {
-  const announcement = processes.announcements.of(id)
-  return announcement !== undefined && announcement.index > addedAt ? announcement : undefined
 }
 
 /** Returns by how many versions, over all state machines, the announced program falls short of the wanted ones. */

@@ -2,7 +2,6 @@
 // apply its commands.
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { announcementOf } from './announce-versions.js'
 import type { Engine } from './engine.js'
 import type { CommandOf } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
@@ -85,7 +84,7 @@ export class VersionGate {
     const reasons = node.status().configuration.members.flatMap((member) => {
       const { id } = member
       const process = state.processes.of(id)?.process
-      const announced = announcementOf(state, member)?.parts['cluster']
+      const announced = state.processes.announcements.ofMember(member)?.parts['cluster']
       if (announced !== undefined)
         return announced < this.#need.version ? `'${id}' runs an older release of helios-raft` : []
       if (id === node.id || (process !== undefined && this.#upgraded.has(process))) return []

@@ -34,6 +34,18 @@ export class Announcements {
     return this.#byId.get(id)
   }
 
+  /** Returns the member's announcement. One from before it was added belongs to an earlier member with the same id. */
+  ofMember({
+    id,
+    addedAt = 0,
+  }: {
+    readonly id: string
+    readonly addedAt?: number | undefined
+  }): Announcement | undefined {
+    const announcement = this.of(id)
+    return announcement !== undefined && announcement.index > addedAt ? announcement : undefined
+  }
+
   /** Records a `hello` or `beat`. One without `support` comes from an older release, and withdraws the announcement. */
   record(id: string, support: Support | undefined, index: number): void {
     if (support === undefined) this.#byId.delete(id)
