@@ -6,7 +6,7 @@ const profile = 'churn'
 
 describe('the churn profile', () => {
   it.each([
-    [1n, ['churn.holderClosed', 'churn.upgraded']],
+    [7n, ['churn.holderClosed', 'churn.upgraded']],
     [2n, ['churn.holderKilled', 'deployments.joinedAfterWipe']],
   ])(
     'a simulation of processes repeatedly joining and leaving violates no invariant with seed %i, and reaches the coverage points %j',
@@ -25,7 +25,7 @@ describe('the churn profile', () => {
   )
 
   it("the simulator detects an injected bug that loses a process's jobs when that process dies", async () => {
-    expect(await runSeed(4n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
+    expect(await runSeed(1n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
   })
 
   it("errors inside simulated commands contain no stack frames, so that a simulation's trace is the same on every machine", async () => {

@@ -24,7 +24,7 @@ describe('the cluster profile', () => {
     ['job-freed-by-jump', 'once-in-time', 77n],
     ['silence-too-short', 'one-holder', 2n],
     ['held-without-drift', 'one-holder', 12n],
-    ['held-until-timer', 'one-holder', 61n],
+    ['held-until-timer', 'one-holder', 174n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)(

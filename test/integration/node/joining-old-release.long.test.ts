@@ -10,7 +10,8 @@ import { buildRelease, FIRST_RELEASE, hasRevision } from '../upgrade/release.mjs
 type Library = Pick<typeof import('helios-raft'), 'RaftNode' | 'memoryStorage'> &
   Pick<typeof import('helios-raft/tcp'), 'TcpTransport'>
 
-const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
+// Long enough that a busy machine causes no election, since the test picks members by their role.
+const timings = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 }
 
 // A shallow clone doesn't have the first release.
 it.skipIf(!hasRevision(FIRST_RELEASE))(
