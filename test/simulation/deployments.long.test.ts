@@ -26,4 +26,27 @@ describe('the deployments profile', () => {
   ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })
+
+  it.each([
+    ['diskless-gets-vote', 'voter-may-vote'],
+    ['close-does-not-wait-for-spare', 'vote-handed-over'],
+    ['damaged-disks-found-anew', 'one-cluster'],
+    ['silence-taken-for-absence', 'one-cluster'],
+    ['copy-speaks-first', 'copy-stays-out'],
+    ['stalled-keeps-beating', 'stalled-is-replaced'],
+    ['stalled-voter-keeps-vote', 'stalled-is-replaced'],
+    ['votes-ignore-zones', 'change-keeps-zones'],
+    ['closing-voter-always-shrinks', 'shrink-is-due'],
+    ['ready-before-vote', 'ready-has-vote'],
+    ['closing-voter-never-shrinks', 'majority-alive'],
+    ['excluded-registers-again', 'excluded-stays-out'],
+  ] as const)(
+    'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
+    async (bug, expected) => {
+      let check = null
+      for (let seed = 1n; seed <= 150n && check !== expected; seed++)
+        check = (await runSeed(seed, { profile: 'deployments', bug })).check
+      expect(check).toBe(expected)
+    },
+  )
 })

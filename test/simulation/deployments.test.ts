@@ -18,29 +18,6 @@ describe('the deployments profile', () => {
     expect(await runSeed(result.seed, { profile: 'deployments' })).toMatchObject({ traceHash: result.traceHash })
   })
 
-  it.each([
-    ['diskless-gets-vote', 'voter-may-vote'],
-    ['close-does-not-wait-for-spare', 'vote-handed-over'],
-    ['damaged-disks-found-anew', 'one-cluster'],
-    ['silence-taken-for-absence', 'one-cluster'],
-    ['copy-speaks-first', 'copy-stays-out'],
-    ['stalled-keeps-beating', 'stalled-is-replaced'],
-    ['stalled-voter-keeps-vote', 'stalled-is-replaced'],
-    ['votes-ignore-zones', 'change-keeps-zones'],
-    ['closing-voter-always-shrinks', 'shrink-is-due'],
-    ['ready-before-vote', 'ready-has-vote'],
-    ['closing-voter-never-shrinks', 'majority-alive'],
-    ['excluded-registers-again', 'excluded-stays-out'],
-  ] as const)(
-    'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
-    async (bug, expected) => {
-      let check = null
-      for (let seed = 1n; seed <= 150n && check !== expected; seed++)
-        check = (await runSeed(seed, { profile: 'deployments', bug })).check
-      expect(check).toBe(expected)
-    },
-  )
-
   it('a process that shuts down gives up its voter role even if a running task delays the shutdown beyond the liveness timeout (aliveMs)', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }

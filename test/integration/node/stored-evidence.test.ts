@@ -181,7 +181,7 @@ describe.each([
     await logStore.markers!.write('history-conflict', 'entry 3 is committed and never dropped')
     await logStore.close()
     const path = join(directory, folder, 'history-conflict')
-    await expect(start(make(directory))).rejects.toThrow(`delete the file '${path}'`)
+    await expect(start(make(directory))).rejects.toThrow(`the conflict is recorded in the file '${path}'`)
     rmSync(path)
     expect((await start(make(directory))).state.count).toBe(COMMANDS.length)
   })
