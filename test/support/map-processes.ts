@@ -1,5 +1,6 @@
 // Test cluster of processes that share replicated maps: full nodes on the in-memory network.
 import { onTestFinished } from 'vitest'
+import { announceVersions } from '../../src/cluster/engine/announce-versions.js'
 import { Engine } from '../../src/cluster/engine/engine.js'
 import { ClusterMaps } from '../../src/cluster/maps/map.js'
 import { ClusterState } from '../../src/cluster/state/cluster-state.js'
@@ -52,6 +53,7 @@ export class MapProcesses {
     const process = { node, state, engine, maps: new ClusterMaps(engine) }
     this.#running.add(process)
     await node.start()
+    announceVersions(node, state, { cluster: state })
     engine.begin()
     return process
   }

@@ -17,6 +17,7 @@ import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from 
 import type { Incarnation } from '../state/part.js'
 import { TimeJumps } from './time-jumps.js'
 import type { Grant } from '../types.js'
+import { VersionUpgrade } from './version-upgrade.js'
 import { Waiters } from './waiters.js'
 
 /** Default timeout of a call, in ms. Same as the node's default. */
@@ -63,6 +64,7 @@ export class Engine {
   readonly state: ClusterState
   readonly liveness: Liveness
   readonly jumps: TimeJumps
+  readonly upgrade: VersionUpgrade
   readonly rules: ClusterRules
   readonly aliveMs: number
   readonly #options: LivenessOptions
@@ -85,6 +87,7 @@ export class Engine {
       reportError(logger, { node: node.id }, 'The cluster layer failed to process an entry', error)
     this.liveness = new Liveness(this.#options)
     this.jumps = new TimeJumps({ ...options, onKnown: () => this.liveness.waiters.changed(this.jumps) })
+    this.upgrade = new VersionUpgrade(this)
     this.#failureDetector = new FailureDetector(this.#options)
     this.#ticker = new DueTicker({
       ...{ node, clock },

@@ -3,7 +3,7 @@
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from './engine.js'
-import type { CommandOf } from '../state/cluster-state.js'
+import { type CommandOf, FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 
 /** Initial interval between version checks, in ms. */
@@ -48,11 +48,14 @@ export class VersionGate {
   async opened(left: () => CallOptions): Promise<void> {
     if (this.isOpen) return
     const { liveness, state } = this.#engine
-    const { wanted, what } = this.#need
+    const { what } = this.#need
+    await liveness.registered(left())
+    // Skip the older versions if possible, so that the first job of a new cluster already gets the current rules.
+    const wanted = this.#engine.upgrade.isSupported ? FOURTH_VERSION_REQUEST : this.#need.wanted
     // Look for the request for this exact version instead of checking `wantedVersion`. That may come from a request for
     // a later version, which members that support only this version don't understand.
-    if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
-    else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
+    const isRequested = state.parts.orders.get(wanted.key) !== undefined
+    if (!isRequested && (await this.#engine.propose('orders', wanted, left())).type === 'full') {
       const text = `the first use of ${what} needs one free slot for a job of once, and all are in use: call again when one has expired`
       throw new RaftError('RAFT_OVERLOADED', text)
     }

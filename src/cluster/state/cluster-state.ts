@@ -5,7 +5,8 @@ import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
 import type { Support } from './announcements.js'
-import { isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-schema.js'
+import { DEFAULT_LIMITS, type BudgetUsage, type StateLimits } from './budgets.js'
+import { FOURTH_VERSION, isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-schema.js'
 import { StateEmitter } from './events.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps/maps.js'
@@ -91,6 +92,8 @@ export const QUEUES_VERSION_REQUEST: CommandOf<'orders'> = {
  * that is too long for applications to use.
  */
 export const THIRD_VERSION_REQUEST: CommandOf<'orders'> = { ...QUEUES_VERSION_REQUEST, key: 'version 3'.padEnd(1_025) }
+/** The command that requests an upgrade to state machine version 4, in the same way. */
+export const FOURTH_VERSION_REQUEST: CommandOf<'orders'> = { ...QUEUES_VERSION_REQUEST, key: 'version 4'.padEnd(1_025) }
 
 interface StateRoot {
   readonly processes: Processes
@@ -101,7 +104,7 @@ interface StateRoot {
 }
 
 export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer> {
-  readonly version: number = THIRD_VERSION
+  readonly version: number = FOURTH_VERSION
   /** Local notifications of state changes; not replicated. */
   readonly events: StateEmitter = new StateEmitter()
   /** Returns what the local process announces with its `hello` and `beat` commands; null to announce nothing. */
@@ -121,8 +124,29 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
    */
   get wantedVersion(): number {
     const { orders } = this.parts
-    if (orders.get(THIRD_VERSION_REQUEST.key) !== undefined) return THIRD_VERSION
-    return Math.max(this.#versionInForce, orders.get(QUEUES_VERSION_REQUEST.key) === undefined ? 1 : QUEUES_VERSION)
+    const isPending = ({ key }: CommandOf<'orders'>, version: number): boolean =>
+      this.#versionInForce < version && orders.get(key) !== undefined
+    // Versions 2 and 3 come first, because a member that lacks version 4 may support them.
+    if (isPending(THIRD_VERSION_REQUEST, THIRD_VERSION)) return THIRD_VERSION
+    if (isPending(QUEUES_VERSION_REQUEST, QUEUES_VERSION)) return QUEUES_VERSION
+    return isPending(FOURTH_VERSION_REQUEST, FOURTH_VERSION) ? FOURTH_VERSION : this.#versionInForce
+  }
+
+  /** The limits that apply from version 4. */
+  get limits(): StateLimits {
+    return DEFAULT_LIMITS
+  }
+
+  /** The estimated heap size of the state, in bytes. */
+  get heapBytes(): number {
+    let sum = 0
+    for (const part of this.#root.all) sum += part.heapBytes ?? 0
+    return sum
+  }
+
+  /** Returns how full each budget is. */
+  usage(): readonly BudgetUsage[] {
+    return this.#root.all.flatMap((part) => part.usage?.(this.limits) ?? [])
   }
 
   /** The state machine version that was active at the last applied entry. */
@@ -200,6 +224,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     this.events.emit('restored')
   }
 
+  readonly #fitsInMemory = (bytes: number): boolean => this.heapBytes + bytes <= this.limits.memoryBytes
+
   #withSupport(command: ClusterCommand): ClusterCommand {
     if (command[0] !== 'processes' || this.ownSupport === null) return command
     const [, asked] = command
@@ -229,7 +255,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return (this.parts[name] as StatePart<typeof asked, AnswerOf<PartName>>).apply(asked, process, context)
   }
 
-  #contextOf({ index, term, timestamp, version }: ApplyContext): PartContext {
+  #contextOf({ index, term, timestamp, version = 1 }: ApplyContext): PartContext {
     const root = this.#root
     const nextToken = (): number => {
       // Fencing tokens are at least the entry's timestamp, so that they keep increasing after a backup is restored or
@@ -237,7 +263,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       root.lastToken = Math.max(root.lastToken + 1, Math.floor(timestamp))
       return root.lastToken
     }
-    return { index, term, timestamp, version, nextToken }
+    return { index, term, timestamp, version, nextToken, limits: this.limits, fitsInMemory: this.#fitsInMemory }
   }
 }
 

@@ -29,6 +29,8 @@ const listOf =
 export const MAX_SPAN_MS = 1e14
 /** The version of the cluster's state machine that adds rate limits and BullMQ queues. */
 export const THIRD_VERSION = 3
+/** The version that adds budgets, keeps failed jobs, and corrects rules of BullMQ's queues. */
+export const FOURTH_VERSION = 4
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
 const IN_MAP = { map: text, key: text, ifVersion: optional(count) }

@@ -1,6 +1,7 @@
 // The events that ClusterState emits on its own node; none of them is replicated. They are emitted once an entry is
 // fully applied, so that a listener may read the state. Entries replayed after a restart emit them again.
 import { GuardedEmitter } from '../../node/platform/guarded-emitter.js'
+import type { BudgetPressure } from './budgets.js'
 import type { Incarnation } from './part.js'
 import type { BullJob } from './bullmq/job.js'
 import type { Job } from './queues/job.js'
@@ -37,6 +38,8 @@ export interface StateEvents {
   unruled: (schedule: Schedule) => void
   /** A process reported that it supports a newer state machine version than the active one. */
   knows: (process: Incarnation, version: number) => void
+  /** Something was evicted or refused because a budget was full. */
+  pressure: (pressure: BudgetPressure) => void
   /** A newer state version became active. */
   raised: () => void
   /**

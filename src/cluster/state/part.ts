@@ -1,6 +1,7 @@
 // The interface shared by the parts of ClusterState. A part is replicated: it computes the same state on every node,
 // from its commands alone.
 import type { ApplyContext } from '../../interfaces/state-machine.js'
+import type { BudgetUsage, StateLimits } from './budgets.js'
 
 /**
  * One incarnation of a process: from its `hello` until it closes the cluster, restarts, or misses its heartbeats for
@@ -12,6 +13,12 @@ export type Incarnation = number
 export interface PartContext extends ApplyContext {
   /** Returns a new fencing token, greater than all earlier tokens for locks, roles and `once` jobs. */
   nextToken(): number
+  /** The state version that is in force. An entry is always applied under the rules of its own version. */
+  readonly version: number
+  /** The limits that apply from version 4. */
+  readonly limits: StateLimits
+  /** Returns whether the state may grow by this many bytes of heap. It applies from version 4. */
+  fitsInMemory(bytes: number): boolean
 }
 
 export interface StatePart<Command, Answer> {
@@ -40,6 +47,10 @@ export interface StatePart<Command, Answer> {
    * then omitted from digests and snapshots.
    */
   readonly digest: string
+  /** The estimated heap size of the part, in bytes. It depends only on the replicated data, and costs O(1). */
+  readonly heapBytes?: number
+  /** Returns how full the part's budgets are. */
+  usage?(limits: StateLimits): readonly BudgetUsage[]
   /**
    * Returns the state as of the call, as plain objects for `load`. They are encoded while later commands are being
    * applied.

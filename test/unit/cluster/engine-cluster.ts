@@ -1,6 +1,7 @@
 // An application's processes on one manual clock. Each is a node with the cluster layer on top, and can be partitioned,
 // paused or killed. Nothing here waits in real time.
 import { MemorySnapshotStore, RaftNode, type Transport, type TransportLocal } from 'helios-raft'
+import { announceVersions } from '../../../src/cluster/engine/announce-versions.js'
 import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.js'
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
@@ -118,6 +119,7 @@ export class EngineCluster {
     const process = { id, clock, node, state, engine, cluster: new LocalCluster(engine) }
     this.processes.set(id, process)
     await node.start()
+    announceVersions(node, state, { cluster: state })
     // Without a handshake, nodes use the first protocol version, which never raises the state version.
     for (const other of this.processes.keys()) {
       const [here, there] = [this.network.local(id), this.network.local(other)]

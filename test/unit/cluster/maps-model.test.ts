@@ -7,6 +7,7 @@ import { msgpackCodec } from '../../../src/index.js'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import { MAX_EXPIRIES_PER_ENTRY } from '../../../src/cluster/state/maps/limits.js'
 import { type MapAnswer, type MapCommand, Maps } from '../../../src/cluster/state/maps/maps.js'
+import { DEFAULT_LIMITS } from '../../../src/cluster/state/budgets.js'
 import type { PartContext } from '../../../src/cluster/state/part.js'
 
 const MAPS = ['settings', 'presence']
@@ -113,7 +114,15 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
 )
 
 function contextAt(timestamp: number): PartContext {
-  return { index: timestamp, term: 1, timestamp, nextToken: () => 0 }
+  return {
+    index: timestamp,
+    term: 1,
+    timestamp,
+    version: 1,
+    nextToken: () => 0,
+    limits: DEFAULT_LIMITS,
+    fitsInMemory: () => true,
+  }
 }
 
 function step(maps: Maps, given: Step, now: number): MapAnswer | null {

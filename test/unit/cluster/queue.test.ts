@@ -331,14 +331,35 @@ it('the state machine version is raised only when a queue is first used, so that
   expect([versions(), a.counts.waiting]).toEqual([[1, 1, 1], 0])
   await sim.kill(all[2]!)
   await sim.run(3_000)
+  await sim.settled(a.add(1))
+  all[2] = await sim.start('c')
+  await sim.run(500)
+  expect(versions()).toEqual([4, 4, 4])
+})
+
+it('queues use version 2 while a member lacks version 4, and move on by themselves once it is upgraded', async () => {
+  const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
+  const { state } = all[2]!
+  const current = state.ownSupport!
+  state.ownSupport = () => ({ ...current(), parts: { cluster: 3 } })
+  await sim.run(3_000)
+  await sim.settled(a.add(1))
+  await sim.run(3_000)
+  expect(versions()).toEqual([2, 2, 2])
+  state.ownSupport = current
+  await sim.run(3_000)
+  expect(versions()).toEqual([4, 4, 4])
+})
+
+it('the first job names the member that has never said which versions it supports', async () => {
+  all[2]!.state.ownSupport = null
+  await sim.run(3_000)
+  await sim.kill(all[2]!)
+  await sim.run(3_000)
   await expect(sim.settled(a.add(1))).rejects.toMatchObject({
     code: 'RAFT_VERSION',
     message: expect.stringContaining("and 'c' isn't running"),
   })
-  all[2] = await sim.start('c')
-  await sim.settled(a.add(1))
-  await sim.run(500)
-  expect(versions()).toEqual([2, 2, 2])
 })
 
 describe('cluster.write', () => {
