@@ -23,6 +23,9 @@ describe('the deployments profile', () => {
     [2_228n, 'a joining process does not wait for every address that has since disappeared'],
     [8_040n, 'voters that close during an election wait until spares have taken over their votes'],
     [6_510n, 'a paused process readmits a member whose machine lost power'],
+    [3_495n, 'a new leader does not rely on a voter that has never answered it'],
+    [3_703n, 'a joining process gives up on a leader that has exited'],
+    [8_266n, 'a closing voter waits for a leader that was elected at the last moment'],
   ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })

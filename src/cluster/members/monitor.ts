@@ -70,6 +70,12 @@ export class MemberMonitor {
     })
   }
 
+  /** How long this node has known the current leader, in ms; infinite while there is none. */
+  get leaderKnownMs(): number {
+    const { node, clock } = this.engine
+    return node.status().leader === null ? Number.POSITIVE_INFINITY : clock.now() - this.#leadsSince
+  }
+
   /**
    * @param by - `log` uses only the heartbeats in the log, even on a leader: a newly elected leader doesn't know its
    * peers' progress yet

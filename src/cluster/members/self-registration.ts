@@ -13,6 +13,8 @@ import type { MemberHealth } from './member-health.js'
  * can't be delayed.
  */
 const VOTE_TRANSFER_MS = 2_000
+/** How much longer it waits if a leader was elected shortly before that time ran out, in ms. */
+const NEW_LEADER_MS = 1_000
 /** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
 const LEAVE_MS = 5_000
 /**
@@ -252,7 +254,13 @@ export class SelfRegistration {
   async #within(ms: number, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const { clock } = this.#monitor.engine
     const time = new AbortController()
-    const timer = clock.schedule(clock.now() + ms, () => time.abort(new Error(`it took more than ${ms} ms`)))
+    const abort = (): void => time.abort(new Error(`it took more than ${ms} ms`))
+    let timer = clock.schedule(clock.now() + ms, () => {
+      // An election may have used up most of the time, and the new leader has yet to hear from the spares.
+      const leftMs = NEW_LEADER_MS - this.#monitor.leaderKnownMs
+      if (leftMs > 0) timer = clock.schedule(clock.now() + leftMs, abort)
+      else abort()
+    })
     try {
       await work(time.signal)
     } finally {

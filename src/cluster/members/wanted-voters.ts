@@ -115,6 +115,8 @@ function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHeal
   const keeps = (counts: (voter: MemberHealth) => boolean): boolean =>
     zonesOf(set).every((zone) => survivesZone(set, zone, counts) || !survivesZone(voters, zone, counts))
   if (!keeps(stays) || !keeps(({ isResponsive }) => isResponsive)) return false
+  // A new leader takes a voter for responsive until it has missed its first answers, so don't rely on such a voter.
+  if (!keeps(({ isHealthy }) => isHealthy)) return false
   // While the only member of a third zone restarts, more voters in one zone seem to cost nothing. But they couldn't be
   // demoted when it returns, because that would lower the tolerance for machines.
   const grows = set.length >= voters.length + 2

@@ -24,6 +24,8 @@ const LONGEST_PAUSE_MS = 5_000
 const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const REQUEST_TIMEOUTS = 15
+/** The same while there is no sign that the request has arrived: a redirect may name a leader that has since exited. */
+const FIRST_SIGN_TIMEOUTS = 3
 /** Every release with this protocol version or a later one redirects a non-member to the leader. */
 const REDIRECTS_SINCE = 3
 /** Maximum number of redirects from member to member before starting over. */
@@ -376,21 +378,27 @@ export class Joining {
     const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
     const change: MembershipChange = { type: 'add', members: [member] }
     const request: MembershipRequest = { type: 'membershipRequest', term, boot, number, change, force: false }
-    let heardAt = clock.now()
+    const sentAt = clock.now()
+    let answeredAt: number | null = null
+    const isOverdue = (): boolean => {
+      // A leader that has accepted the request starts to replicate to this node.
+      const hasArrived = answeredAt !== null || this.#runtime.state.leaderContactAt >= sentAt
+      const timeouts = hasArrived ? REQUEST_TIMEOUTS : FIRST_SIGN_TIMEOUTS
+      return clock.now() - (answeredAt ?? sentAt) > timeouts * settings.electionTimeoutMs
+    }
     return new Promise((resolve) => {
       const end = (answer: MembershipResponse | null): void => {
         this.#open = null
         resolve(answer)
       }
       const onAnswer = (answer: MembershipResponse): void => {
-        heardAt = clock.now()
+        answeredAt = clock.now()
         if (answer.outcome !== 'progress') end(answer)
       }
       this.#open = { number, onAnswer }
       const repeat = async (): Promise<void> => {
         while (this.#open?.number === number) {
-          if (!this.#shouldContinue || clock.now() - heardAt > REQUEST_TIMEOUTS * settings.electionTimeoutMs)
-            return end(null)
+          if (!this.#shouldContinue || isOverdue()) return end(null)
           this.#send({ id, address }, request)
           await this.#pause(settings.electionTimeoutMs)
         }

@@ -159,7 +159,9 @@ async function settle(fleet: Fleet): Promise<void> {
     const changedAtMs = cluster.invariants.committed.at(
       cluster.invariants.configurations.newest?.index ?? 0,
     )?.committedAtMs
-    const lastMs = Math.max(changedAtMs ?? 0, ...fleet.running.map(({ heardAtMs }) => heardAtMs ?? cluster.nowMs))
+    const heardAt = fleet.running.map(({ heardAtMs }) => heardAtMs ?? cluster.nowMs)
+    // A new leader can't choose voters before the spares have answered it.
+    const lastMs = Math.max(changedAtMs ?? 0, fleet.electedAtMs, ...heardAt)
     return cluster.nowMs - lastMs >= AT_REST * settings.aliveMs
   }
   if (await fleet.poll(within, () => isAtRest() && unsettled(fleet) === null)) return
