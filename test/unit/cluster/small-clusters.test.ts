@@ -172,3 +172,14 @@ describe('readiness', () => {
     expect(cluster.node.status().suffrage).toBe('learner')
   })
 })
+
+it('a process that is redirected to a leader which never answers asks again after three election timeouts', async () => {
+  await sim.bootstrap(['a', 'b', 'c'])
+  await makeLeader('a')
+  sim.network.cut('d', 'a')
+  await sim.open('d', { join: 'b' })
+  await sim.run(100)
+  await makeLeader('c')
+  await sim.run(1_500)
+  expect(sim.members).toContain('d')
+})
