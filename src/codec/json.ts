@@ -15,8 +15,9 @@ const decoder = new TextDecoder('utf-8', { fatal: true })
  */
 // `any`, because the caller chooses the value type.
 export const jsonCodec: Codec<any> = Object.freeze({
-  encode(value: unknown): Uint8Array {
-    return encoder.encode(JSON.stringify(plainValue(value, JSON_RULES)))
+  encode(given: unknown): Uint8Array {
+    const { value, isIrregular } = plainValue(given, JSON_RULES)
+    return encoder.encode(isIrregular ? exactJson(value) : JSON.stringify(value))
   },
   decode(data: Uint8Array): unknown {
     try {
@@ -26,3 +27,17 @@ export const jsonCodec: Codec<any> = Object.freeze({
     }
   },
 })
+
+/** Like `jsonCodec`, but -0 becomes 0. See `resultCodecOf`. */
+export const jsonResultCodec: Codec<unknown> = {
+  encode: (value) => encoder.encode(JSON.stringify(plainValue(value, JSON_RULES).value)),
+  decode: jsonCodec.decode,
+}
+
+/** Like `JSON.stringify` for a plain value, but keeps the sign of -0, which `JSON.parse` reads. */
+function exactJson(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : JSON.stringify(value)
+  if (Array.isArray(value)) return `[${value.map(exactJson).join(',')}]`
+  const fields = Object.entries(value).map(([key, field]) => `${JSON.stringify(key)}:${exactJson(field)}`)
+  return `{${fields.join(',')}}`
+}

@@ -2,6 +2,8 @@
 // native addon, so that decoding is identical on every platform (H96, H97, H102).
 import { Packr } from 'msgpackr/index-no-eval'
 import type { Codec } from '../interfaces/codec.js'
+import { isBytes } from '../values.js'
+import { correctTokens, mayContainMark, NEGATIVE_ZERO_PLACEHOLDER } from './msgpack-tokens.js'
 import { type PlainValueRules, plainValue, undecodable } from './plain-value.js'
 
 export const MSGPACK_RULES = { codec: 'msgpackCodec', bytes: true, nonFinite: true } as const
@@ -11,8 +13,9 @@ export const MSGPACK_RULES = { codec: 'msgpackCodec', bytes: true, nonFinite: tr
 const packr = new Packr({ useRecords: false, copyBuffers: true, mapsAsObjects: true })
 
 /** Like `msgpackCodec.encode`, but `rules` controls validation and the error text. */
-export function encodePlain(value: unknown, rules: PlainValueRules): Uint8Array {
-  return packr.pack(plainValue(value, rules))
+export function encodePlain(given: unknown, rules: PlainValueRules): Uint8Array {
+  const { value, isIrregular } = plainValue(given, rules)
+  return isIrregular ? correctTokens(packr.pack(packable(value))) : packr.pack(value)
 }
 
 /**
@@ -36,3 +39,17 @@ export const msgpackCodec: Codec<any> = Object.freeze({
     }
   },
 })
+
+/** Writes msgpackr's bytes uncorrected, and corrects them when it reads them. -0 becomes 0. See `resultCodecOf`. */
+export const msgpackResultCodec: Codec<unknown> = {
+  encode: (value) => packr.pack(plainValue(value, MSGPACK_RULES).value),
+  decode: (data) => msgpackCodec.decode(mayContainMark(data) ? correctTokens(data) : data) as unknown,
+}
+
+/** Copies a plain value for `correctTokens`. Objects become Maps, which msgpackr writes whatever their keys are. */
+function packable(value: unknown): unknown {
+  if (Object.is(value, -0)) return NEGATIVE_ZERO_PLACEHOLDER
+  if (typeof value !== 'object' || value === null || isBytes(value)) return value
+  if (Array.isArray(value)) return value.map(packable)
+  return new Map(Object.entries(value).map(([key, field]) => [key, packable(field)]))
+}

@@ -3,6 +3,7 @@
 // would silently turn it into something else (H103, H104). Undefined fields are omitted, as in JSON.
 import { RaftError } from '../errors.js'
 import { isBytes, isForeign, isPlainObject, withArticle } from '../values.js'
+import { isMarkedText } from './byte-order-mark.js'
 
 /** Maximum nesting depth of a plain value. Also stops the recursion on a cycle. */
 export const MAX_DEPTH = 64
@@ -21,12 +22,27 @@ export interface PlainValueRules {
   readonly advice?: string
 }
 
+export interface PlainValue {
+  /** The value itself, or a copy without its undefined fields. */
+  readonly value: unknown
+  /** Whether it has a part that a serializer would alter or reject, such as -0, so that a codec needs its slow path. */
+  readonly isIrregular: boolean
+}
+
+/** Bit flags for what `check` found in a value. */
+const NEEDS_COPY = 1
+const IRREGULAR = 2
+
+/** msgpackr throws for an object with more keys than this. */
+const MAX_REGULAR_KEYS = 0xffff
+
 /**
- * Returns the value to encode: `value` itself, or a copy without its undefined fields.
+ * Validates a value and prepares it for encoding.
  * @throws RaftError RAFT_INVALID_OPTION with the path of the first part that the codec doesn't support.
  */
-export function plainValue(value: unknown, rules: PlainValueRules): unknown {
-  return check(value, rules, '', 0) ? value : cleaned(value)
+export function plainValue(value: unknown, rules: PlainValueRules): PlainValue {
+  const found = check(value, rules, '', 0)
+  return { value: found & NEEDS_COPY ? cleaned(value) : value, isIrregular: (found & IRREGULAR) !== 0 }
 }
 
 /** Returns false if `text` has a lone surrogate. UTF-8 can't encode one, so two distinct keys could collide. */
@@ -39,47 +55,50 @@ export function toWellFormed(text: string): string {
   return isWellFormed(text) ? text : text.replace(/\p{Surrogate}/gu, '\ufffd')
 }
 
-/** Validates a value. Returns whether it can be encoded without making a cleaned copy. */
-function check(value: unknown, rules: PlainValueRules, path: string, depth: number): boolean {
+/** Validates a value, and returns the flags of all its parts. */
+function check(value: unknown, rules: PlainValueRules, path: string, depth: number): number {
   switch (typeof value) {
     case 'string':
       if (!isWellFormed(value)) refuse(rules, path, 'a string with half of a surrogate pair')
-      return true
+      return isMarkedText(value) ? IRREGULAR : 0
     case 'boolean':
-      return true
+      return 0
     case 'number':
       if (!rules.nonFinite && !Number.isFinite(value)) refuse(rules, path, `the number ${value}`)
-      return true
+      return Object.is(value, -0) ? IRREGULAR : 0
     case 'object':
-      return value === null || checkObject(value, rules, path, depth)
+      return value === null ? 0 : checkObject(value, rules, path, depth)
     default:
       return refuse(rules, path, value === undefined ? 'undefined' : withArticle(typeof value))
   }
 }
 
-function checkObject(value: object, rules: PlainValueRules, path: string, depth: number): boolean {
+function checkObject(value: object, rules: PlainValueRules, path: string, depth: number): number {
   if (depth >= MAX_DEPTH) refuse(rules, path, `something nested deeper than ${MAX_DEPTH}, or a cycle`)
-  let isClean = true
+  let found = 0
   if (Array.isArray(value)) {
     // Use an index loop, because `forEach` skips the holes of a sparse array, which must be rejected.
-    for (let at = 0; at < value.length; at++) isClean = check(value[at], rules, `${path}[${at}]`, depth + 1) && isClean
-    return isClean
+    for (let at = 0; at < value.length; at++) found |= check(value[at], rules, `${path}[${at}]`, depth + 1)
+    return found
   }
   if (isBytes(value)) {
     if (!rules.bytes) refuse(rules, path, 'bytes')
     // msgpackr would mistake bytes from another realm for an object.
-    return !isForeign(value)
+    return isForeign(value) ? NEEDS_COPY : 0
   }
   if (!isPlainObject(value)) refuse(rules, path, withArticle(nameOf(value)))
   if (Object.getOwnPropertySymbols(value).length > 0) refuse(rules, path, 'a symbol as a key', 'has')
-  for (const key of Object.keys(value)) {
+  const keys = Object.keys(value)
+  if (keys.length > MAX_REGULAR_KEYS) found |= IRREGULAR
+  for (const key of keys) {
     if (key === '__proto__') refuse(rules, path, "the key '__proto__'", 'has')
     if (!isWellFormed(key)) refuse(rules, path, 'a key with half of a surrogate pair', 'has')
+    // msgpackr may call a field named `toJSON`, even if it isn't a function.
+    if (key === 'toJSON' || isMarkedText(key)) found |= IRREGULAR
     const field = (value as Record<string, unknown>)[key]
-    if (field === undefined) isClean = false
-    else isClean = check(field, rules, path === '' ? key : `${path}.${key}`, depth + 1) && isClean
+    found |= field === undefined ? NEEDS_COPY : check(field, rules, path === '' ? key : `${path}.${key}`, depth + 1)
   }
-  return isClean
+  return found
 }
 
 /** Copies a validated value, dropping undefined fields and converting byte arrays from other realms. */

@@ -1,18 +1,21 @@
 // The codec for results cached in sessions. A command can be validated before it is proposed, but a result exists only
 // after the command has been applied, when it is too late to reject it.
 import type { Codec } from '../interfaces/codec.js'
-import { JSON_RULES, jsonCodec } from './json.js'
-import { MSGPACK_RULES, msgpackCodec } from './msgpack.js'
+import { JSON_RULES, jsonCodec, jsonResultCodec } from './json.js'
+import { MSGPACK_RULES, msgpackCodec, msgpackResultCodec } from './msgpack.js'
 import { plainResult } from './plain-result.js'
 
 /**
  * Wraps a built-in codec so that it accepts any result by converting it to a plain value. Returns a custom codec
  * unchanged.
+ *
+ * A result must have the same size in every release: each node encodes it, and the total decides whether a session's
+ * next command runs. So the built-in codecs don't write the longer forms for -0 and a leading U+FEFF here.
  */
 export function resultCodecOf<Result>(codec: Codec<Result>): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>
-  if (given === msgpackCodec) return lenientCodec(given, MSGPACK_RULES) as Codec<Result>
-  return given === jsonCodec ? (lenientCodec(given, JSON_RULES) as Codec<Result>) : codec
+  if (given === msgpackCodec) return lenientCodec(msgpackResultCodec, MSGPACK_RULES) as Codec<Result>
+  return given === jsonCodec ? (lenientCodec(jsonResultCodec, JSON_RULES) as Codec<Result>) : codec
 }
 
 function lenientCodec(codec: Codec<unknown>, rules: typeof MSGPACK_RULES | typeof JSON_RULES): Codec<unknown> {

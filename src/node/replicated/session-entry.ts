@@ -58,7 +58,7 @@ export function encodeSessionId(id: string): Uint8Array {
   }
   throw new RaftError(
     'RAFT_INVALID_OPTION',
-    `the id of a session is ${JSON.stringify(id)}: use a string of 1 to ${MAX_SESSION_ID_BYTES} bytes`,
+    `the id of a session is ${JSON.stringify(id)}: use a string of 1 to ${MAX_SESSION_ID_BYTES} bytes, with no lone surrogate or leading U+FEFF`,
   )
 }
 

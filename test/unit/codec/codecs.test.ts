@@ -13,13 +13,6 @@ const refusal = (code: () => unknown) => {
   }
   return 'accepted'
 }
-/** Replaces -0 with 0. What matters is that the stored form decodes identically on every node (H104). */
-const withoutNegativeZero = (value: unknown): unknown => {
-  if (Object.is(value, -0)) return 0
-  if (Array.isArray(value)) return value.map(withoutNegativeZero)
-  if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return value
-  return Object.fromEntries(Object.entries(value).map(([key, held]) => [key, withoutNegativeZero(held)]))
-}
 const cycle: { self?: unknown } = {}
 cycle.self = cycle
 class Point {}
@@ -43,7 +36,7 @@ describe('msgpackCodec', () => {
     fc.assert(
       fc.property(plain, (value) => {
         const decoded = roundTrip(msgpackCodec, value)
-        expect(decoded).toEqual(withoutNegativeZero(value))
+        expect(decoded).toEqual(value)
         expect(roundTrip(msgpackCodec, decoded)).toEqual(decoded)
         expect(new Uint8Array(msgpackCodec.encode(decoded))).toEqual(new Uint8Array(msgpackCodec.encode(value)))
       }),

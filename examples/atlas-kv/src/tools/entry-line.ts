@@ -10,7 +10,7 @@ import { kvCommandCodec } from '../state-machine/command-codec.js'
 
 /** Maximum number of keys listed per command. The rest are only counted. */
 const MAX_KEYS = 8
-const text = new TextDecoder('utf-8', { fatal: true })
+const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** Formats the entry without a trailing newline. */
 export function entryLine(entry: LogEntry, values: boolean): string {

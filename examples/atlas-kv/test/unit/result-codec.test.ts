@@ -26,6 +26,10 @@ const single = fc.oneof(
 const result = fc.oneof(single, fc.array(fc.oneof(single, fc.array(fc.uint8Array()))))
 
 describe('kvResultCodec', () => {
+  it('a result of -0 is encoded as 0, so that its size is the same in every release', () => {
+    expect([...kvResultCodec.encode([-0])]).toEqual([0x91, 0])
+  })
+
   it('every key-value command result keeps its value and type when encoded and decoded', () => {
     fc.assert(
       fc.property(result, (value) => {

@@ -23,6 +23,7 @@ const TEXTS = [
   '\u001b[2J',
   '\u009b',
   '__proto__',
+  '\ufeff',
 ]
 
 type Change = (input: Uint8Array, random: SimulationRandom, target: Prepared) => Uint8Array

@@ -75,14 +75,35 @@ const sessionEntries: FuzzTarget = {
 }
 
 const VALUES = [{ id: 7, name: 'sofa', tags: ['red', null, true], at: 1.5 }, [[[1]], 'ß', -1, 2 ** 40], 'text']
+const MARKED = `\ufeff\ufeff${'x'.repeat(64)}`
 
 function results(name: string, codec: Codec<unknown>, values: readonly unknown[]): FuzzTarget {
   return {
     name,
-    samples: () => values.map((value) => codec.encode(value)),
-    feed: (input) => void codec.decode(input),
+    samples: () => [...values, { [MARKED]: [MARKED, -0] }].map((value) => codec.encode(value)),
+    feed(input) {
+      const value = codec.decode(input)
+      // Damaged input can decode to something that no encoder accepts, such as a Date.
+      if (isAccepted(codec, value)) expectRoundTrip(value, codec.encode, codec.decode)
+    },
     isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
   }
+}
+
+function isAccepted(codec: Codec<unknown>, value: unknown): boolean {
+  try {
+    codec.encode(value)
+  } catch (error) {
+    if (isErrorWithCode('RAFT_INVALID_OPTION')(error)) return false
+    throw error
+  }
+  return !hasUndefinedField(value)
+}
+
+/** The codecs omit such fields. */
+function hasUndefinedField(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value === undefined
+  return Object.values(value).some(hasUndefinedField)
 }
 
 export const LOG_TARGETS: readonly FuzzTarget[] = [

@@ -1,0 +1,75 @@
+// Corrects the bytes that msgpackr wrote, where they would decode to a different value. Arrays and maps count their
+// items, not their bytes, so one pass over the tokens can change a string's length without tracking the nesting.
+import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
+
+/** msgpackr writes -0 as 0. This placeholder becomes an int 64, which no plain value does, as wide as a float 64. */
+export const NEGATIVE_ZERO_PLACEHOLDER = 0n
+
+const INT_64 = 0xd3
+const NEGATIVE_ZERO = Uint8Array.of(0xcb, 0x80, 0, 0, 0, 0, 0, 0, 0)
+const MARK: readonly number[] = [0xef, 0xbb, 0xbf]
+const STR_8 = 0xd9
+const STR_16 = 0xda
+const STR_32 = 0xdb
+
+/** Width of the length field of bin and str tokens, in bytes. */
+const LENGTH_BYTES: Readonly<Record<number, number>> = { 0xc4: 1, 0xc5: 2, 0xc6: 4, 0xd9: 1, 0xda: 2, 0xdb: 4 }
+/** Bytes that follow the first one in numbers and in the headers of arrays and maps. */
+const FIXED_BYTES: Readonly<Record<number, number>> = {
+  ...{ 0xcb: 8, 0xcc: 1, 0xcd: 2, 0xce: 4, 0xd0: 1, 0xd1: 2, 0xd2: 4, 0xd3: 8 },
+  ...{ 0xdc: 2, 0xdd: 4, 0xde: 2, 0xdf: 4 },
+}
+
+/**
+ * Repeats the leading U+FEFF of each long string, and turns each placeholder into -0. Returns `packed` itself if it
+ * has neither.
+ * @param packed - a plain value as msgpackr encodes it
+ */
+export function correctTokens(packed: Uint8Array): Uint8Array {
+  const pieces: Uint8Array[] = []
+  let copied = 0
+  for (let at = 0; at < packed.length; ) {
+    const type = packed[at] ?? 0
+    const lengthBytes = LENGTH_BYTES[type] ?? 0
+    const start = at + 1 + lengthBytes
+    let length = type >= 0xa0 && type < 0xc0 ? type - 0xa0 : (FIXED_BYTES[type] ?? 0)
+    for (let digit = at + 1; digit < start; digit++) length = length * 256 + (packed[digit] ?? 0)
+    if (type === INT_64) {
+      pieces.push(packed.subarray(copied, at), NEGATIVE_ZERO)
+      copied = start + length
+    } else if (type >= STR_8 && type <= STR_32 && length > MAX_SHORT_STRING_BYTES && hasMarkAt(packed, start)) {
+      pieces.push(packed.subarray(copied, at), Uint8Array.of(...stringHeader(length + MARK.length), ...MARK))
+      copied = start
+    }
+    at = start + length
+  }
+  return pieces.length === 0 ? packed : joined([...pieces, packed.subarray(copied)])
+}
+
+/** Returns false if no string in `packed` can contain U+FEFF. Much faster than reading the tokens. */
+export function mayContainMark(packed: Uint8Array): boolean {
+  for (let at = packed.indexOf(0xef); at !== -1; at = packed.indexOf(0xef, at + 1)) {
+    if (hasMarkAt(packed, at)) return true
+  }
+  return false
+}
+
+function hasMarkAt(packed: Uint8Array, at: number): boolean {
+  return MARK.every((byte, offset) => packed[at + offset] === byte)
+}
+
+function stringHeader(length: number): readonly number[] {
+  if (length < 0x100) return [STR_8, length]
+  if (length < 0x1_0000) return [STR_16, length >>> 8, length & 0xff]
+  return [STR_32, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff]
+}
+
+function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const piece of pieces) {
+    whole.set(piece, at)
+    at += piece.length
+  }
+  return whole
+}
