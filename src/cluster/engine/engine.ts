@@ -11,6 +11,7 @@ import type { AnyRaftNode } from '../../node/raft-node.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
 import { ShutdownReleases } from './shutdown-releases.js'
 import { Liveness, type LivenessOptions, type Registration, TASKS_MS } from './liveness.js'
+import { MarkedTextGate } from './marked-text-gate.js'
 import { clusterRules, type ClusterRules } from '../rules.js'
 import { FailureDetector } from './failure-detector.js'
 import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from '../state/cluster-state.js'
@@ -69,6 +70,7 @@ export class Engine {
   readonly aliveMs: number
   readonly #options: LivenessOptions
   readonly #failureDetector: FailureDetector
+  readonly #markedText: MarkedTextGate
   readonly #ticker: DueTicker
   readonly #tasks = new Set<Promise<void>>()
   #closed: Promise<void> | null = null
@@ -88,6 +90,7 @@ export class Engine {
     this.liveness = new Liveness(this.#options)
     this.jumps = new TimeJumps({ ...options, onKnown: () => this.liveness.waiters.changed(this.jumps) })
     this.upgrade = new VersionUpgrade(this)
+    this.#markedText = new MarkedTextGate(this)
     this.#failureDetector = new FailureDetector(this.#options)
     this.#ticker = new DueTicker({
       ...{ node, clock },
@@ -115,8 +118,10 @@ export class Engine {
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name>> {
-    const entryFor = ({ process }: Registration): unknown => this.#options.wrap([part, process, command] as never)
-    return (await this.#send(entryFor, 'once', options)) as AnswerOf<Name>
+    const left = this.deadline(options)
+    const sent = this.#markedText.concerns(command) ? await this.#markedText.pass(command, left) : command
+    const entryFor = ({ process }: Registration): unknown => this.#options.wrap([part, process, sent] as never)
+    return (await this.#send(entryFor, 'once', left)) as AnswerOf<Name>
   }
 
   /**
@@ -130,15 +135,17 @@ export class Engine {
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name> | null> {
-    const entry = this.#options.wrap([part, incarnation, command] as never)
+    const left = this.deadline(options)
+    const sent = this.#markedText.concerns(command) ? await this.#markedText.pass(command, left) : command
+    const entry = this.#options.wrap([part, incarnation, sent] as never)
     const entryFor = ({ process }: Registration): unknown => (process === incarnation ? entry : null)
-    return (await this.#send(entryFor, 'repeatable', options)) as AnswerOf<Name> | null
+    return (await this.#send(entryFor, 'repeatable', left)) as AnswerOf<Name> | null
   }
 
   /**
    * Like `proposeIn`, but retries until it succeeds. Resolves with null if the given incarnation (registration of this
    * process) has ended or the cluster is closed.
-   * @throws RaftError RAFT_TOO_LARGE
+   * @throws RaftError RAFT_TOO_LARGE, RAFT_INVALID_OPTION for a command that no retry could get into the log
    */
   async proposeUntilApplied<Name extends PartName>(
     incarnation: Incarnation,
@@ -150,6 +157,7 @@ export class Engine {
         return await this.proposeIn(incarnation, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
       } catch (error) {
         if (isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+        if (isRaftError(error, 'RAFT_INVALID_OPTION') && error.outcome === 'rejected') throw error
         await this.liveness.waiters.pause(RETRY_MS)
       }
     }
@@ -180,7 +188,7 @@ export class Engine {
    * @throws RaftError, the same as a session's `propose`
    */
   async proposeToUserState(command: unknown, options: CallOptions = {}): Promise<unknown> {
-    return this.#send(() => command, 'foreign', options)
+    return this.#send(() => command, 'foreign', this.deadline(options))
   }
 
   /**
@@ -293,9 +301,8 @@ export class Engine {
   async #send(
     commandFor: (registration: Registration) => unknown,
     kind: CommandKind,
-    call: CallOptions,
+    left: () => CallOptions,
   ): Promise<unknown> {
-    const left = this.deadline(call)
     for (;;) {
       const registration = await this.liveness.registered(left())
       const command = commandFor(registration)
@@ -310,7 +317,7 @@ export class Engine {
         // forever stop too.
         if (isRaftError(error, 'RAFT_STOPPED')) this.liveness.end(error)
         if (this.#isUpgradePending(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
-          await this.liveness.waiters.pause(RETRY_MS, call.signal)
+          await this.liveness.waiters.pause(RETRY_MS, left().signal)
           continue
         }
         if (!isRaftError(error, 'RAFT_SESSION_EXPIRED')) throw error

@@ -1,12 +1,23 @@
 // Implements `update` for a replicated map. Concurrent updates of one key in this process are batched into one write,
 // as if they had run back to back. A thousand callers that increment the same key cost only a few log entries and don't
 // conflict with each other.
+import { RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
+import { systemClock } from '../../node/platform/system-clock.js'
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
+
+/**
+ * How long an update is retried while other writes keep changing its key, in ms. Much longer than the timeout of one
+ * write, because a process far from the leader may lose every race until a burst of writes is over.
+ */
+const RETRY_TIMEOUT_MS = 30_000
 
 export type ValueChange = (value: unknown) => unknown
 
 interface Update {
   readonly change: ValueChange
+  /** After this time on the node's clock, a conflict rejects the update. */
+  readonly retryUntil: number
   readonly resolve: (value: unknown) => void
   readonly reject: (error: unknown) => void
 }
@@ -26,12 +37,20 @@ export class ThrownByChange extends Error {}
 export class MapUpdates {
   /** Queued updates, by map and key. An entry exists while a write for that key is in flight. */
   readonly #waiting = new Map<string, Update[]>()
+  readonly #clock: Clock
 
-  /** Resolves with the value that was written. Rejects with a `ThrownByChange` if `change` throws. */
+  constructor(clock: Clock = systemClock) {
+    this.#clock = clock
+  }
+
+  /**
+   * Resolves with the value that was written.
+   * @throws ThrownByChange if `change` throws; RaftError RAFT_TIMEOUT if it keeps conflicting; the errors of `write`
+   */
   update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
     const name = `${target.map.length}:${target.map}${target.key}`
     return new Promise((resolve, reject) => {
-      const update = { change, resolve, reject }
+      const update = { change, retryUntil: this.#clock.now() + RETRY_TIMEOUT_MS, resolve, reject }
       const waiting = this.#waiting.get(name)
       if (waiting !== undefined) {
         waiting.push(update)
@@ -44,13 +63,13 @@ export class MapUpdates {
   }
 
   async #run(name: string, target: UpdatedKey, waiting: Update[]): Promise<void> {
-    while (waiting.length > 0) await writeAll(target, waiting.splice(0))
+    while (waiting.length > 0) await writeAll(target, waiting.splice(0), this.#clock)
     this.#waiting.delete(name)
   }
 }
 
-/** Applies a batch of updates with compare-and-set, retrying on conflict. Never rejects. */
-async function writeAll(target: UpdatedKey, given: readonly Update[]): Promise<void> {
+/** Applies a batch of updates with compare-and-set, retrying each on conflict until its deadline. Never rejects. */
+async function writeAll(target: UpdatedKey, given: readonly Update[], clock: Clock): Promise<void> {
   let updates = given
   try {
     for (;;) {
@@ -59,13 +78,25 @@ async function writeAll(target: UpdatedKey, given: readonly Update[]): Promise<v
       updates = changed.map(({ update }) => update)
       const last = changed.at(-1)
       if (last === undefined) return
-      if (!(await target.write(last.bytes, before?.version ?? 0))) continue
-      for (const { update, value } of changed) update.resolve(value)
-      return
+      if (await target.write(last.bytes, before?.version ?? 0)) {
+        for (const { update, value } of changed) update.resolve(value)
+        return
+      }
+      updates = rejectOverdue(updates, clock.now())
     }
   } catch (error) {
     for (const { reject } of updates) reject(error)
   }
+}
+
+/** Rejects the updates whose deadline has passed, and returns the others. */
+function rejectOverdue(updates: readonly Update[], now: number): readonly Update[] {
+  const text = `other writes kept changing the key for ${RETRY_TIMEOUT_MS} ms, so this update was not applied`
+  const advice = 'call it again, spread the writes over several keys, or take a lock for this one'
+  for (const { retryUntil, reject } of updates) {
+    if (now >= retryUntil) reject(new RaftError('RAFT_TIMEOUT', `${text}: ${advice}`, { outcome: 'rejected' }))
+  }
+  return updates.filter(({ retryUntil }) => now < retryUntil)
 }
 
 interface Changed {

@@ -1,0 +1,108 @@
+// Keeps long strings that begin with U+FEFF out of the replicated state while a member may run an older release. That
+// member would apply them correctly, but drop the mark from its snapshots, so replicas would differ after a restore.
+// Values, job data and results are stored as bytes, and never wait here. Keys, names and ids do.
+import { isMarkedText } from '../../codec/byte-order-mark.js'
+import { isRaftError, RaftError } from '../../errors.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { ignore } from '../../node/platform/promises.js'
+import { isBytes } from '../../values.js'
+import { FOURTH_VERSION } from '../state/command-schema.js'
+import type { Engine } from './engine.js'
+
+/**
+ * The fields of commands that hold a job's error text or log line, if they are strings. They lose their leading marks
+ * instead of waiting, because a job must be able to end.
+ */
+const DIAGNOSTIC_FIELDS: readonly string[] = ['error', 'stack', 'failedReason', 'value', 'row']
+
+const RULE = 'a key, name or id of more than 64 bytes that begins with U+FEFF (a byte order mark)'
+
+export class MarkedTextGate {
+  readonly #engine: Engine
+  readonly #warnings = new Set<string>()
+  /** Settles when every command that waits here has passed or failed; null if none waits. */
+  #last: Promise<void> | null = null
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+    engine.state.events.on('heard', () => engine.liveness.waiters.changed(this))
+  }
+
+  /** Returns whether the command has to go through `pass` before it is proposed. */
+  concerns(command: unknown): boolean {
+    return (this.#engine.state.versionInForce < FOURTH_VERSION || this.#last !== null) && hasMarkedText(command)
+  }
+
+  /**
+   * Resolves with the command to propose, once every member can store it. Commands that wait keep their order.
+   * @param left - returns the call options with the remaining timeout; see `Engine.deadline`
+   * @throws RaftError RAFT_VERSION, and the errors of `Liveness.registered`
+   */
+  async pass<Command>(command: Command, left: () => CallOptions): Promise<Command> {
+    const trimmed = withoutDiagnosticMarks(command)
+    if (!hasMarkedText(trimmed)) {
+      if (this.#isOpen) return command
+      this.#warnOnce("A job's error or log line loses its leading U+FEFF, because a member may run an older release")
+      return trimmed
+    }
+    const before = this.#last
+    const passed = this.#opened(left).then(() => before)
+    const last = Promise.all([before, passed.catch(ignore)]).then(() => {
+      if (this.#last === last) this.#last = null
+    })
+    this.#last = last
+    await passed
+    return command
+  }
+
+  async #opened(left: () => CallOptions): Promise<void> {
+    const { liveness } = this.#engine
+    await liveness.registered(left())
+    // The removal of a member doesn't wake the commands that already wait.
+    liveness.waiters.changed(this)
+    if (!this.#isOpen && left().timeoutMs === Number.POSITIVE_INFINITY)
+      this.#warnOnce(`A command waits until every member has reported that it can store ${RULE}`)
+    try {
+      await liveness.waiters.until(() => this.#isOpen || undefined, { ...left(), what: 'the members', topic: this })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TIMEOUT') || this.#isOpen) throw error
+      const ids = this.#unreported.map((id) => `'${id}'`).join(', ')
+      const text = `${RULE} can be used once every member has reported that it can store one (missing: ${ids})`
+      const advice = 'upgrade, start or remove those members, or remove the mark'
+      throw new RaftError('RAFT_VERSION', `${text}: ${advice}`, { retryable: true })
+    }
+  }
+
+  /** No upgrade to version 4 is requested, because one visitor's key must not rule out a rollback. */
+  get #isOpen(): boolean {
+    return this.#engine.state.versionInForce >= FOURTH_VERSION || this.#unreported.length === 0
+  }
+
+  /** The other members that haven't announced a release with version 4, the first whose snapshots keep the mark. */
+  get #unreported(): readonly string[] {
+    const { node, state } = this.#engine
+    return node.status().configuration.members.flatMap((member) => {
+      const announced = state.processes.announcements.ofMember(member)?.parts['cluster'] ?? 0
+      return member.id === node.id || announced >= FOURTH_VERSION ? [] : member.id
+    })
+  }
+
+  #warnOnce(text: string): void {
+    if (this.#warnings.has(text)) return
+    this.#warnings.add(text)
+    this.#engine.logger.warn({ node: this.#engine.node.id, members: this.#unreported }, text)
+  }
+}
+
+function hasMarkedText(value: unknown): boolean {
+  if (typeof value === 'string') return isMarkedText(value)
+  return typeof value === 'object' && value !== null && !isBytes(value) && Object.values(value).some(hasMarkedText)
+}
+
+function withoutDiagnosticMarks<Command>(command: Command): Command {
+  const fields = Object.entries(command as object).map(([name, value]: [string, unknown]) => {
+    const isTrimmed = DIAGNOSTIC_FIELDS.includes(name) && typeof value === 'string' && isMarkedText(value)
+    return [name, isTrimmed ? value.replace(/^\ufeff+/, '') : value]
+  })
+  return Object.fromEntries(fields) as Command
+}
