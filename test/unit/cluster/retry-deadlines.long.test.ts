@@ -1,6 +1,8 @@
-// Retries end: an update that keeps conflicting at its deadline, and a command that can't be encoded immediately.
-import { afterEach, beforeEach, expect, it } from 'vitest'
+// Retries end: those of a call at its deadline, and those of a command that can't be encoded immediately.
+import { RaftError } from 'helios-raft'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { EngineCluster, type Process } from './engine-cluster.js'
+import { ProcessCluster } from './process-cluster.js'
 
 let sim: EngineCluster
 let follower: Process
@@ -44,4 +46,15 @@ it("a background command that can't be encoded is rejected instead of retried", 
   const { process } = await sim.settled(engine.liveness.registered({}))
   const sent = engine.proposeUntilApplied(process, 'maps', { type: 'delete', map: 'm', key: '\ud800' })
   await expect(sim.settled(sent)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+})
+
+it('readmit rejects at its timeout while another membership change stays pending', async () => {
+  const processes = new ProcessCluster()
+  onTestFinished(() => processes.stop())
+  await processes.bootstrap(['a'])
+  await processes.add('b', { votes: false })
+  const a = processes.of('a')
+  await processes.settled(a.exclude('b'))
+  vi.spyOn(a.node, 'addMember').mockRejectedValue(new RaftError('RAFT_CONFIGURATION_PENDING', 'a change is pending'))
+  await expect(processes.settled(a.readmit('b', { timeoutMs: 1_000 }))).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
 })
