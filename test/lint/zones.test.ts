@@ -220,6 +220,18 @@ const ELSEWHERE: readonly Case[] = [
     text: 'export const is = (value: unknown): boolean => value instanceof Uint8Array',
     by: 'no-restricted-syntax: false for values of another realm',
   },
+  {
+    what: 'a race of promises, which can keep its results alive',
+    file: 'src/node/bad.ts',
+    text: 'export const first: Promise<unknown> = Promise.race([])',
+    by: "no-restricted-properties: 'Promise.race'",
+  },
+  {
+    what: 'AbortSignal.any, which leaks on a long-lived signal',
+    file: 'src/stores/level/bad.ts',
+    text: 'export const signal: AbortSignal = AbortSignal.any([])',
+    by: "no-restricted-properties: 'AbortSignal.any'",
+  },
   { what: 'a file of 501 lines', file: 'src/node/bad.ts', text: 'export {}\n'.repeat(501), by: 'max-lines: ' },
   {
     what: 'a function of 61 lines',

@@ -1,4 +1,5 @@
-// One listener for each AbortSignal, however many calls share it: with more than ten, Node warns about a leak.
+// Watches long-lived AbortSignals without leaving anything attached to them afterwards. Keeps one listener for each
+// signal, however many calls share it: with more than ten, Node warns about a leak.
 
 type OnAbort = (reason: unknown) => void
 
@@ -16,6 +17,46 @@ export function watchAbort(signal: AbortSignal, onAbort: OnAbort): void {
 
 export function unwatchAbort(signal: AbortSignal, onAbort: OnAbort): void {
   watches.get(signal)?.remove(onAbort)
+}
+
+/**
+ * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. Use it in place of
+ * `Promise.race` with a long-lived promise, which keeps the result of every race alive while it is pending (H61).
+ */
+export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const unwatch = (): void => unwatchAbort(signal, onAbort)
+    const onAbort = (reason: unknown): void => {
+      unwatch()
+      reject(reason)
+    }
+    promise.then(unwatch, unwatch)
+    promise.then(resolve, reject)
+    if (signal.aborted) reject(signal.reason)
+    else watchAbort(signal, onAbort)
+  })
+}
+
+/**
+ * Runs `work` with a signal that is aborted when any of `signals` is, until `work` settles. Use it in place of
+ * `AbortSignal.any`, which on Node.js 20 leaves a record in each source signal for as long as that lives.
+ */
+export async function withAnySignal<T>(
+  signals: readonly (AbortSignal | undefined)[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const sources = signals.filter((signal) => signal !== undefined)
+  const any = new AbortController()
+  const onAbort = (reason: unknown): void => any.abort(reason)
+  for (const source of sources) {
+    if (source.aborted) onAbort(source.reason)
+    else watchAbort(source, onAbort)
+  }
+  try {
+    return await work(any.signal)
+  } finally {
+    for (const source of sources) unwatchAbort(source, onAbort)
+  }
 }
 
 class AbortWatch {

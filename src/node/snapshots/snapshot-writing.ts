@@ -7,6 +7,7 @@ import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfac
 import type { SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import type { Clock } from '../../interfaces/clock.js'
 import { SLICE_MS } from '../log/applier.js'
+import { unlessAborted } from '../platform/abort-watch.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import { ignore, isThenable } from '../platform/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
@@ -28,9 +29,8 @@ export class SnapshotWriting {
   /** The next `apply` waits for this promise; null if the state machine returned synchronously. Never rejects. */
   readonly checkpoint: Promise<void> | null
   readonly #plan: SnapshotPlan
+  /** Aborted when the snapshot is abandoned, so that no wait for the state machine outlives the node. */
   readonly #abort = new AbortController()
-  /** Rejects when the snapshot is abandoned, so that no wait for the state machine outlives the node. */
-  readonly #givenUp: Promise<never>
   #iterator: AsyncIterator<Uint8Array> | null = null
   readonly #first: FirstChunk
   /** Measures how long the state machine is taking to produce the next chunk; null while no chunk is awaited. */
@@ -42,10 +42,6 @@ export class SnapshotWriting {
   constructor(plan: SnapshotPlan) {
     this.#plan = plan
     const { signal } = this.#abort
-    this.#givenUp = new Promise((_, reject) => {
-      signal.addEventListener('abort', () => reject(this.#reason), { once: true })
-    })
-    this.#givenUp.catch(ignore)
     const { lastIncludedIndex: index, lastIncludedTerm: term } = plan.meta
     let asked: AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
     try {
@@ -58,7 +54,7 @@ export class SnapshotWriting {
           return this.#pull(chunks)
         })
         this.#first = first.then(({ chunk }) => chunk)
-        this.checkpoint = Promise.race([first, this.#givenUp]).then(ignore, ignore)
+        this.checkpoint = unlessAborted(first, signal).then(ignore, ignore)
       } else {
         this.#first = this.#pull(asked).chunk
         this.checkpoint = null
@@ -125,9 +121,12 @@ export class SnapshotWriting {
   async #ofMachine<T>(step: Promise<T>): Promise<T> {
     const { clock } = this.#plan
     const wait = new AwakeWait(clock.now())
+    const { signal } = this.#abort
     this.#wait = wait
     try {
-      return await Promise.race([step, this.#givenUp])
+      return await unlessAborted(step, signal)
+    } catch (error) {
+      throw signal.aborted ? this.#reason : error
     } finally {
       this.#wait = null
       this.#longestWaitMs = Math.max(this.#longestWaitMs, wait.tookMs(clock.now()))
