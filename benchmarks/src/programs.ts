@@ -19,6 +19,7 @@ import { restartBenchmark } from './questions/restart.js'
 import type { Progress, Result } from './measure/rounds.js'
 import { evaluateTarget } from './report/targets.js'
 import { snapshotBenchmark } from './questions/snapshot.js'
+import { snapshotMemoryBenchmark } from './questions/snapshot-memory.js'
 import { soakBenchmark } from './questions/soak.js'
 import { startBenchmark } from './questions/start.js'
 
@@ -43,6 +44,7 @@ const PROGRAMS: Programs = {
   start: startBenchmark,
   restart: restartBenchmark,
   snapshot: snapshotBenchmark,
+  'snapshot-memory': snapshotMemoryBenchmark,
   soak: soakBenchmark,
   'catch-up': catchUpBenchmark,
 }

@@ -25,7 +25,7 @@ const ZERO_COPY_CODEC: Codec<Uint8Array> = { encode: (command) => command, decod
 type Node = RaftNode<Uint8Array, number>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
 
-const STORAGE: { readonly [S in Store]: (directory: string) => RaftStorage } = {
+export const STORAGE: { readonly [S in Store]: (directory: string) => RaftStorage } = {
   memory: memoryStorage,
   level: (directory) => levelStorage({ directory }),
   wal: (directory) => walStorage({ directory }),

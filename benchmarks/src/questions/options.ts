@@ -121,6 +121,10 @@ export const BENCHMARKS = {
       commandBytes: 256,
     },
   },
+  'snapshot-memory': {
+    question: 'how much memory does it take to write, send, restore and back up a large snapshot?',
+    defaults: { ...COMMON, stores: DURABLE_STORES, mebibytes: 1_024 },
+  },
   soak: {
     question: 'does a proposal cost more, or memory grow, as the log does?',
     defaults: { ...COMMON, store: BEST_STORE, proposals: 10_000_000, proposers: 64, commandBytes: 256 },
@@ -195,6 +199,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   proposals: { flag: 'proposals', help: 'how many are made', range: count(1, 1e9) },
   writes: { flag: 'writes', help: 'writes that the node misses', range: count(1, 1e9) },
   keys: { flag: 'keys', help: 'keys that make up the state', range: count(1, 1e8) },
+  mebibytes: { flag: 'mib', help: 'size of the snapshot, MiB', range: count(1, 1e6) },
   long: { flag: 'long', help: 'also what takes many minutes' },
   strict: { flag: 'strict', help: 'end with 1 when a floor is missed' },
   only: { flag: 'only', help: 'targets of these benchmarks alone, by their names below, with commas' },

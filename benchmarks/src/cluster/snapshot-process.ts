@@ -1,0 +1,64 @@
+// One node with a generated state, which samples its own memory. The parent calls it over IPC, and it exits when the
+// parent does.
+import { createReadStream } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { RaftNode, recoverCluster, restoreBackup } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { PeakMemory } from '../measure/peak-memory.js'
+import type { IpcResponse } from './calls.js'
+import { GeneratedState } from './generated-state.js'
+import { STORAGE } from './host.js'
+import type { SnapshotCalls, SnapshotSetup } from './snapshot-calls.js'
+
+const PATIENT = { timeoutMs: 3_600_000 }
+
+const { id, address, store, directory } = JSON.parse(process.argv[2] ?? '{}') as SnapshotSetup
+const member = { id, address }
+const memory = new PeakMemory()
+const stateMachine = new GeneratedState()
+const storage = STORAGE[store](directory)
+let started: RaftNode<number, void> | null = null
+
+function node(): RaftNode<number, void> {
+  if (started === null) throw new Error('the node was not started')
+  return started
+}
+
+const calls: { readonly [C in keyof SnapshotCalls]: (request: SnapshotCalls[C][0]) => Promise<unknown> } = {
+  start: async ({ bootstraps }) => {
+    const transport = new TcpTransport({ listen: address })
+    const bootstrap = bootstraps ? [member] : undefined
+    // Without trailing entries, a new member can catch up only from the snapshot.
+    started = new RaftNode({ id, stateMachine, transport, bootstrap, snapshot: { trailingEntries: 0 }, ...storage })
+    await started.start()
+    if (bootstraps) await started.ready(PATIENT)
+    return stateMachine.sizeBytes
+  },
+  takeSnapshot: async ({ sizeBytes }) => {
+    await node().propose(sizeBytes, PATIENT)
+    await node().takeSnapshot(PATIENT)
+    await node().waitFor(({ firstIndex, snapshotIndex }) => firstIndex > snapshotIndex, PATIENT)
+  },
+  addLearner: async (learner) => void (await node().addMember({ ...learner, suffrage: 'learner' }, PATIENT)),
+  awaitState: async ({ sizeBytes }) => {
+    await node().waitFor(({ snapshotIndex }) => snapshotIndex > 0 && stateMachine.sizeBytes === sizeBytes, PATIENT)
+  },
+  backUp: ({ file }) => writeFile(file, node().backup(PATIENT)),
+  restoreBackup: async ({ file }) => void (await restoreBackup({ ...storage, member, backup: createReadStream(file) })),
+  recoverCluster: async () => void (await recoverCluster({ ...storage, member })),
+  peak: async () => memory.take(),
+  stop: () => node().stop({ transferMs: 0 }),
+}
+
+process.on('message', ({ number, call, request }: { number: number; call: keyof SnapshotCalls; request: never }) => {
+  calls[call](request).then(
+    (reply = null) => process.send?.({ number, reply } satisfies IpcResponse),
+    (error: unknown) => {
+      console.error(`${call} failed:`, error)
+      process.exit(1)
+    },
+  )
+})
+process.on('disconnect', () => process.exit(0))
+// Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.
+process.on('SIGINT', () => {})
