@@ -112,9 +112,9 @@ cluster.queue('mails').work(async ({ id, data, signal }) => {
 
 // Messages, in place of PUBLISH and SUBSCRIBE: a browser hears of the sales of all processes.
 app.get('/news', async (_, response) => {
-  const gone = new AbortController()
-  response.on('close', () => gone.abort())
-  const deliveries = news.listen({ signal: AbortSignal.any([closing.signal, gone.signal]) })
+  // Not AbortSignal.any: on Node.js 20 it would leave a record of every request in `closing`.
+  const deliveries = news.listen({ signal: closing.signal })[Symbol.asyncIterator]()
+  response.on('close', () => deliveries.return())
   response.writeHead(200, { 'Content-Type': 'text/event-stream', Connection: 'close' }).flushHeaders()
   // No message means that one was lost; the map is the source of truth.
   for await (const { message = { left: stock.get('bolts') } } of deliveries) {

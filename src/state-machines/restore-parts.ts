@@ -9,9 +9,9 @@ import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
- * Maximum size of a part's previous state that is kept so that a failed restore can be rolled back. The limit is enough
- * because rollback matters only at startup, when the parts are empty and the node falls back from a damaged snapshot to
- * replaying its log. A running node can't continue after a failed restore in any case.
+ * Maximum total size of the parts' previous states that are kept so that a failed restore can be rolled back. The limit
+ * is enough because rollback matters only at startup, when the parts are empty and the node falls back from a damaged
+ * snapshot to replaying its log. A running node can't continue after a failed restore in any case.
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
@@ -46,7 +46,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       const reader = new SectionReader(pieces, isLast)
       const part = parts.get(section.name)
       if (part !== undefined) {
-        const before = isLast ? null : await keep(part, restore.before)
+        const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
         // Nothing can fail after the last part is restored, so it never needs to be rolled back.
         if (isLast) break
@@ -103,10 +103,14 @@ function metaFor(meta: SnapshotMeta, version: number): SnapshotMeta {
   return { ...meta, configuration: { ...meta.configuration, stateVersion: Math.max(1, version) } }
 }
 
-/** Captures the part's current state for rollback; null if it is too large. */
-async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): Promise<Uint8Array[] | null> {
+function keptBytesOf(replaced: readonly Replaced[]): number {
+  return replaced.flatMap(({ before }) => before ?? []).reduce((sum, chunk) => sum + chunk.byteLength, 0)
+}
+
+/** Captures the part's current state for rollback; null if it is larger than `maxBytes`. */
+async function keep(part: Part, meta: SnapshotMeta, maxBytes: number): Promise<Uint8Array[] | null> {
   const controller = new AbortController()
-  const context = { index: lastIncludedIndex, term: lastIncludedTerm, signal: controller.signal }
+  const context = { index: meta.lastIncludedIndex, term: meta.lastIncludedTerm, signal: controller.signal }
   const snapshot = await beginSnapshot(part, context)
   const kept: Uint8Array[] = []
   let keptBytes = 0
@@ -114,7 +118,7 @@ async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: Snapsho
     for (let next = await snapshot.chunks.next(); next.done !== true; next = await snapshot.chunks.next()) {
       kept.push(next.value)
       keptBytes += next.value.byteLength
-      if (keptBytes <= MAX_KEPT_BYTES) continue
+      if (keptBytes <= maxBytes) continue
       controller.abort()
       await releaseSnapshots([snapshot])
       return null
@@ -128,7 +132,7 @@ async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: Snapsho
 /** Rolls a part back. Never rejects: a part that can't be rolled back refuses all further calls. */
 async function putBack({ part, before }: Replaced, meta: SnapshotMeta, reason: string): Promise<void> {
   try {
-    if (before === null) throw new Error(`its state had more than ${MAX_KEPT_BYTES} bytes`)
+    if (before === null) throw new Error(`the states of the parts had more than ${MAX_KEPT_BYTES} bytes together`)
     await part.machine.restore(streamOf(before), metaFor(meta, part.version))
   } catch (error) {
     part.damage = `a restore failed (${reason}), and the previous state could not be rolled back: ${textOf(error)}`

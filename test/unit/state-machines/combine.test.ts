@@ -149,6 +149,27 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.apply({ part: 'total', command: { add: 1 } }, context)).toBe(2)
   })
 
+  it('with combine(), a restore keeps at most 64 MiB of previous state for a rollback, however many parts there are', async () => {
+    const mebibyte = new Uint8Array(1024 * 1024)
+    let pulledCount = 0
+    const large = () =>
+      Object.assign(new Blob(), {
+        async *snapshot() {
+          for (let count = 0; count < 32; count++, pulledCount++) yield mebibyte
+        },
+        restore: async () => undefined,
+      })
+    const bytes = await snapshotOf(combine({ a: new Blob(), b: new Blob(), c: new Blob(), last: new Total() }))
+    const last = Object.assign(new Total(), { restore: () => Promise.reject(new Error('no room')) })
+    const target = combine({ a: large(), b: large(), c: large(), last })
+    await expect(target.restore(streamOf(bytes), meta)).rejects.toThrow("part 'last': no room")
+    expect(pulledCount).toBe(64)
+    expect(target.apply({ part: 'b', command: Uint8Array.of(1) }, context)).toBe(1)
+    expect(() => target.apply({ part: 'c', command: Uint8Array.of(1) }, context)).toThrow(
+      'could not be rolled back: the states of the parts had more than 67108864 bytes together',
+    )
+  })
+
   it('with combine(), apply and snapshot throw after a failed snapshot restore that could not be rolled back', async () => {
     const source = combine({ total: new Total(), last: new Total() })
     const bytes = await snapshotOf(source)

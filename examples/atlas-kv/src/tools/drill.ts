@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { createReadStream } from 'node:fs'
-import { MemoryNetwork, memoryStorage, RaftNode, restoreBackup } from 'helios-raft'
+import { MemoryNetwork, RaftNode, restoreBackup } from 'helios-raft'
+import { walStorage } from 'helios-raft/wal'
 import type { DrillCommand } from '../config/backup-options.js'
 import { raftDirectoryIn } from '../config/store.js'
 import { StartError } from '../config/usage-error.js'
@@ -38,7 +39,7 @@ export async function drill(command: DrillCommand, signal: AbortSignal): Promise
         : await verifyBackup(file)
     const again = join(directory, 'again.backup')
     const servedMs = await serve(file, directory, again, signal)
-    const [before, after] = [await stateIn(file), await stateIn(again)]
+    const [before, after] = [await stateIn(file, directory), await stateIn(again, directory)]
     const { keys, differing } = compareStates(before.state, after.state)
     const some = differing
       .slice(0, 3)
@@ -101,10 +102,14 @@ async function serve(file: string, directory: string, again: string, signal: Abo
   }
 }
 
-/** Loads a backup into a state machine, using a node with in-memory storage and transport. */
-async function stateIn(file: string): Promise<KvStateMachine> {
+/**
+ * Loads a backup into a state machine, using a node without a network. Its storage is a temporary directory in `parent`,
+ * because in-memory storage would hold the whole backup in addition to the state.
+ */
+async function stateIn(file: string, parent: string): Promise<KvStateMachine> {
   const machine = new KvStateMachine()
-  const storage = memoryStorage()
+  const directory = await mkdtemp(join(parent, 'state-'))
+  const storage = walStorage({ directory })
   await restoreBackup({ ...storage, member: { id: ID, address: ID }, backup: createReadStream(file) })
   const node = new RaftNode<KvCommand, KvResult>({
     id: ID,
@@ -116,5 +121,6 @@ async function stateIn(file: string): Promise<KvStateMachine> {
   })
   await node.start()
   await node.stop()
+  await rm(directory, { recursive: true })
   return machine
 }

@@ -1,0 +1,31 @@
+// Finds out which buffers are still referenced, by weak references and a forced garbage collection. Unlike the memory
+// usage of the process, this doesn't depend on timing or on other tests.
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+
+setFlagsFromString('--expose-gc')
+const gc = runInNewContext('gc') as () => void
+
+async function collectGarbage(): Promise<void> {
+  // A weak reference keeps its target alive until the end of the turn in which it was created or read.
+  await nextTurn()
+  gc()
+}
+
+export class LiveBuffers {
+  readonly #buffers: WeakRef<ArrayBufferLike>[] = []
+
+  /** Starts tracking the buffer behind the chunk, and returns the chunk. */
+  track(chunk: Uint8Array): Uint8Array {
+    this.#buffers.push(new WeakRef(chunk.buffer))
+    return chunk
+  }
+
+  /** Resolves with the total size of the tracked buffers that survive a garbage collection. */
+  async bytes(): Promise<number> {
+    await collectGarbage()
+    const live = new Set(this.#buffers.map((buffer) => buffer.deref()))
+    return [...live].reduce((sum, buffer) => sum + (buffer?.byteLength ?? 0), 0)
+  }
+}

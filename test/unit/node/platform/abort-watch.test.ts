@@ -1,0 +1,51 @@
+// Waits on a long-lived signal: how they settle, and that they leave nothing attached to the signal (H61).
+import { getEventListeners } from 'node:events'
+import { describe, expect, it } from 'vitest'
+import { unlessAborted, withAnySignal } from '../../../../src/node/platform/abort-watch.js'
+import { LiveBuffers } from '../../../support/live-buffers.js'
+
+const never = (): Promise<never> => new Promise(() => undefined)
+const listenersOf = ({ signal }: AbortController): number => getEventListeners(signal, 'abort').length
+
+describe('unlessAborted', () => {
+  it('a wait that is not aborted settles like its promise, and removes its listener', async () => {
+    const stop = new AbortController()
+    expect(await unlessAborted(Promise.resolve(1), stop.signal)).toBe(1)
+    await expect(unlessAborted(Promise.reject(new Error('failed')), stop.signal)).rejects.toThrow('failed')
+    expect(listenersOf(stop)).toBe(0)
+  })
+
+  it('a wait rejects with the reason of a signal that is aborted before or during it', async () => {
+    const stop = new AbortController()
+    const during = unlessAborted(never(), stop.signal)
+    stop.abort('stopped')
+    await expect(during).rejects.toBe('stopped')
+    await expect(unlessAborted(Promise.reject(new Error('too late')), stop.signal)).rejects.toBe('stopped')
+  })
+
+  it('a signal that lives on keeps no result of a finished wait alive', async () => {
+    const stop = new AbortController()
+    const live = new LiveBuffers()
+    const wait = async () => void (await unlessAborted(Promise.resolve(live.track(new Uint8Array(100))), stop.signal))
+    for (let count = 0; count < 20; count++) await wait()
+    expect([await live.bytes(), stop.signal.aborted]).toEqual([0, false])
+  })
+})
+
+describe('withAnySignal', () => {
+  it('a combined signal takes the reason of the source that is aborted first, also before the work begins', async () => {
+    const [one, other] = [new AbortController(), new AbortController()]
+    const work = () => withAnySignal([one.signal, undefined, other.signal], (signal) => unlessAborted(never(), signal))
+    const during = work()
+    other.abort('other')
+    await expect(during).rejects.toBe('other')
+    await expect(work()).rejects.toBe('other')
+  })
+
+  it('a combined signal is detached from its sources when the work succeeds or fails', async () => {
+    const stop = new AbortController()
+    expect(await withAnySignal([stop.signal], async () => listenersOf(stop))).toBe(1)
+    await expect(withAnySignal([stop.signal], () => Promise.reject(new Error('failed')))).rejects.toThrow('failed')
+    expect(listenersOf(stop)).toBe(0)
+  })
+})
