@@ -5,7 +5,8 @@ import { checkFunction, refuse } from '../option-checks.js'
 import { withCallContext } from './engine/call-errors.js'
 import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './maps/checks.js'
 import { checkName } from './engine/check-name.js'
-import { addCommandOf, fullError as queuesFullError } from './queues/checks.js'
+import { addCommandOf } from './queues/checks.js'
+import { fullError as queuesFullError } from './queues/full-error.js'
 import type { ClusterQueues } from './queues/cluster-queues.js'
 import type { AddedJob } from './queues/types.js'
 import type { MapCommand } from './state/maps/maps.js'
@@ -26,7 +27,7 @@ export async function write(
     const answer = await queues.link.propose('writes', { type: 'write', changes, jobs })
     if (answer.type === 'other') return null
     if (answer.type === 'mapsFull') throw mapsFullError(answer.limit)
-    if (answer.type === 'queuesFull') throw queuesFullError(answer.limit)
+    if (answer.type === 'queuesFull') throw queuesFullError(answer.limit, queues.link.engine.state)
     return answer.jobs.map(([number, isNew], at) => {
       const { queue, id = idOf(number) } = jobs[at] as AddCommand
       return queues.addedOf({ queue, id, number }, isNew)

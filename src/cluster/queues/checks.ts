@@ -1,4 +1,4 @@
-// Validates the arguments of queue calls, turns them into commands, and reports exceeded limits.
+// Validates the arguments of queue calls, and turns them into commands.
 import { encodePlain } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -15,7 +15,7 @@ import {
 import { currentOptions } from '../deprecated.js'
 import { checkName } from '../engine/check-name.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
-import type { AddCommand, QueueLimit, JobTemplate } from '../state/queues/commands.js'
+import type { AddCommand, JobTemplate } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'
 
@@ -114,21 +114,6 @@ export function checkResultOptions(options: CallOptions): void {
   const { timeoutMs, signal } = options
   if (timeoutMs !== Number.POSITIVE_INFINITY) spanOf('timeoutMs', timeoutMs, 0)
   if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
-}
-
-/**
- * Returns the error for an exceeded queue limit. It isn't retryable, because the call can only succeed after jobs
- * finish or something is removed.
- */
-export function fullError(limit: QueueLimit): RaftError {
-  const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
-  const texts: Readonly<Record<QueueLimit, string>> = {
-    queues: `there are ${queues} queues already: use one queue, and a group for each customer`,
-    schedules: `there are ${schedules} schedules already: unschedule some`,
-    openJobs: `${openJobs} jobs wait or run in all queues together: add it later, or start more workers`,
-    openBytes: `the jobs that wait or run in all queues take ${openBytes} bytes: add it later, or start more workers`,
-  }
-  return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })
 }
 
 function checkOptions(options: object, known: readonly string[], call: string): void {

@@ -2,12 +2,11 @@
 import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine/engine.js'
-import type { Job } from '../state/queues/job.js'
-import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { currentOptions, withDeprecatedSummary } from '../deprecated.js'
 import { BlockingDetector } from './blocking-detector.js'
 import { checkWorkOptions } from './checks.js'
 import { JobEvents } from './job-events.js'
+import { logLosses } from './loss-log.js'
 import { QueueLink } from './queue-link.js'
 import { ScheduleRules } from './schedule-rules.js'
 import { Threads } from './threads.js'
@@ -34,7 +33,7 @@ export class ClusterQueues {
     this.#blocks = new BlockingDetector(engine)
     const { events } = engine.state
     events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.onAssigned(job, job.run))
-    events.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && logStalledJob(engine, job))
+    logLosses(engine)
     events.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
     events.on('restored', () => {
       for (const worker of this.#workers.values()) worker.resync()
@@ -110,11 +109,6 @@ export class ClusterQueues {
     for (const worker of this.#workers.values()) worker.leave()
     this.#workers.clear()
   }
-}
-
-/** Logs a job that failed after too many stalls. The leader does this, because the job's own process no longer can. */
-function logStalledJob({ node, logger }: Engine, { queue, id, error }: Job): void {
-  if (node.isLeader) logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
 }
 
 function workerHandleOf(stop: () => Promise<void>): Worker {

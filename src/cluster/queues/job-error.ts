@@ -46,6 +46,6 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
 }
 
 /** Truncates text and replaces any lone surrogate left by the cut, since those can't be stored. */
-function cut(text: string, characters: number): string {
+export function cut(text: string, characters: number): string {
   return toWellFormed(text.slice(0, characters))
 }

@@ -72,8 +72,11 @@ export class JobEvents {
         if (all.size === 0) this.#awaited.delete(name.number)
       })
     if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or has been evicted`)
-    if (job.state === 'done') return valueOf(job.result)
+    if (job.state === 'done' && job.error === null) return valueOf(job.result)
     const { message = '', stack = '' } = job.error ?? {}
+    // Not RAFT_JOB_FAILED, which would lead the caller to add the job again.
+    if (job.state === 'done')
+      throw new RaftError('RAFT_INVALID_OPTION', `${what} is done, but its result could not be stored: ${message}`)
     const cause = Object.assign(new Error(message), { stack: stack || message })
     throw new RaftError('RAFT_JOB_FAILED', `${what} has failed: ${message}`, { cause })
   }

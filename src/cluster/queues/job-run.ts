@@ -1,7 +1,7 @@
 // One run of a job in this process: the argument of the job function, its abort signal, and its outcome. The first
 // abort reason determines the outcome, whatever the function does afterwards, because a function that returns early on
 // abort has not done the job.
-import { RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
 import type { RunEnd } from '../state/queues/commands.js'
@@ -20,10 +20,20 @@ export const ABORT_GRACE_MS = 5_000
 /** Minimum interval between two log entries that report a job's progress, in ms. */
 const PROGRESS_MS = 200
 
+/** Stands in for a result or a progress value that couldn't be copied out of its worker thread. */
+export class UncloneableValue {
+  readonly reason: string
+
+  constructor(reason: string) {
+    this.reason = reason
+  }
+}
+
 export class JobRun {
   readonly job: Job
   readonly #run: Run
   readonly #engine: Engine
+  readonly #onBadProgress: (reason: string) => void
   /** Created lazily, when the job function reads its signal: it costs more than the rest of a run combined. */
   #controller: AbortController | null = null
   #aborted: { readonly reason: RaftError; readonly end: RunEnd } | null = null
@@ -33,7 +43,9 @@ export class JobRun {
   #nextProgress: Uint8Array | null = null
   #settle: ((end: RunEnd) => void) | null = null
 
-  constructor(engine: Engine, job: Job, run: Run) {
+  /** @param onBadProgress - called when a progress value is dropped because it can't be stored */
+  constructor(engine: Engine, job: Job, run: Run, onBadProgress: (reason: string) => void) {
+    this.#onBadProgress = onBadProgress
     this.#engine = engine
     this.job = job
     this.#run = run
@@ -83,11 +95,13 @@ export class JobRun {
     }
     if (this.#aborted !== null) return this.#aborted.end
     try {
-      return { how: 'done', result: result === undefined ? undefined : bytesOf('what the job returned', result) }
+      return {
+        how: 'done',
+        result: result === undefined ? undefined : storableBytesOf('what the job returned', result),
+      }
     } catch (error) {
-      // The job's return value can't be stored. Don't retry the job: another attempt would repeat the finished work and
-      // fail the same way.
-      return { ...failureOf(error), isFinal: true }
+      // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
+      return { how: 'done', error: failureOf(error).error ?? '' }
     }
   }
 
@@ -99,7 +113,7 @@ export class JobRun {
       data: valueOf(data),
       attempt: failures + 1,
       token: this.#run.token,
-      progress: (value) => this.#progress(bytesOf('the progress of a job', value, QUEUE_LIMITS.noteSize)),
+      progress: (value) => this.#progress(value),
       get signal() {
         return signal()
       },
@@ -120,9 +134,14 @@ export class JobRun {
     this.abort(new RaftError('RAFT_TIMEOUT', `the job is aborted, because ${error}`), { how: 'failed', error })
   }
 
-  #progress(progress: Uint8Array): void {
+  #progress(value: unknown): void {
     if (this.#settle === null || this.#aborted !== null) return
-    this.#nextProgress = progress
+    try {
+      this.#nextProgress = storableBytesOf('the progress of a job', value, QUEUE_LIMITS.noteSize)
+    } catch (error) {
+      // Throwing would fail the job halfway through its work.
+      return this.#onBadProgress(failureOf(error).error ?? '')
+    }
     if (this.#progressTimer === null) this.#sendProgress()
   }
 
@@ -135,7 +154,14 @@ export class JobRun {
     if (progress === null) return
     const { queue, id } = this.job
     const { process, token } = this.#run
-    // Ignore errors: the next progress update or the run's outcome supersedes this one.
-    this.#engine.proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress }).catch(() => {})
+    // Ignore other errors: the next progress update or the run's outcome supersedes this one.
+    this.#engine
+      .proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress })
+      .catch((error: unknown) => void (isRaftError(error, 'RAFT_TOO_LARGE') && this.#onBadProgress(error.message)))
   }
+}
+
+function storableBytesOf(what: string, value: unknown, most?: number): Uint8Array {
+  if (value instanceof UncloneableValue) throw new Error(`${what} cannot leave its thread: ${value.reason}`)
+  return bytesOf(what, value, most)
 }

@@ -2,7 +2,13 @@
 // them, and registers workers and schedules again whenever this process has to re-register with the cluster.
 import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
-import { type AnswerOf, type CommandOf, QUEUES_VERSION_REQUEST } from '../state/cluster-state.js'
+import {
+  type AnswerOf,
+  type CommandOf,
+  FOURTH_VERSION_REQUEST,
+  QUEUES_VERSION_REQUEST,
+} from '../state/cluster-state.js'
+import { FOURTH_VERSION } from '../state/command-schema.js'
 import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import { VersionGate } from '../engine/version-gate.js'
@@ -14,10 +20,14 @@ const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 export class QueueLink {
   readonly engine: Engine
   readonly #gate: VersionGate
+  /** The gate of `deleteFailed`, whose command was added in version 4. */
+  readonly deletionGate: VersionGate
 
   constructor(engine: Engine) {
     this.engine = engine
     this.#gate = new VersionGate(engine, { version: QUEUES_VERSION, wanted: QUEUES_VERSION_REQUEST, what: 'queues' })
+    const what = 'calls of deleteFailed'
+    this.deletionGate = new VersionGate(engine, { version: FOURTH_VERSION, wanted: FOURTH_VERSION_REQUEST, what })
   }
 
   /**

@@ -5,9 +5,11 @@ import { checkName } from '../engine/check-name.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
 import type { Job } from '../state/queues/job.js'
 import { QueueTable } from '../state/queues/queue-table.js'
-import { addCommandOf, fullError, intervalOf, templateOf } from './checks.js'
+import { addCommandOf, intervalOf, templateOf } from './checks.js'
 import type { ClusterQueues } from './cluster-queues.js'
-import { dateAfter } from './schedule-rules.js'
+import { deleteFailed, retryFailed } from './failed-jobs.js'
+import { fullError } from './full-error.js'
+import { checkRule } from './schedule-rules.js'
 import type * as Public from './types.js'
 
 /** Maximum length of a schedule's name. Leaves space for the due time in its job ids. */
@@ -65,6 +67,18 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return await this.#isYes({ type: 'retry', queue: this.name, id: checkName('the id of the job', id) })
   }
 
+  async retryFailed(...given: readonly unknown[]): Promise<number> {
+    if (given.length > 0)
+      refuse('retryFailed takes no arguments and retries all failed jobs: for one job, use retry(id)')
+    return await this.#inContext('retryFailed', retryFailed(this.#queues.link, this.name))
+  }
+
+  async deleteFailed(...given: readonly unknown[]): Promise<number> {
+    // A caller who passes an id or a filter doesn't expect every failed job to be deleted.
+    if (given.length > 0) refuse('deleteFailed takes no arguments and deletes all failed jobs of the queue')
+    return await this.#inContext('deleteFailed', deleteFailed(this.#queues.link, this.name))
+  }
+
   async schedule(name: string, rule: Public.ScheduleRule, data: Data, options: Public.JobOptions = {}): Promise<void> {
     if (checkName('the name of the schedule', name).length > SCHEDULE_NAME_LENGTH) {
       refuse(`the name of the schedule has ${name.length} characters: use up to ${SCHEDULE_NAME_LENGTH}`)
@@ -74,9 +88,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
     if (everyMs !== undefined || !('next' in rule)) return void (await declare())
     const next = (after: Date) => rule.next(after)
-    // Call the schedule's `next` function once now, so that an invalid one throws to the caller instead of being logged
-    // later.
-    dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
+    checkRule(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.register({ queue: this.name, name }, next, declare)
   }
 
@@ -114,10 +126,16 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return (await this.#propose(command)).type === 'yes'
   }
 
+  #inContext<Value>(call: string, work: Promise<Value>): Promise<Value> {
+    return work.catch((error: unknown) => {
+      throw withCallContext(`queue '${this.name}': ${call}`, error)
+    })
+  }
+
   async #propose(command: QueueCommand): Promise<QueueAnswer> {
     try {
       const answer = await this.#queues.link.propose('queues', command)
-      if (answer.type === 'full') throw fullError(answer.limit)
+      if (answer.type === 'full') throw fullError(answer.limit, this.#queues.link.engine.state)
       return answer
     } catch (error) {
       throw withCallContext(`queue '${this.name}': ${command.type}`, error)

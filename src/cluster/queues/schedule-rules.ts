@@ -7,8 +7,10 @@ import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'
 
-/** Delay before a rule that threw is called again, in ms. */
-const RULE_RETRY_MS = 60_000
+/** The delay before a rule that gave no date is called again, in ms. It doubles from the first to the last. */
+const RULE_RETRY_MS = { first: 1_000, last: 60_000 }
+/** The first step by which a rule that gave no date is asked about a later time, in ms. */
+const FIRST_STEP_MS = 1_000
 
 type Next = (after: Date) => Date | null
 type ScheduleName = Pick<Schedule, 'queue' | 'name'>
@@ -23,22 +25,26 @@ interface Rule extends ScheduleName {
 }
 
 /**
- * Returns the rule's next date in ms since the epoch, or undefined if there are no more runs.
- * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
+ * Rejects a rule that returns a value of the wrong type, which is a mistake in the program. Any other failure may pass,
+ * like the past dates that cron libraries return when summer time ends, and must not keep an application from starting.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
-export function dateAfter(next: Next, after: number): number | undefined {
-  const date: unknown = next(new Date(after))
-  if (date === null) return undefined
-  if (isDate(date) && date.getTime() > after && date.getTime() <= MAX_SPAN_MS) return date.getTime()
-  const given = isDate(date) ? String(date.toJSON()) : show(date)
-  return refuse(
-    `next was given ${new Date(after).toISOString()} and returned ${given}: return a later Date, or null for no more runs`,
-  )
+export function checkRule(next: Next, now: number): void {
+  let date: unknown
+  try {
+    date = next(new Date(now))
+  } catch {
+    // It is logged when the cluster asks for the date.
+    return
+  }
+  if (date !== null && date !== undefined && !isDate(date)) refuseDate(now, date)
 }
 
 export class ScheduleRules {
   readonly #link: QueueLink
   readonly #rules = new Map<string, Rule>()
+  /** The schedules whose rule will be called again after a delay. */
+  readonly #retrying = new Set<string>()
   #hasBegun = false
 
   constructor(link: QueueLink) {
@@ -80,9 +86,10 @@ export class ScheduleRules {
     })
   }
 
-  async #supplyDate({ queue, name }: ScheduleName): Promise<void> {
-    const { state, node, liveness, logger } = this.#link.engine
-    const next = this.#rules.get(keyOf({ queue, name }))?.next
+  async #supplyDate({ queue, name }: ScheduleName, retryMs: number = RULE_RETRY_MS.first): Promise<void> {
+    const { state, node, liveness, logger, clock } = this.#link.engine
+    const key = keyOf({ queue, name })
+    const next = this.#rules.get(key)?.next
     const schedule = state.parts.queues.table(queue)?.schedules.get(name)
     const own = state.processes.of(node.id)?.process
     if (
@@ -93,26 +100,62 @@ export class ScheduleRules {
       liveness.isClosed
     )
       return
+    const report = (text: string, error: unknown): void =>
+      reportError(logger, { node: node.id, queue, schedule: name }, text, error)
     try {
       const { question, after } = schedule
-      await this.#link.engine.proposeUntilApplied(own, 'queues', {
-        type: 'date',
-        queue,
-        name,
-        question,
-        dueAt: dateAfter(next, after),
-      })
+      const { dueAt, failure } = findDate(next, { after, now: Math.floor(Math.max(state.logTime, clock.wallTime())) })
+      if (failure !== null)
+        report("A schedule's rule returned no date: the schedule continues from a later time", failure.error)
+      await this.#link.engine.proposeUntilApplied(own, 'queues', { type: 'date', queue, name, question, dueAt })
     } catch (error) {
-      reportError(
-        logger,
-        { node: node.id, queue, schedule: name },
-        "A schedule's rule returned no date: it is retried in a minute",
-        error,
-      )
-      await liveness.waiters.pause(RULE_RETRY_MS)
-      void this.#supplyDate({ queue, name })
+      if (this.#retrying.has(key)) return
+      if (retryMs === RULE_RETRY_MS.first || retryMs === RULE_RETRY_MS.last)
+        report("A schedule's rule returned no date: it is called again within a minute", error)
+      this.#retrying.add(key)
+      await liveness.waiters.pause(retryMs)
+      this.#retrying.delete(key)
+      void this.#supplyDate({ queue, name }, Math.min(2 * retryMs, RULE_RETRY_MS.last))
     }
   }
+}
+
+/**
+ * Returns the rule's first date after `after`. If the rule fails for that time, it is asked about ever later times up to
+ * the present. Going straight to the present would lose a run that was missed in between.
+ * @throws the rule's first error, if it fails for all of these times
+ */
+function findDate(
+  next: Next,
+  { after, now }: { readonly after: number; readonly now: number },
+): { readonly dueAt: number | undefined; readonly failure: { readonly error: unknown } | null } {
+  let failure: { readonly error: unknown } | null = null
+  for (let [from, stepMs] = [after, FIRST_STEP_MS]; ; [from, stepMs] = [Math.min(after + stepMs, now), 2 * stepMs]) {
+    try {
+      return { dueAt: dateAfter(next, from), failure }
+    } catch (error) {
+      failure ??= { error }
+      if (from >= now) throw failure.error
+    }
+  }
+}
+
+/**
+ * Returns the rule's next date in ms since the epoch, or undefined if there are no more runs.
+ * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
+ */
+function dateAfter(next: Next, after: number): number | undefined {
+  const date: unknown = next(new Date(after))
+  if (date === null) return undefined
+  if (isDate(date) && date.getTime() > after && date.getTime() <= MAX_SPAN_MS) return date.getTime()
+  return refuseDate(after, date)
+}
+
+function refuseDate(after: number, date: unknown): never {
+  const given = isDate(date) ? String(date.toJSON()) : show(date)
+  return refuse(
+    `next was given ${new Date(after).toISOString()} and returned ${given}: return a later Date, or null for no more runs`,
+  )
 }
 
 function keyOf({ queue, name }: ScheduleName): string {

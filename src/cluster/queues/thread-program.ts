@@ -18,10 +18,11 @@ interface ThrownInThread {
   readonly retry?: boolean
 }
 
+/** `cloneError` replaces a value that couldn't be copied out of the thread. */
 export type FromThread =
   | { readonly type: 'ready' }
-  | { readonly type: 'progress'; readonly token: number; readonly value: unknown }
-  | { readonly type: 'done'; readonly result: unknown }
+  | { readonly type: 'progress'; readonly token: number; readonly value?: unknown; readonly cloneError?: string }
+  | { readonly type: 'done'; readonly result?: unknown; readonly cloneError?: string }
   | { readonly type: 'failed'; readonly error: ThrownInThread }
 
 export interface ThreadData {
@@ -38,9 +39,16 @@ const PROGRESS = { messages: 20, ms: 100 }
 
 export const THREAD_PROGRAM: string = `
 import('node:worker_threads').then(async ({ parentPort: port, workerData: { url, aborted } }) => {
-  const fail = (error, more) => {
+  const fail = (error) => {
     const { message = String(error), stack, retry } = Object(error)
-    port.postMessage({ type: 'failed', error: { message: String(message), stack: String(stack ?? ''), retry: retry !== false, ...more } })
+    port.postMessage({ type: 'failed', error: { message: String(message), stack: String(stack ?? ''), retry: retry !== false } })
+  }
+  const send = (message, values) => {
+    try {
+      port.postMessage({ ...message, ...values })
+    } catch (error) {
+      port.postMessage({ ...message, cloneError: String(error?.message) })
+    }
   }
   let work
   try {
@@ -72,7 +80,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
       latest = value
       if (count++ >= ${PROGRESS.messages}) return void (timer ??= setTimeout(() => ((timer = undefined), progress(latest)), ${PROGRESS.ms}))
       timer = void clearTimeout(timer)
-      port.postMessage({ type: 'progress', token, value })
+      send({ type: 'progress', token }, { value })
     }
     let result
     try {
@@ -82,11 +90,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
     } finally {
       current = null
     }
-    try {
-      port.postMessage({ type: 'done', result })
-    } catch (error) {
-      fail(new Error('what the job returned cannot leave its thread: ' + error.message), { retry: false })
-    }
+    send({ type: 'done' }, { result })
   }
   port.on('message', (told) => {
     if (told.type === 'run') run(told)

@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads'
 import type { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import { refuse } from '../../option-checks.js'
-import { ABORT_GRACE_MS } from './job-run.js'
+import { ABORT_GRACE_MS, UncloneableValue } from './job-run.js'
 import { type FromThread, THREAD_PROGRAM, type ThreadData, type ToThread } from './thread-program.js'
 import type { RunningJob } from './types.js'
 
@@ -123,15 +123,14 @@ class Thread {
 
   #onMessage(threadMessage: FromThread): void {
     if (threadMessage?.type === 'ready') this.#waiting?.resolve(undefined)
-    else if (threadMessage?.type === 'done') this.#waiting?.resolve(threadMessage.result)
+    else if (threadMessage?.type === 'done') this.#waiting?.resolve(valueIn(threadMessage, threadMessage.result))
     else if (threadMessage?.type === 'failed') this.#waiting?.reject(Object.assign(new Error(), threadMessage.error))
     else if (threadMessage?.type === 'progress' && threadMessage.token === this.#job?.token) {
-      try {
-        this.#job.progress(threadMessage.value)
-      } catch (error) {
-        // Fail the job: had it run on the main thread, its `progress` call would have thrown this error.
-        this.end(error)
-      }
+      this.#job.progress(valueIn(threadMessage, threadMessage.value))
     }
   }
+}
+
+function valueIn({ cloneError }: { readonly cloneError?: string }, value: unknown): unknown {
+  return cloneError === undefined ? value : new UncloneableValue(cloneError)
 }

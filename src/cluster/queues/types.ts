@@ -12,7 +12,8 @@ export interface Queue<Data, Result> {
   readonly name: string
   /**
    * Resolves when a majority has the job on disk. It is added once, even if the leader changes meanwhile.
-   * @throws RaftError RAFT_OVERLOADED: the queues are full. RAFT_TOO_LARGE. RAFT_TIMEOUT: add it again with the same `id`
+   * @throws RaftError RAFT_OVERLOADED: the queue is full of unfinished or failed jobs, or memory is short.
+   *   RAFT_TOO_LARGE. RAFT_TIMEOUT: add it again with the same `id`
    */
   add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
   /** Runs jobs in this process until `stop()`. A URL names a module whose default export runs them, in worker threads. */
@@ -34,9 +35,19 @@ export interface Queue<Data, Result> {
   /** Runs a failed job once more. Resolves with false if it hasn't failed. */
   retry(id: string): Promise<boolean>
   /**
+   * Runs every job that has failed so far once more, and resolves with their number. It works in batches, so if it
+   * rejects, some jobs may have been retried: call it again.
+   */
+  retryFailed(): Promise<number>
+  /**
+   * Deletes every job that has failed so far, and resolves with their number. It works in batches, like `retryFailed`.
+   * @throws RaftError RAFT_VERSION: a member runs a release without this method
+   */
+  deleteFailed(): Promise<number>
+  /**
    * Adds a job on a recurring schedule. There is only one schedule with this name, however many processes declare it,
    * and the latest declaration wins. It stays until `unschedule` is called. A run is skipped while the previous one is
-   * still waiting, and several missed runs result in a single catch-up run.
+   * still waiting or the queue is full, and several missed runs result in a single catch-up run.
    */
   schedule<Given = Data>(
     name: string,
@@ -101,7 +112,8 @@ export interface AddedJob<Result> {
   /**
    * Resolves with the job's return value, whichever process ran it. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_JOB_FAILED: it has failed, with its last error as `cause`, or was cancelled or has been
-   *   evicted. RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
+   *   evicted. RAFT_INVALID_OPTION: the job is done, but its return value couldn't be stored. RAFT_TIMEOUT,
+   *   RAFT_ABORTED, RAFT_STOPPED
    */
   result(options?: CallOptions): Promise<Result>
 }
@@ -126,6 +138,7 @@ export interface RunningJob<Data> {
   readonly attempt: number
   /**
    * Reports progress for `watch` and `get`, up to 8 KiB. Updates beyond five a second are dropped, except the last one.
+   * A value that can't be stored is dropped with a warning.
    */
   readonly progress: (value: unknown) => void
 }
@@ -166,7 +179,7 @@ export interface Worker extends AsyncDisposable {
 
 /**
  * When a schedule adds its jobs. `next` returns the first date after the one that it is given, or null if there are no
- * more.
+ * more. If it throws or returns no later date, that is logged and it is called again.
  */
 export type ScheduleRule = { readonly everyMs: number } | { readonly next: (after: Date) => Date | null }
 
@@ -200,7 +213,7 @@ export interface JobInfo<Data, Result> {
   readonly progress?: unknown
   /** The job's return value, once it is done. */
   readonly result?: Result
-  /** The error of the last failed run, kept until the job is done. */
+  /** The error of the last failed run. For a done job, it is set only if the result couldn't be stored. */
   readonly error?: { readonly message: string; readonly stack: string }
 }
 

@@ -9,7 +9,7 @@ import type { Incarnation } from '../state/part.js'
 import type { QueueAnswer, CapacityCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
-import { failureOf } from './job-error.js'
+import { cut } from './job-error.js'
 import { JobRun } from './job-run.js'
 import type { QueueLink } from './queue-link.js'
 import type { Threads } from './threads.js'
@@ -20,6 +20,10 @@ import type { RunJob } from './types.js'
  * again.
  */
 const REPORT_TIMEOUT_MS = 1_000
+
+const RESULT_DROPPED = 'A job is done, but its result could not be stored'
+/** The length to which an error is cut if its command is too large. */
+const SHORT_ERROR_CHARACTERS = 200
 
 export interface WorkerPlan {
   readonly room: CapacityCommand
@@ -185,6 +189,7 @@ export class QueueWorker {
     this.#busy -= 1
     if (this.#stopped !== null) waiters.changed(this)
     if (end.how === 'failed') this.#logFailure(job, end)
+    if (end.how === 'done' && end.error !== undefined) this.#logDropped(job, RESULT_DROPPED, end.error)
     await this.#finish(job, run, end)
     this.#runs.delete(run.token)
     if (this.#stopped !== null) waiters.changed(this)
@@ -203,7 +208,9 @@ export class QueueWorker {
       await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
     }
     if (!isWanted()) return { how: 'returned' }
-    const jobRun = new JobRun(this.#engine, job, run)
+    const jobRun = new JobRun(this.#engine, job, run, (reason) =>
+      this.#logDropped(job, "A job's progress could not be stored", reason),
+    )
     this.#runs.set(run.token, jobRun)
     return this.#engine.track(jobRun.perform(this.#plan.work))
   }
@@ -219,24 +226,29 @@ export class QueueWorker {
     await this.#engine.liveness.waiters.settled(sent, { signal: this.#stopping.signal })
   }
 
-  async #finish({ queue, id }: Job, { process, token }: Run, end: RunEnd): Promise<void> {
+  async #finish(job: Job, { process, token }: Run, end: RunEnd): Promise<void> {
+    const command = { type: 'finish', queue: job.queue, id: job.id, token } as const
     try {
-      await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
+      await this.#engine.proposeUntilApplied(process, 'queues', { ...command, ...end })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
-      // The job's outcome is too large for this node's command size limit, which is lower than the default. Report the
-      // job as failed instead.
-      const { error: text } = failureOf(error)
-      await this.#engine.release(process, 'queues', {
-        type: 'finish',
-        queue,
-        id,
-        token,
-        how: 'failed',
-        error: text ?? '',
-        isFinal: true,
-      })
+      // The result or the error is too large for this node's command size limit, which is lower than the default. That
+      // must not change how the run ended.
+      if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
+      const short: RunEnd =
+        end.how === 'failed'
+          ? { how: 'failed', error: cut(end.error ?? '', SHORT_ERROR_CHARACTERS), isFinal: end.isFinal === true }
+          : {
+              ...(end.how === 'done' && { error: cut(end.error ?? error.message, SHORT_ERROR_CHARACTERS) }),
+              how: end.how,
+            }
+      await this.#engine.release(process, 'queues', { ...command, ...short })
     }
+  }
+
+  #logDropped({ queue, id }: Job, text: string, reason: string): void {
+    if (this.#throttle.allows(text))
+      this.#engine.logger.warn({ node: this.#engine.node.id, queue, job: id, reason }, text)
   }
 
   #logFailure({ queue, id, failures, attempts }: Job, { error, stack, isFinal }: RunEnd & { how: 'failed' }): void {

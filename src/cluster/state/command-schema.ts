@@ -35,6 +35,7 @@ export const FOURTH_VERSION = 4
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
 const IN_MAP = { map: text, key: text, ifVersion: optional(count) }
 const OF_JOB = { queue: text, id: text }
+const OF_FAILED = { queue: text, upTo: optional(count) }
 const OF_SCHEDULE = { queue: text, name: text }
 const TEMPLATE = {
   ...{ queue: text, data: isBytes, attempts: optional(count), retryMs: optional(span), timeoutMs: optional(span) },
@@ -146,6 +147,8 @@ const SCHEMAS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<s
     progress: { ...OF_JOB, token: count, progress: isBytes },
     cancel: OF_JOB,
     retry: OF_JOB,
+    retryFailed: OF_FAILED,
+    deleteFailed: OF_FAILED,
     pause: { queue: text, isPaused: flag },
     schedule: { ...TEMPLATE, name: text, everyMs: optional(span) },
     unschedule: OF_SCHEDULE,
@@ -163,6 +166,11 @@ const SCHEMAS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<s
   },
 }
 
+/** The commands that version 4 adds, by part. */
+const OF_FOURTH_VERSION: Readonly<Record<string, readonly string[]>> = {
+  queues: ['retryFailed', 'deleteFailed'],
+}
+
 /** @param version - the active state version */
 export function isCommand(command: unknown, version: number): boolean {
   if (!Array.isArray(command)) return false
@@ -171,7 +179,9 @@ export function isCommand(command: unknown, version: number): boolean {
   if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
   if (version < THIRD_VERSION && (part === 'rates' || part === 'bullmq')) return false
   const isOfProcesses = part === 'processes'
-  return (isOfProcesses || count(process)) && matchesSchema(String(part), isOfProcesses ? process : asked)
+  const fields = isOfProcesses ? process : asked
+  if (!(isOfProcesses || count(process)) || !matchesSchema(String(part), fields)) return false
+  return version >= FOURTH_VERSION || !OF_FOURTH_VERSION[String(part)]?.includes((fields as { type: string }).type)
 }
 
 function matchesSchema(part: string, asked: unknown): boolean {

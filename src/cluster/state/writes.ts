@@ -2,7 +2,7 @@
 // queues both check their conditions and limits before anything is applied.
 import type { MapLimit, MapCommand, Maps } from './maps/maps.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
-import type { AddCommand, Added, QueueLimit } from './queues/commands.js'
+import type { AddCommand, QueueLimit } from './queues/commands.js'
 import type { Queues } from './queues/queues.js'
 
 export interface WriteCommand {
@@ -23,6 +23,9 @@ export type WriteAnswer =
   | { readonly type: 'mapsFull'; readonly limit: MapLimit }
   | { readonly type: 'queuesFull'; readonly limit: QueueLimit }
 
+/** A generous estimate of the memory that a map's entry takes besides its key and value. */
+const ENTRY_HEAP_BYTES = 500
+
 export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   readonly digest: string = ''
   readonly #maps: Maps
@@ -36,10 +39,10 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   apply({ changes, jobs }: WriteCommand, process: Incarnation, context: PartContext): WriteAnswer {
     const refusal = this.#maps.refusalOf(changes, process)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
-    const limit = this.#queues.limitOf(jobs)
+    const limit = this.#queues.admit(jobs, context, heapOfChanges(changes))
     if (limit !== null) return { type: 'queuesFull', limit }
     for (const change of changes) this.#maps.apply(change, process, context)
-    const added = jobs.map((job) => this.#queues.apply(job, process, context) as Added)
+    const added = jobs.map((job) => this.#queues.addAdmitted(job, context))
     return { type: 'written', jobs: added.map(({ number, isNew }) => [number, isNew]) }
   }
 
@@ -56,4 +59,13 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   }
 
   load(): void {}
+}
+
+/** Returns the memory that the jobs of a write must leave for its map changes. */
+function heapOfChanges(changes: readonly MapCommand[]): number {
+  let bytes = 0
+  for (const change of changes) {
+    if (change.type === 'set') bytes += ENTRY_HEAP_BYTES + 2 * change.key.length + change.value.length
+  }
+  return bytes
 }

@@ -44,7 +44,8 @@ interface OfRun {
 
 /** How a run ended. */
 export type RunEnd =
-  | { readonly how: 'done'; readonly result?: Uint8Array | undefined }
+  /** The job returned. `error` says why its result can't be stored; it is stored from version 4. */
+  | { readonly how: 'done'; readonly result?: Uint8Array | undefined; readonly error?: string }
   /** The job threw. With `isFinal`, it fails regardless of its remaining attempts. */
   | { readonly how: 'failed'; readonly error?: string; readonly stack?: string; readonly isFinal?: boolean }
   /** The job was returned to the queue because its worker stopped. This doesn't count as a failure or a stall. */
@@ -64,7 +65,19 @@ export interface ScheduleCommand extends JobTemplate {
   readonly everyMs?: number | undefined
 }
 
+/** Retries or deletes a batch of a queue's failed jobs, oldest first. From version 4. */
+export interface FailedJobsCommand {
+  readonly type: 'retryFailed' | 'deleteFailed'
+  readonly queue: string
+  /**
+   * Only jobs that had failed by this sequence number are affected, so that a series of batches ends even if the jobs
+   * fail again. The first batch omits it, and its result supplies it.
+   */
+  readonly upTo?: number | undefined
+}
+
 export type QueueCommand =
+  | FailedJobsCommand
   | AddCommand
   | CapacityCommand
   | FinishCommand
@@ -90,7 +103,15 @@ export type QueueCommand =
       readonly dueAt?: number | undefined
     }
 
-export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes'
+/** `openJobs` and `openBytes` apply before version 4, and the last three from then on. */
+export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes' | 'jobs' | 'jobBytes' | 'memory'
+
+export interface Batch {
+  readonly type: 'batch'
+  readonly count: number
+  readonly upTo: number
+  readonly hasMore: boolean
+}
 
 export interface Added {
   readonly type: 'added'
@@ -101,6 +122,7 @@ export interface Added {
 
 export type QueueAnswer =
   | Added
+  | Batch
   | { readonly type: 'room'; readonly room: number }
   /** `yes` if the command changed the state, `no` if it had no effect. */
   | { readonly type: 'yes' | 'no' }

@@ -3,7 +3,14 @@
 import { type KeptBytes, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { JobTemplate, RunEnd } from './commands.js'
-import { DEFAULT_ATTEMPTS, DEFAULT_RETRY_MS, LONGEST_RETRY_MS, QUEUE_LIMITS, RETRY_GROWTH } from './limits.js'
+import {
+  DEFAULT_ATTEMPTS,
+  DEFAULT_RETRY_MS,
+  LONGEST_RETRY_MS,
+  QUEUE_LIMITS,
+  RETRY_GROWTH,
+  SHORT_ERROR_BYTES,
+} from './limits.js'
 
 export type JobStage = 'waiting' | 'delayed' | 'running' | 'done' | 'failed'
 
@@ -54,7 +61,7 @@ export interface Job {
   readonly run: Run | null
   /** The encoded return value; empty if there is none. */
   readonly result: KeptBytes
-  /** The error of the last failed run. */
+  /** The error of the last failed run. For a done job, the reason why its result wasn't stored. */
   readonly error: { readonly message: string; readonly stack: string } | null
 }
 
@@ -135,6 +142,27 @@ function backoffOf({ retryMs, failures }: Job): number {
     pauseMs = Math.min(LONGEST_RETRY_MS, pauseMs * RETRY_GROWTH)
   }
   return pauseMs
+}
+
+/** Returns the job with only the beginning of its error's message, which always fits. */
+export function withShortError(job: Job): Job {
+  if (job.error === null) return job
+  const { message } = job.error
+  const length = SHORT_ERROR_BYTES / bytesPerCharacter(message)
+  if (message.length <= length) return { ...job, error: { message, stack: '' } }
+  // Don't split a surrogate pair. Joining copies the characters, whereas a slice would keep the whole message alive.
+  const start = message.slice(0, length - 3).replace(/[\ud800-\udbff]$/, '')
+  return { ...job, error: { message: [start, '...'].join(''), stack: '' } }
+}
+
+/** Returns the bytes that V8 may use for each character of this text. */
+export function bytesPerCharacter(text: string): 1 | 2 {
+  return /[\u0080-\uffff]/.test(text) ? 2 : 1
+}
+
+/** Returns whether the job still occupies its id. A failed or cancelled job doesn't. */
+export function occupiesId(job: Job | undefined): job is Job & { readonly state: Exclude<JobStage, 'failed'> } {
+  return job !== undefined && job.state !== 'failed' && job.run?.recall !== 'cancelled'
 }
 
 /**

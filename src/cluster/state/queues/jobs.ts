@@ -2,46 +2,36 @@
 // indexes, the counts and the digest consistent.
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
+import { heapOfJob } from './heap-size.js'
 import { type Job, sizeOf } from './job.js'
-import { ENDED_JOB_BYTES, QUEUE_LIMITS, RETENTION_MS } from './limits.js'
+import { JobIndex } from './job-index.js'
+import { ENDED_JOB_BYTES } from './limits.js'
+import type { QueueBudget } from './queue-budget.js'
 import type { QueueTable } from './queue-table.js'
-import { SortedBlocks } from './sorted-blocks.js'
 import type { Workers } from './workers.js'
-
-const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
 
 export class Jobs {
   readonly #queueEvent: StateEmitter['queueEvent']
   readonly #workers: Workers
-  readonly #delayed = new SortedBlocks(byTime)
-  readonly #done = { jobs: new SortedBlocks(byTime), bytes: 0 }
-  readonly #failed = { jobs: new SortedBlocks(byTime), bytes: 0 }
+  readonly #budget: QueueBudget
   readonly #fingerprint = new Fingerprint()
+  readonly delayed: JobIndex = new JobIndex()
+  readonly done: JobIndex = new JobIndex()
+  readonly failed: JobIndex = new JobIndex()
   /** Totals for the waiting, running and delayed jobs. */
   readonly open: { jobs: number; bytes: number } = { jobs: 0, bytes: 0 }
+  /** The size of the failed jobs, as it counts toward `QUEUE_LIMITS.endedBytes`. */
+  failedBytes = 0
 
-  constructor(queueEvent: StateEmitter['queueEvent'], workers: Workers) {
+  constructor(queueEvent: StateEmitter['queueEvent'], workers: Workers, budget: QueueBudget) {
     this.#queueEvent = queueEvent
     this.#workers = workers
+    this.#budget = budget
   }
 
   get digest(): string {
-    return `${this.open.jobs}/${this.open.bytes}/${this.#done.bytes + this.#failed.bytes}/${this.#fingerprint.text}`
-  }
-
-  get firstDelayed(): Job | undefined {
-    return this.#delayed.first
-  }
-
-  /** Returns the next finished job to evict, because of its age or the size limit. */
-  firstToEvict(now: number): Job | undefined {
-    const [done, failed] = [this.#done, this.#failed]
-    // Evict a completed or a failed job, whichever group takes more space, so that a flood of completed jobs doesn't
-    // push out the failed ones, or vice versa.
-    if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes)
-      return (done.bytes >= failed.bytes ? done : failed).jobs.first
-    if ((done.jobs.first?.at ?? now) + RETENTION_MS.done <= now) return done.jobs.first
-    return (failed.jobs.first?.at ?? now) + RETENTION_MS.failed <= now ? failed.jobs.first : undefined
+    const endedBytes = this.#budget.done.bytes + this.failedBytes
+    return `${this.open.jobs}/${this.open.bytes}/${endedBytes}/${this.#fingerprint.text}`
   }
 
   /** Stores the job, replacing any job with the same id, and emits a `job` event. */
@@ -67,16 +57,13 @@ export class Jobs {
     const { state } = job
     table.counts[state] += by
     this.#fingerprint[by === 1 ? 'add' : 'remove'](job.queue, job.id, state, job.run?.token ?? job.place, job.stalls)
-    const change = by === 1 ? 'add' : 'delete'
-    if (state === 'done' || state === 'failed') {
-      const ended = state === 'done' ? this.#done : this.#failed
-      ended.jobs[change](job)
-      ended.bytes += by * (sizeOf(job) + ENDED_JOB_BYTES)
-      return
-    }
+    const bytes = sizeOf(job) + (state === 'done' ? ENDED_JOB_BYTES : 0)
+    this.#budget.count(table, state === 'done' ? 'done' : 'held', { jobs: 1, bytes, heapBytes: heapOfJob(job) }, by)
+    if (state === 'failed') this.failedBytes += by * (bytes + ENDED_JOB_BYTES)
+    if (state === 'done' || state === 'failed') return this[state].count(job, by)
     this.open.jobs += by
-    this.open.bytes += by * sizeOf(job)
-    if (state === 'delayed') this.#delayed[change](job)
+    this.open.bytes += by * bytes
+    if (state === 'delayed') this.delayed.count(job, by)
     else table.readyQueue.count(job, by)
     this.#workers.count(job, by)
   }

@@ -8,11 +8,11 @@ export const QUEUE_LIMITS = {
   /** Maximum number of queues. A queue counts while it has a job, a worker or a schedule, or is paused. */
   queues: 1_000,
   schedules: 10_000,
-  /** Maximum number of waiting, running and delayed jobs, across all queues. */
+  /** Maximum number of waiting, running and delayed jobs, across all queues, before version 4. */
   openJobs: 1_000_000,
-  /** Maximum total size of the unfinished jobs and the schedules. */
+  /** Maximum total size of the unfinished jobs and the schedules, before version 4. */
   openBytes: 268_435_456,
-  /** Maximum total size of done and failed jobs, across all queues. Beyond it, the oldest are evicted. */
+  /** Maximum total size of done and failed jobs, across all queues, before version 4. Beyond it, the oldest are evicted. */
   endedBytes: 67_108_864,
   /** Maximum size of a job's data or result, chosen so that its command fits the default `limits.commandBytes`. */
   valueBytes: 1_000_000,
@@ -21,13 +21,20 @@ export const QUEUE_LIMITS = {
   /** Maximum number of concurrent jobs per process, which bounds the cleanup work when a process ends. */
   jobsOfProcess: 1_000,
   /**
-   * Maximum number of delayed jobs, of due schedules and of evictions that one log entry handles, counted separately.
-   * Later entries handle the rest.
+   * Maximum number of delayed jobs, of due schedules, of evictions and of failed jobs to retry or delete that one log
+   * entry handles, counted separately. Later entries handle the rest.
    */
   dueAtOnce: 1_000,
   /** A job fails once its process has ended this many times while running it. */
   stalls: 3,
 } as const
+
+/** The reserve for small queues above `limits.jobs` and `limits.jobBytes`, as a fraction of each. */
+export const QUEUE_RESERVE = 0.25
+/** The fraction of `limits.memoryBytes` that a large queue must leave free. */
+export const MEMORY_RESERVE = 0.1
+/** The memory for the message of an error that doesn't fit the budgets, in bytes. */
+export const SHORT_ERROR_BYTES = 100
 
 export const DEFAULT_ATTEMPTS = 5
 export const DEFAULT_RETRY_MS = 1_000

@@ -43,6 +43,17 @@ export interface Schedule {
   readonly lastJob: string
 }
 
+/** What some jobs or schedules take of the budgets. */
+export interface Amount {
+  jobs: number
+  bytes: number
+  heapBytes: number
+}
+
+export function noAmount(): Amount {
+  return { jobs: 0, bytes: 0, heapBytes: 0 }
+}
+
 export class QueueTable {
   readonly name: string
   readonly jobs: Map<string, Job> = new Map()
@@ -52,6 +63,10 @@ export class QueueTable {
   /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)
   readonly schedules: Map<string, Schedule> = new Map()
+  /** The queue's unfinished jobs, failed jobs and schedules. */
+  readonly held: Amount = noAmount()
+  /** The queue's done jobs. */
+  readonly done: Amount = noAmount()
   isPaused = false
   /** Concurrency limit across all processes; 0 for no limit. */
   atOnceInAll = 0

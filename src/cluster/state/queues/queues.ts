@@ -2,13 +2,29 @@
 // adds the job, or the one that frees a worker. So a job costs two entries (add and finish), nothing polls, and no
 // wake-up can be lost. A running job stays with its process while that process is registered; the assignment has no
 // timeout, because the replicated clock may jump.
+import type { BudgetUsage, StateLimits } from '../budgets.js'
+import { FOURTH_VERSION } from '../command-schema.js'
 import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
-import type { AddCommand, Added, QueueLimit, QueueAnswer, QueueCommand, CapacityCommand, RunEnd } from './commands.js'
-import { afterRun, idOf, type Job, type Moment, newJob, sizeOf } from './job.js'
+import { Admission } from './admission.js'
+import type {
+  AddCommand,
+  Added,
+  Batch,
+  CapacityCommand,
+  FailedJobsCommand,
+  QueueAnswer,
+  QueueCommand,
+  QueueLimit,
+  RunEnd,
+} from './commands.js'
+import { Eviction } from './eviction.js'
+import { QUEUE_HEAP_BYTES } from './heap-size.js'
+import { afterRun, idOf, type Job, type Moment, newJob, occupiesId, withShortError } from './job.js'
 import { Jobs } from './jobs.js'
 import { numberAfter, QUEUE_LIMITS } from './limits.js'
+import { QueueBudget, type QueuePressure } from './queue-budget.js'
 import { jobOf, type QueueRecord, recordsOf } from './queue-records.js'
 import { QueueTable, type Schedule } from './queue-table.js'
 import { Schedules } from './schedules.js'
@@ -18,8 +34,6 @@ type Of<Type extends QueueCommand['type']> = QueueCommand & { readonly type: Typ
 
 const YES = { type: 'yes' } as const
 const NO = { type: 'no' } as const
-/** Length of a generated id, used to estimate a job's size. */
-const ID_LENGTH = 11
 
 export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   readonly #queueEvent: StateEmitter['queueEvent']
@@ -27,6 +41,9 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   readonly #workers = new Workers()
   readonly #jobs: Jobs
   readonly #schedules: Schedules
+  readonly #budget = new QueueBudget(this.#tables)
+  readonly #admission: Admission
+  readonly #eviction: Eviction
   /** Tables changed by the current entry. They may have jobs to dispatch, or have become empty. */
   readonly #touched = new Set<QueueTable>()
   /**
@@ -41,8 +58,11 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
 
   constructor(queueEvent: StateEmitter['queueEvent']) {
     this.#queueEvent = queueEvent
-    this.#jobs = new Jobs(queueEvent, this.#workers)
-    this.#schedules = new Schedules(queueEvent)
+    const budget = this.#budget
+    const jobs = (this.#jobs = new Jobs(queueEvent, this.#workers, budget))
+    this.#schedules = new Schedules(queueEvent, budget)
+    this.#admission = new Admission({ tables: this.#tables, jobs, schedules: this.#schedules, budget })
+    this.#eviction = new Eviction(queueEvent, { jobs, budget, remove: (job) => this.#remove(job) })
   }
 
   /** Returns the queue's table, or undefined if the queue is empty. */
@@ -76,30 +96,66 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     )
   }
 
-  apply(command: QueueCommand, process: Incarnation, { timestamp }: PartContext): QueueAnswer {
-    this.#now = Math.floor(timestamp)
-    const limit = this.#limitOfOne(command)
-    if (limit !== null) return { type: 'full', limit }
-    const answer = this.#answer(this.#touch(command.queue), command, process)
+  get heapBytes(): number {
+    return this.#tables.size * QUEUE_HEAP_BYTES + this.#budget.held.heapBytes + this.#budget.done.heapBytes
+  }
+
+  usage(limits: StateLimits): readonly BudgetUsage[] {
+    const { held, done } = this.#budget
+    return [
+      { name: 'jobs', bytes: held.bytes, maxBytes: limits.jobBytes, items: held.jobs, maxItems: limits.jobs },
+      { name: 'doneJobs', bytes: done.bytes, maxBytes: limits.doneJobBytes, items: done.jobs, maxItems: null },
+    ]
+  }
+
+  /** Returns the queue that holds the most of the budget with this limit. */
+  largestHolder(limit: 'jobs' | 'jobBytes' | 'memory'): QueueTable | undefined {
+    return this.#budget.largestHolder(limit)
+  }
+
+  apply(command: QueueCommand, process: Incarnation, context: PartContext): QueueAnswer {
+    this.#now = Math.floor(context.timestamp)
+    const limit = this.#admission.limitOf(command, context)
+    if (limit !== null) {
+      this.#reportRefusal(limit, { owner: command.queue, count: 1 })
+      return { type: 'full', limit }
+    }
+    const { heapBytes } = this
+    const answer = this.#answer(this.#touch(command.queue), command, process, context)
+    this.#eviction.makeSpace(this.heapBytes - heapBytes, context)
     this.#dispatch()
     return answer
   }
 
-  /** Returns the limit that these jobs would exceed together, or null if they all fit. */
-  limitOf(commands: readonly AddCommand[]): QueueLimit | null {
-    const names = new Set(commands.map(({ queue }) => queue).filter((name) => !this.#tables.has(name)))
-    if (names.size > 0 && this.#tables.size + names.size > QUEUE_LIMITS.queues) return 'queues'
-    const fresh = commands.filter(({ queue, id }) => id === undefined || !counts(this.#tables.get(queue)?.jobs.get(id)))
-    const sizes = fresh.map(({ id, data, group = '' }) => (id?.length ?? ID_LENGTH) + data.length + group.length)
-    return this.#limitOfMore({ jobs: fresh.length, bytes: sizes.reduce((sum, size) => sum + size, 0) })
+  /**
+   * Returns null if these jobs fit together. Otherwise reports them as refused, and returns the limit that they exceed.
+   * @param otherHeapBytes - the memory that the same entry needs for other data
+   */
+  admit(commands: readonly AddCommand[], context: PartContext, otherHeapBytes: number): QueueLimit | null {
+    const limit = this.#admission.limitOfJobs(commands, context, otherHeapBytes)
+    if (limit === null) return null
+    const counts = new Map<string, number>()
+    for (const { queue } of commands) counts.set(queue, (counts.get(queue) ?? 0) + 1)
+    for (const [queue, count] of counts) this.#reportRefusal(limit, { owner: queue, count })
+    return limit
   }
 
-  processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
-    this.#now = Math.floor(timestamp)
+  /** Adds a job that `admit` has accepted in this entry. It isn't checked again, because a write is all or nothing. */
+  addAdmitted(command: AddCommand, context: PartContext): Added {
+    this.#now = Math.floor(context.timestamp)
+    const { heapBytes } = this
+    const added = this.#add(this.#touch(command.queue), command)
+    this.#eviction.makeSpace(this.heapBytes - heapBytes, context)
+    this.#dispatch()
+    return added
+  }
+
+  processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void {
+    this.#now = Math.floor(context.timestamp)
     const workers = this.#workers.of(process)
     for (const worker of workers) this.#workers.setCapacity(this.#touch(worker.table.name), { ...worker, room: 0 })
     for (const job of this.jobsOf(process))
-      this.#finish(job, { how: isClosed || job.run?.isPending ? 'returned' : 'stalled' })
+      this.#finish(job, { how: isClosed || job.run?.isPending ? 'returned' : 'stalled' }, context)
     for (const { worker } of workers) this.#workers.removeIfFinished(process, worker)
     for (const table of this.#tables.values()) this.#schedules.processEnded(table, process)
     this.#dispatch()
@@ -110,28 +166,20 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
    * entries are frequent enough to trigger their eviction.
    */
   nextDue(): number | null {
-    const [job, schedule] = [this.#jobs.firstDelayed?.at, this.#schedules.first?.dueAt]
+    const [job, schedule] = [this.#jobs.delayed.first?.at, this.#schedules.first?.dueAt]
     return job === undefined ? (schedule ?? null) : Math.min(job, schedule ?? job)
   }
 
-  takeDue({ timestamp }: PartContext): void {
+  takeDue(context: PartContext): void {
     if (this.#tables.size === 0) return
-    this.#now = Math.floor(timestamp)
-    for (let left: number = QUEUE_LIMITS.dueAtOnce; left > 0; left--) {
-      const job = this.#jobs.firstDelayed
-      if (job === undefined || job.at > this.#now) break
-      this.#put({ ...job, state: 'waiting', at: 0, place: this.#moment().number })
-    }
+    this.#now = Math.floor(context.timestamp)
+    this.#promoteDelayed(context)
     for (let left: number = QUEUE_LIMITS.dueAtOnce; left > 0; left--) {
       const schedule = this.#schedules.first
       if (schedule === undefined || schedule.dueAt > this.#now) break
-      this.#addRunOf(schedule)
+      this.#addRunOf(schedule, context)
     }
-    for (let left: number = QUEUE_LIMITS.dueAtOnce; left > 0; left--) {
-      const job = this.#jobs.firstToEvict(this.#now)
-      if (job === undefined) break
-      this.#jobs.remove(this.#touch(job.queue), job)
-    }
+    this.#eviction.takeDue(context)
     this.#dispatch()
   }
 
@@ -156,31 +204,24 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     }
   }
 
-  #limitOfOne(command: QueueCommand): QueueLimit | null {
-    if (command.type === 'add') return this.limitOf([command])
-    const table = this.#tables.get(command.queue)
-    const makesOne =
-      command.type === 'schedule' ||
-      (command.type === 'room' && command.room > 0) ||
-      (command.type === 'pause' && command.isPaused)
-    if (table === undefined && makesOne && this.#tables.size >= QUEUE_LIMITS.queues) return 'queues'
-    if (command.type === 'retry') {
-      const job = table?.jobs.get(command.id)
-      return job?.state === 'failed' ? this.#limitOfMore({ jobs: 1, bytes: sizeOf(job) }) : null
+  /** From version 4 the queues take turns, so that a million due jobs in one don't delay the due jobs of the others. */
+  #promoteDelayed({ version }: PartContext): void {
+    const { delayed } = this.#jobs
+    for (
+      let left: number = QUEUE_LIMITS.dueAtOnce;
+      left > 0 && (delayed.first?.at ?? Number.POSITIVE_INFINITY) <= this.#now;
+    ) {
+      const due = delayed.dueHeads(this.#now, version < FOURTH_VERSION ? 1 : left)
+      for (const job of due) this.#put({ ...job, state: 'waiting', at: 0, place: this.#moment().number })
+      left -= due.length
     }
-    if (command.type !== 'schedule') return null
-    const before = table?.schedules.get(command.name)
-    if (before === undefined && this.#schedules.total.count >= QUEUE_LIMITS.schedules) return 'schedules'
-    return this.#limitOfMore({ jobs: 0, bytes: command.data.length - (before?.template.data.length ?? 0) })
   }
 
-  #limitOfMore({ jobs, bytes }: { readonly jobs: number; readonly bytes: number }): QueueLimit | null {
-    const { open } = this.#jobs
-    if (jobs > 0 && open.jobs + jobs > QUEUE_LIMITS.openJobs) return 'openJobs'
-    return bytes > 0 && open.bytes + this.#schedules.total.bytes + bytes > QUEUE_LIMITS.openBytes ? 'openBytes' : null
+  #reportRefusal(limit: QueueLimit, refused: Pick<QueuePressure, 'owner' | 'count' | 'schedule'>): void {
+    this.#queueEvent('pressure', { budget: limit === 'memory' ? 'memory' : 'jobs', action: 'refused', ...refused })
   }
 
-  #answer(table: QueueTable, command: QueueCommand, process: Incarnation): QueueAnswer {
+  #answer(table: QueueTable, command: QueueCommand, process: Incarnation, context: PartContext): QueueAnswer {
     switch (command.type) {
       case 'add':
         return this.#add(table, command)
@@ -188,11 +229,14 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
         return this.#setCapacity(table, command, process)
       case 'finish':
       case 'progress':
-        return this.#ofRun(table.jobs.get(command.id), command)
+        return this.#ofRun(table.jobs.get(command.id), command, context)
       case 'cancel':
         return this.#cancel(table, table.jobs.get(command.id))
       case 'retry':
         return this.#retry(table.jobs.get(command.id))
+      case 'retryFailed':
+      case 'deleteFailed':
+        return this.#ofFailed(command)
       case 'pause':
         table.isPaused = command.isPaused
         return YES
@@ -208,7 +252,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
 
   #add(table: QueueTable, command: AddCommand): Added {
     const before = command.id === undefined ? undefined : table.jobs.get(command.id)
-    if (counts(before)) return { type: 'added', id: before.id, number: before.number, isNew: false }
+    if (occupiesId(before)) return { type: 'added', id: before.id, number: before.number, isNew: false }
     let moment = this.#moment()
     let id = command.id ?? idOf(moment.number)
     while (command.id === undefined && table.jobs.has(id)) {
@@ -233,9 +277,9 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return { type: 'room', room }
   }
 
-  #ofRun(job: Job | undefined, command: Of<'finish' | 'progress'>): QueueAnswer {
+  #ofRun(job: Job | undefined, command: Of<'finish' | 'progress'>, context: PartContext): QueueAnswer {
     if (job?.run?.token !== command.token) return NO
-    if (command.type === 'finish') this.#finish(job, command)
+    if (command.type === 'finish') this.#finish(job, command, context)
     else if (job.run.recall === null) {
       const { process, worker, token } = job.run
       this.#put({ ...job, run: { process, worker, token, progress: keptBytes(command.progress), recall: null } })
@@ -243,21 +287,28 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return YES
   }
 
-  #finish(job: Job, end: RunEnd): void {
+  #finish(job: Job, end: RunEnd, context: PartContext): void {
     const next = afterRun(job, end, this.#moment())
-    if (next === null) this.#jobs.remove(this.#touch(job.queue), job)
-    else {
-      // Don't store the job's error if the queues are at their size limit: for a million jobs awaiting a retry, the
-      // errors would take more space than the job data.
-      const isTooMuch =
-        next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
-      this.#put(isTooMuch ? { ...next, error: null } : next)
-    }
+    if (next === null) this.#remove(job)
+    else if (end.how === 'done' && end.error !== undefined && next.state === 'done') {
+      // Before version 4 the reason isn't stored, but callers that are waiting for the result still learn it.
+      const explained = { ...next, error: { message: end.error, stack: '' } }
+      this.#jobs.load(this.#touch(job.queue), context.version < FOURTH_VERSION ? next : explained)
+      this.#queueEvent('job', explained)
+    } else this.#put(this.#withErrorThatFits({ before: job, after: next }, context))
     if (job.run !== null) this.#workers.removeIfFinished(job.run.process, job.run.worker)
   }
 
+  /** The errors of a million jobs would take more space than their data, so they give way when the queues are full. */
+  #withErrorThatFits(change: { readonly before: Job; readonly after: Job }, context: PartContext): Job {
+    const { after } = change
+    if (after.error === null || this.#admission.fitsError(change, context)) return after
+    if (context.version >= FOURTH_VERSION) return withShortError(after)
+    return after.state === 'delayed' ? { ...after, error: null } : after
+  }
+
   #cancel(table: QueueTable, job: Job | undefined): QueueAnswer {
-    if (!counts(job) || job.state === 'done') return NO
+    if (!occupiesId(job) || job.state === 'done') return NO
     if (job.run === null) this.#jobs.remove(table, job)
     else this.#jobs.load(table, { ...job, run: { ...job.run, recall: 'cancelled' } })
     this.#queueEvent('cancelled', job)
@@ -268,6 +319,16 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     if (job?.state !== 'failed') return NO
     this.#put({ ...job, state: 'waiting', attempts: job.failures + 1, stalls: 0, at: 0, place: this.#moment().number })
     return YES
+  }
+
+  #ofFailed({ type, queue, upTo = this.#lastNumber }: FailedJobsCommand): Batch {
+    for (let count = 0; ; count++) {
+      const job = this.#jobs.failed.firstOf(queue)
+      const hasMore = job !== undefined && job.place <= upTo
+      if (!hasMore || count === QUEUE_LIMITS.dueAtOnce) return { type: 'batch', count, upTo, hasMore }
+      if (type === 'retryFailed') this.#retry(job)
+      else this.#remove(job)
+    }
   }
 
   #ofSchedule(table: QueueTable, command: Of<'unschedule' | 'knows' | 'date'>, process: Incarnation): QueueAnswer {
@@ -284,16 +345,19 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /**
-   * Adds a schedule's due job, even if the queues are full. The run is skipped while the previous one is still waiting,
-   * so runs never pile up.
+   * Adds a schedule's due job. The run is skipped while the previous one is still waiting, so runs never pile up. From
+   * version 4 it is also skipped if the queue is full, because the failed runs would otherwise grow without a bound.
    */
-  #addRunOf(schedule: Schedule): void {
+  #addRunOf(schedule: Schedule, context: PartContext): void {
     const { queue, name, dueAt, template, lastJob } = schedule
     const table = this.#touch(queue)
     const last = table.jobs.get(lastJob)?.state
     const id = last === 'waiting' || last === 'delayed' ? lastJob : `${name}@${dueAt}`
-    this.#add(table, { ...template, type: 'add', queue, id })
-    this.#schedules.advance(table, schedule, id, this.#moment())
+    const command = { ...template, type: 'add', queue, id } as const
+    const limit = context.version < FOURTH_VERSION ? null : this.#admission.limitOf(command, context)
+    if (limit === null) this.#add(table, command)
+    else this.#reportRefusal(limit, { owner: queue, count: 1, schedule: name })
+    this.#schedules.advance(table, schedule, limit === null ? id : lastJob, this.#moment())
   }
 
   /** Assigns jobs until there are no more free workers or no more runnable jobs. */
@@ -320,6 +384,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#jobs.put(this.#touch(job.queue), job)
   }
 
+  #remove(job: Job): void {
+    this.#jobs.remove(this.#touch(job.queue), job)
+  }
+
   #touch(name: string): QueueTable {
     let table = this.#tables.get(name)
     if (table === undefined) this.#tables.set(name, (table = new QueueTable(name)))
@@ -331,9 +399,4 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#lastNumber = numberAfter(this.#lastNumber, this.#now)
     return { now: this.#now, number: this.#lastNumber }
   }
-}
-
-/** Returns whether the job still occupies its id. A failed or cancelled job doesn't. */
-function counts(job: Job | undefined): job is Job & { readonly state: Exclude<Job['state'], 'failed'> } {
-  return job !== undefined && job.state !== 'failed' && job.run?.recall !== 'cancelled'
 }

@@ -5,17 +5,21 @@ import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation } from '../part.js'
 import type { ScheduleCommand } from './commands.js'
+import { heapOfSchedule } from './heap-size.js'
 import type { Moment } from './job.js'
+import type { QueueBudget } from './queue-budget.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 export class Schedules {
   readonly #queueEvent: StateEmitter['queueEvent']
+  readonly #budget: QueueBudget
   readonly #due = new SortedBlocks<Schedule>((one, other) => one.dueAt - other.dueAt || one.question - other.question)
   readonly #fingerprint = new Fingerprint()
   readonly total: { count: number; bytes: number } = { count: 0, bytes: 0 }
 
-  constructor(queueEvent: StateEmitter['queueEvent']) {
+  constructor(queueEvent: StateEmitter['queueEvent'], budget: QueueBudget) {
+    this.#budget = budget
     this.#queueEvent = queueEvent
   }
 
@@ -67,21 +71,23 @@ export class Schedules {
 
   load(table: QueueTable, schedule: Schedule): void {
     const before = table.schedules.get(schedule.name)
-    if (before !== undefined) this.#count(before, -1)
+    if (before !== undefined) this.#count(table, before, -1)
     table.schedules.set(schedule.name, schedule)
-    this.#count(schedule, 1)
+    this.#count(table, schedule, 1)
   }
 
   remove(table: QueueTable, schedule: Schedule): void {
-    this.#count(schedule, -1)
+    this.#count(table, schedule, -1)
     table.schedules.delete(schedule.name)
     this.#queueEvent('unruled', schedule)
   }
 
-  #count(schedule: Schedule, by: 1 | -1): void {
+  #count(table: QueueTable, schedule: Schedule, by: 1 | -1): void {
     const { queue, name, question, dueAt, knownTo, template } = schedule
     this.total.count += by
     this.total.bytes += by * template.data.length
+    const amount = { jobs: 0, bytes: template.data.length, heapBytes: heapOfSchedule(schedule) }
+    this.#budget.count(table, 'held', amount, by)
     this.#fingerprint[by === 1 ? 'add' : 'remove'](queue, name, question, dueAt, knownTo.length)
     if (dueAt > 0) this.#due[by === 1 ? 'add' : 'delete'](schedule)
   }

@@ -7,7 +7,7 @@ const BLOCK_ITEMS = 512
 export class SortedBlocks<Item> {
   readonly #compare: (one: Item, other: Item) => number
   /** The blocks, in order. No block is empty. */
-  readonly #blocks: Item[][] = []
+  #blocks: Item[][] = []
   #size = 0
 
   /** @param compare - must return 0 only for the same item. An item must not change while it is in the set */
@@ -52,7 +52,8 @@ export class SortedBlocks<Item> {
     this.#size += 1
     const at = this.#blockOf(item)
     const block = this.#blocks[at]
-    if (block === undefined) this.#blocks.push([item])
+    // `push` would allocate space for 17 blocks, and there may be a million sets with one item each.
+    if (block === undefined) this.#blocks = [[item]]
     else {
       block.splice(this.#indexIn(block, item), 0, item)
       if (block.length > BLOCK_ITEMS) this.#blocks.splice(at + 1, 0, block.splice(BLOCK_ITEMS / 2))

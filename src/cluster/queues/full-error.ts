@@ -1,0 +1,38 @@
+// The error for a call that exceeds a limit of the queues. It names the queue that holds the most, and the way out.
+import { RaftError } from '../../errors.js'
+import type { ClusterState } from '../state/cluster-state.js'
+import type { QueueLimit } from '../state/queues/commands.js'
+import { QUEUE_LIMITS } from '../state/queues/limits.js'
+import type { QueueTable } from '../state/queues/queue-table.js'
+
+/** Returns the error. It isn't retryable, because the call can only succeed after jobs finish or something is removed. */
+export function fullError(limit: QueueLimit, state: ClusterState): RaftError {
+  return new RaftError('RAFT_OVERLOADED', describeLimit(limit, state), { retryable: false })
+}
+
+function describeLimit(limit: QueueLimit, { limits, parts }: ClusterState): string {
+  const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
+  switch (limit) {
+    case 'queues':
+      return `there are ${queues} queues already: use one queue, and a group for each customer`
+    case 'schedules':
+      return `there are ${schedules} schedules already: unschedule some`
+    case 'openJobs':
+      return `${openJobs} jobs wait or run in all queues together: add it later, or start more workers`
+    case 'openBytes':
+      return `the jobs that wait or run in all queues take ${openBytes} bytes: add it later, or start more workers`
+    case 'jobs':
+      return `the unfinished and failed jobs of all queues would exceed the limit of ${limits.jobs} jobs${adviceOf(parts.queues.largestHolder(limit))}`
+    case 'jobBytes':
+      return `the unfinished and failed jobs of all queues would exceed the limit of ${limits.jobBytes} bytes${adviceOf(parts.queues.largestHolder(limit))}`
+    case 'memory':
+      return `too little is left of the ${limits.memoryBytes} bytes of heap that the cluster's data may take${adviceOf(parts.queues.largestHolder(limit))}. To store more, give every process a larger heap (--max-old-space-size)`
+  }
+}
+
+function adviceOf(largest: QueueTable | undefined): string {
+  if (largest === undefined || largest.held.jobs === 0) return ': store less, or raise the limit'
+  const { name, held, counts } = largest
+  const holder = `queue '${name}' holds the most, with ${held.jobs - counts.failed} unfinished and ${counts.failed} failed`
+  return `; ${holder}: start more workers, run the failed jobs again with queue.retryFailed(), or delete them with queue.deleteFailed()`
+}

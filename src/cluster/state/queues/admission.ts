@@ -1,0 +1,115 @@
+// Decides whether a command fits the limits of the queues: the fixed ones of versions 2 and 3, or the budgets from
+// version 4. It changes nothing, so `cluster.write` can ask before it applies anything.
+import { FOURTH_VERSION } from '../command-schema.js'
+import type { PartContext } from '../part.js'
+import type { AddCommand, QueueCommand, QueueLimit, ScheduleCommand } from './commands.js'
+import { heapOfJob, heapOfNewJob, heapOfSchedule, QUEUE_HEAP_BYTES } from './heap-size.js'
+import { type Job, occupiesId, sizeOf } from './job.js'
+import type { Jobs } from './jobs.js'
+import { QUEUE_LIMITS } from './limits.js'
+import { addTo, type QueueBudget } from './queue-budget.js'
+import { type Amount, noAmount, type QueueTable } from './queue-table.js'
+import type { Schedules } from './schedules.js'
+
+/** Stands in for a generated id when a job's size is estimated. */
+const LONGEST_ID = '0'.repeat(11)
+
+interface Contents {
+  readonly tables: ReadonlyMap<string, QueueTable>
+  readonly jobs: Jobs
+  readonly schedules: Schedules
+  readonly budget: QueueBudget
+}
+
+export class Admission {
+  readonly #contents: Contents
+
+  constructor(contents: Contents) {
+    this.#contents = contents
+  }
+
+  /** Returns the limit that the command would exceed, or null if it fits. */
+  limitOf(command: QueueCommand, context: PartContext): QueueLimit | null {
+    if (command.type === 'add') return this.limitOfJobs([command], context)
+    const { tables } = this.#contents
+    const table = tables.get(command.queue)
+    const makesOne =
+      command.type === 'schedule' ||
+      (command.type === 'room' && command.room > 0) ||
+      (command.type === 'pause' && command.isPaused)
+    if (table === undefined && makesOne && tables.size >= QUEUE_LIMITS.queues) return 'queues'
+    if (command.type === 'schedule') return this.#limitOfSchedule(command, context)
+    // From version 4 a failed job already counts, so it can always be retried.
+    if (command.type !== 'retry' || context.version >= FOURTH_VERSION) return null
+    const job = table?.jobs.get(command.id)
+    return job?.state === 'failed' ? this.#fixedLimitOf({ jobs: 1, bytes: sizeOf(job) }) : null
+  }
+
+  /**
+   * Returns the limit that these jobs would exceed together, or null if they all fit.
+   * @param otherHeapBytes - the memory that the same entry needs for other data
+   */
+  limitOfJobs(commands: readonly AddCommand[], context: PartContext, otherHeapBytes = 0): QueueLimit | null {
+    const { tables, budget } = this.#contents
+    const all = { ...noAmount(), heapBytes: otherHeapBytes }
+    const byQueue = new Map<string, Amount>()
+    let newQueues = 0
+    for (const command of commands) {
+      const growth = this.#growthOf(command, context)
+      let own = byQueue.get(command.queue)
+      if (own === undefined) {
+        byQueue.set(command.queue, (own = noAmount()))
+        if (!tables.has(command.queue)) newQueues += 1
+      }
+      addTo(own, growth)
+      addTo(all, growth)
+    }
+    if (newQueues > 0 && tables.size + newQueues > QUEUE_LIMITS.queues) return 'queues'
+    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf(all)
+    all.heapBytes += newQueues * QUEUE_HEAP_BYTES
+    for (const [queue, own] of byQueue) {
+      const limit = budget.limitOf(queue, { own, all }, context)
+      if (limit !== null) return limit
+    }
+    return null
+  }
+
+  /** Returns whether a job may grow from `before` to `after`, which has an error. */
+  fitsError({ before, after }: { readonly before: Job; readonly after: Job }, context: PartContext): boolean {
+    const bytes = sizeOf(after) - sizeOf(before)
+    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes }) === null
+    const own = { jobs: 0, bytes, heapBytes: heapOfJob(after) - heapOfJob({ ...before, run: null }) }
+    return this.#contents.budget.limitOf(before.queue, { own, all: own }, context) === null
+  }
+
+  #growthOf({ queue, id, data, group = '' }: AddCommand, { version }: PartContext): Amount {
+    const before = id === undefined ? undefined : this.#contents.tables.get(queue)?.jobs.get(id)
+    if (occupiesId(before)) return noAmount()
+    const bytes = (id ?? LONGEST_ID).length + data.length + group.length
+    const heapBytes = heapOfNewJob(id ?? LONGEST_ID, data, group)
+    if (before === undefined || version < FOURTH_VERSION) return { jobs: 1, bytes, heapBytes }
+    // The job replaces a failed or cancelled one. What that frees beyond its own size isn't credited, because one write
+    // may name the same id twice.
+    const freedHeap = heapOfJob({ ...before, run: null })
+    return { jobs: 0, bytes: Math.max(0, bytes - sizeOf(before)), heapBytes: Math.max(0, heapBytes - freedHeap) }
+  }
+
+  #limitOfSchedule(command: ScheduleCommand, context: PartContext): QueueLimit | null {
+    const { tables, schedules, budget } = this.#contents
+    const table = tables.get(command.queue)
+    const before = table?.schedules.get(command.name)
+    if (before === undefined && schedules.total.count >= QUEUE_LIMITS.schedules) return 'schedules'
+    const bytes = command.data.length - (before?.template.data.length ?? 0)
+    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes })
+    const more = heapOfSchedule({ name: command.name, template: command }) - (before ? heapOfSchedule(before) : 0)
+    const own = { jobs: 0, bytes, heapBytes: more + (table === undefined ? QUEUE_HEAP_BYTES : 0) }
+    return budget.limitOf(command.queue, { own, all: own }, context)
+  }
+
+  #fixedLimitOf({ jobs, bytes }: Pick<Amount, 'jobs' | 'bytes'>): QueueLimit | null {
+    const { open } = this.#contents.jobs
+    const { total } = this.#contents.schedules
+    if (jobs > 0 && open.jobs + jobs > QUEUE_LIMITS.openJobs) return 'openJobs'
+    return bytes > 0 && open.bytes + total.bytes + bytes > QUEUE_LIMITS.openBytes ? 'openBytes' : null
+  }
+}

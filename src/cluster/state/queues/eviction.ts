@@ -1,0 +1,93 @@
+// Removes finished jobs: those past their retention time, and those that exceed a limit. Everything except the expiry
+// of done jobs is reported.
+import type { BudgetName } from '../budgets.js'
+import { FOURTH_VERSION } from '../command-schema.js'
+import type { StateEmitter } from '../events.js'
+import type { PartContext } from '../part.js'
+import { heapOfJob } from './heap-size.js'
+import type { Job } from './job.js'
+import type { Jobs } from './jobs.js'
+import { QUEUE_LIMITS, RETENTION_MS } from './limits.js'
+import type { QueueBudget, QueuePressure } from './queue-budget.js'
+
+/** A job to remove, and the budget that it exceeds; null if it has expired. */
+type Victim = readonly [job: Job, budget: BudgetName | null]
+
+interface Contents {
+  readonly jobs: Jobs
+  readonly budget: QueueBudget
+  readonly remove: (job: Job) => void
+}
+
+export class Eviction {
+  readonly #queueEvent: StateEmitter['queueEvent']
+  readonly #contents: Contents
+
+  constructor(queueEvent: StateEmitter['queueEvent'], contents: Contents) {
+    this.#queueEvent = queueEvent
+    this.#contents = contents
+  }
+
+  /** Removes a bounded number of jobs. Later entries remove the rest. */
+  takeDue(context: PartContext): void {
+    const victims: Victim[] = []
+    while (victims.length < QUEUE_LIMITS.dueAtOnce) {
+      const over = context.version < FOURTH_VERSION ? this.#overFixedLimit() : this.#overBudget(context)
+      const victim = over ?? this.#expired(Math.floor(context.timestamp))
+      if (victim === null) break
+      this.#contents.remove(victim[0])
+      victims.push(victim)
+    }
+    this.#report(victims)
+  }
+
+  /** Evicts done jobs until the state fits in memory, or they have made up for the bytes that were just added. */
+  makeSpace(addedBytes: number, context: PartContext): void {
+    if (context.version < FOURTH_VERSION) return
+    const victims: Victim[] = []
+    for (let left = addedBytes; left > 0 && !context.fitsInMemory(0); ) {
+      const victim = this.#overBudget(context)
+      if (victim === null) break
+      this.#contents.remove(victim[0])
+      victims.push(victim)
+      left -= heapOfJob(victim[0])
+    }
+    this.#report(victims)
+  }
+
+  #overBudget(context: PartContext): Victim | null {
+    const next = this.#contents.budget.nextEviction(context)
+    const job = next === null ? undefined : this.#contents.jobs.done.firstOf(next.table.name)
+    return next === null || job === undefined ? null : [job, next.budget]
+  }
+
+  /** Before version 4, done and failed jobs share one limit, and whichever kind takes more space gives way. */
+  #overFixedLimit(): Victim | null {
+    const { jobs, budget } = this.#contents
+    if (budget.done.bytes + jobs.failedBytes <= QUEUE_LIMITS.endedBytes) return null
+    const job = (budget.done.bytes >= jobs.failedBytes ? jobs.done : jobs.failed).first
+    return job === undefined ? null : [job, job.state === 'done' ? 'doneJobs' : 'jobs']
+  }
+
+  #expired(now: number): Victim | null {
+    const [done, failed] = [this.#contents.jobs.done.first, this.#contents.jobs.failed.first]
+    if (done !== undefined && done.at + RETENTION_MS.done <= now) return [done, null]
+    return failed !== undefined && failed.at + RETENTION_MS.failed <= now ? [failed, null] : null
+  }
+
+  #report(victims: readonly Victim[]): void {
+    if (victims.length === 0) return
+    const counts = new Map<string, { readonly owner: string; readonly budget: BudgetName | null; count: number }>()
+    for (const [{ queue, state }, budget] of victims) {
+      if (budget === null && state === 'done') continue
+      const key = `${budget}/${queue}`
+      const entry = counts.get(key) ?? { owner: queue, budget, count: 0 }
+      entry.count += 1
+      counts.set(key, entry)
+    }
+    for (const { owner, budget, count } of counts.values()) {
+      const pressure: QueuePressure = { budget: budget ?? 'jobs', action: 'evicted', count, owner }
+      this.#queueEvent('pressure', { ...pressure, ...(budget === null && { isExpired: true }) })
+    }
+  }
+}

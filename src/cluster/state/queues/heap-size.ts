@@ -1,0 +1,50 @@
+// Estimates the memory that queues take. The estimates decide which jobs are refused, so they are replicated rules and
+// depend only on the replicated data. The constants were measured on 64-bit V8 without pointer compression.
+import type { KeptBytes } from '../stored-value.js'
+import { bytesPerCharacter, type Job } from './job.js'
+import { SHORT_ERROR_BYTES } from './limits.js'
+import type { Schedule } from './queue-table.js'
+
+/** An empty queue with its indexes and a few workers. */
+export const QUEUE_HEAP_BYTES = 3_000
+/** A job's record, its boxed numbers, and its entries in the queue's map and in an index. */
+const JOB_BYTES = 300
+/** A group's index. Every job with a group pays for one, because a delayed or failed job may need it later. */
+const GROUP_BYTES = 270
+const RUN_BYTES = 160
+const ERROR_BYTES = 40
+const SCHEDULE_BYTES = 700
+/** A string's header and padding. */
+const STRING_BYTES = 24
+/** A Uint8Array and its buffer. The contents are outside the heap, but count as well. */
+const ARRAY_BYTES = 200
+/** Every unfinished job reserves the memory for a shortened error, so that it can always fail. */
+const RESERVED_ERROR_BYTES: number = ERROR_BYTES + STRING_BYTES + SHORT_ERROR_BYTES
+
+export function heapOfJob({ id, data, group, state, run, result, error }: Job): number {
+  const errorBytes = error === null ? 0 : ERROR_BYTES + heapOfText(error.message) + heapOfText(error.stack)
+  const bytes = JOB_BYTES + heapOfText(id) + heapOfKept(data) + heapOfText(group)
+  if (state === 'done') return bytes + heapOfKept(result) + errorBytes
+  const runBytes = run === null ? 0 : RUN_BYTES + heapOfKept(run.progress)
+  return bytes + runBytes + (group === '' ? 0 : GROUP_BYTES) + Math.max(errorBytes, RESERVED_ERROR_BYTES)
+}
+
+/** Returns the estimate for a job that is about to be added. */
+export function heapOfNewJob(id: string, data: Uint8Array, group: string): number {
+  const groupBytes = group === '' ? 0 : GROUP_BYTES + heapOfText(group)
+  return JOB_BYTES + heapOfText(id) + heapOfKept(data) + groupBytes + RESERVED_ERROR_BYTES
+}
+
+export function heapOfSchedule({ name, template }: Pick<Schedule, 'name' | 'template'>): number {
+  // The name is also part of the id of the latest job.
+  return SCHEDULE_BYTES + 2 * heapOfText(name) + template.data.length + heapOfText(template.group ?? '')
+}
+
+function heapOfText(text: string): number {
+  return text === '' ? 0 : STRING_BYTES + text.length * bytesPerCharacter(text)
+}
+
+function heapOfKept({ length }: KeptBytes): number {
+  // `keptBytes` stores up to 256 bytes as a string.
+  return length === 0 ? 0 : length + (length > 256 ? ARRAY_BYTES : STRING_BYTES)
+}

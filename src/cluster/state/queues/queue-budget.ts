@@ -1,0 +1,102 @@
+// The budgets of the queues from state version 4: what may still be added, and which done job gives way. Unfinished
+// jobs, failed jobs and schedules are never evicted, so a full budget refuses new ones.
+//
+// One queue may use a whole limit. So that it can't starve the others, there is a reserve, which a queue may use only
+// while it holds less than what is left of it. The reserve lies above the limits on jobs and bytes, and below the limit
+// on memory, which must never be exceeded.
+import type { BudgetPressure, StateLimits } from '../budgets.js'
+import type { PartContext } from '../part.js'
+import type { QueueLimit } from './commands.js'
+import { MEMORY_RESERVE, QUEUE_RESERVE } from './limits.js'
+import { type Amount, noAmount, type QueueTable } from './queue-table.js'
+
+/** The `pressure` events of the queues. */
+export interface QueuePressure extends BudgetPressure {
+  /** Set if failed jobs were evicted because their retention time had passed, not to make space. */
+  readonly isExpired?: true
+  /** Set if the refused job was a run of this schedule, so that there is no caller to get an error. */
+  readonly schedule?: string
+}
+
+type Budgets = Pick<PartContext, 'limits' | 'fitsInMemory'>
+
+export class QueueBudget {
+  readonly #tables: ReadonlyMap<string, QueueTable>
+  /** The unfinished jobs, failed jobs and schedules of all queues. */
+  readonly held: Amount = noAmount()
+  /** The done jobs of all queues. */
+  readonly done: Amount = noAmount()
+
+  constructor(tables: ReadonlyMap<string, QueueTable>) {
+    this.#tables = tables
+  }
+
+  /** Adds an amount to a queue and to the total, or subtracts it. */
+  count(table: QueueTable, kind: 'held' | 'done', amount: Amount, by: 1 | -1): void {
+    addTo(table[kind], amount, by)
+    addTo(this[kind], amount, by)
+  }
+
+  /**
+   * Returns the limit that keeps a queue from growing, or null if it may grow.
+   * @param growth - what the entry adds to this queue (`own`), and what it adds in total (`all`)
+   */
+  limitOf(queue: string, growth: { readonly own: Amount; readonly all: Amount }, budgets: Budgets): QueueLimit | null {
+    const { own, all } = growth
+    const { limits } = budgets
+    const held = this.#tables.get(queue)?.held ?? noAmount()
+    if (own.jobs > 0 && !this.#fits('jobs', { own: held.jobs + own.jobs, more: all.jobs }, limits.jobs)) return 'jobs'
+    if (own.bytes > 0 && !this.#fits('bytes', { own: held.bytes + own.bytes, more: all.bytes }, limits.jobBytes))
+      return 'jobBytes'
+    if (own.heapBytes <= 0) return null
+    // Done jobs count as free memory, because they are evicted to make space.
+    const needed = all.heapBytes + reservedMemory(held.heapBytes, limits) - this.done.heapBytes
+    return budgets.fitsInMemory(needed) ? null : 'memory'
+  }
+
+  /** Returns the queue that must evict its oldest done job, and the budget that requires it; null if none must. */
+  nextEviction(budgets: Budgets): { readonly table: QueueTable; readonly budget: 'doneJobs' | 'memory' } | null {
+    const { limits } = budgets
+    if (this.done.jobs === 0) return null
+    const isOverLimit = this.done.bytes > limits.doneJobBytes
+    if (!isOverLimit && budgets.fitsInMemory(reservedMemory(this.done.heapBytes, limits))) return null
+    const table = this.#largest('done', isOverLimit ? 'bytes' : 'heapBytes')
+    if (table === undefined) return null
+    if (isOverLimit) return { table, budget: 'doneJobs' }
+    return budgets.fitsInMemory(reservedMemory(table.done.heapBytes, limits)) ? null : { table, budget: 'memory' }
+  }
+
+  /** Returns the queue that holds the most of the budget with this limit. */
+  largestHolder(limit: 'jobs' | 'jobBytes' | 'memory'): QueueTable | undefined {
+    return this.#largest('held', limit === 'jobs' ? 'jobs' : limit === 'jobBytes' ? 'bytes' : 'heapBytes')
+  }
+
+  #fits(unit: 'jobs' | 'bytes', { own, more }: { own: number; more: number }, limit: number): boolean {
+    if (this.held[unit] + more <= limit) return true
+    const reserve = Math.ceil(limit * QUEUE_RESERVE)
+    if (own > reserve) return false
+    // One queue may be far above a limit that was lowered. That excess doesn't use up the reserve of the others.
+    const excess = Math.max(0, (this.#largest('held', unit)?.held[unit] ?? 0) - limit)
+    return Math.max(own, more) <= limit + reserve - (this.held[unit] - excess)
+  }
+
+  #largest(kind: 'held' | 'done', unit: keyof Amount): QueueTable | undefined {
+    let largest: QueueTable | undefined
+    for (const table of this.#tables.values()) {
+      const lead = largest === undefined ? 1 : table[kind][unit] - largest[kind][unit]
+      if (lead > 0 || (lead === 0 && largest !== undefined && table.name < largest.name)) largest = table
+    }
+    return largest
+  }
+}
+
+export function addTo(sum: Amount, { jobs, bytes, heapBytes }: Amount, by: 1 | -1 = 1): void {
+  sum.jobs += by * jobs
+  sum.bytes += by * bytes
+  sum.heapBytes += by * heapBytes
+}
+
+/** Returns the memory that a queue which holds this much must leave free for other queues and other data. */
+function reservedMemory(heapBytes: number, { memoryBytes }: StateLimits): number {
+  return Math.min(heapBytes, Math.floor(memoryBytes * MEMORY_RESERVE))
+}
