@@ -10,6 +10,10 @@ export default function run({ id, data, signal, progress }) {
   if (data.refuse) throw new JobError(data.refuse, { retry: false })
   if (data.opens) return openCluster({})
   if (data.exit) process.exit(data.exit)
+  if (data.uncloneable) {
+    progress(() => {})
+    return { close() {} }
+  }
   if (data.echo) return { id, echo: data.echo, isMainThread }
   progress('computing')
   for (const until = performance.now() + data.computeMs; performance.now() < until; )

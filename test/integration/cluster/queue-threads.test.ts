@@ -50,6 +50,15 @@ it('a job runs in a worker thread, and its result or error is returned', async (
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })
 
+it("a job is done although its progress and its result can't leave its thread", async () => {
+  const { queue } = await opened()
+  queue.work(JOBS, { concurrency: 1 })
+  await expect(resultOf(queue, { uncloneable: true }, { id: 'x' })).rejects.toThrow(
+    'its result could not be stored: what the job returned cannot leave its thread',
+  )
+  expect(queue.get('x')).toMatchObject({ state: 'done', failures: 0 })
+})
+
 it('a CPU-bound job in a thread can report progress and see that it was cancelled', async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })

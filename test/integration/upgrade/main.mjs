@@ -1,13 +1,14 @@
 // `npm run upgrade-test -- [--from REVISION] [--seconds S]`: builds an earlier release from git and, under load,
 // upgrades a cluster node by node to the working tree, rolls it back, and upgrades it again in the opposite order.
 // Before that, a current leader repairs a rolled-back disk of that release. If the release has `openCluster`, an
-// application on it is upgraded too, in both orders. Exits with 0 only if no acknowledged write was lost, duplicated or
-// given a wrong result, and none of the application's writes was rejected.
+// application on it is upgraded too, in both orders, and then one that uses queues. Exits with 0 only if no acknowledged
+// write or job was lost, duplicated or given a wrong result, and none of the application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
+import { hasQueues, upgradeQueues } from './queues.mjs'
 import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, ROOT } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
 
@@ -61,6 +62,16 @@ async function upgradeApplication(isLeaderFirst) {
   return lost + refusals.length === 0
 }
 
+/** Returns whether all went well. */
+async function upgradeWithQueues() {
+  const onStep = ({ step, version, jobs }) => console.log(`${step}: stateVersion=${version} jobs=${jobs}`)
+  const options = { directory: join(directory, 'queues'), earlier: folder, secondsEach, onStep }
+  const { jobs, failed, scheduled, version, problems } = await upgradeQueues(options)
+  const figures = `jobs=${jobs} failed=${failed} scheduled=${scheduled} stateVersion=${version} problems=${problems.length}`
+  console.log([`queues from=${nameOf(folder)} ${figures}`, ...problems].join('\n'))
+  return problems.length === 0
+}
+
 try {
   const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder })
   console.log(`today's leader repaired an old disk of ${nameOf(folder)}: ${textOf(repair)}`)
@@ -69,6 +80,7 @@ try {
   const isRight = ({ lost, doubled, wrongResults }) => lost + doubled + wrongResults === 0
   const verdicts = [isRight(repair), isRight(rolling)]
   if (hasOpenCluster(folder)) verdicts.push(await upgradeApplication(true), await upgradeApplication(false))
+  if (hasQueues(folder)) verdicts.push(await upgradeWithQueues())
   process.exitCode = verdicts.includes(false) ? 1 : 0
 } finally {
   await rm(directory, { recursive: true, force: true })

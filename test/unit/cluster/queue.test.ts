@@ -93,14 +93,6 @@ describe('jobs', () => {
     expect(await sim.settled(c.retry(job.id))).toBe(false)
   })
 
-  it('a job fails without retries if its result cannot be stored', async () => {
-    let runs = 0
-    b.work(({ data }) => ((runs += 1), data === 'date' ? new Date() : 'x'.repeat(1_000_001)))
-    await expect(sim.settled((await sim.settled(a.add('date'))).result())).rejects.toThrow('what the job returned')
-    await expect(sim.settled((await sim.settled(a.add('large'))).result())).rejects.toThrow('may take 1000000')
-    expect(runs).toBe(2)
-  })
-
   it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', async () => {
     const { runs, run } = manualHandler()
     b.work(run)
@@ -404,7 +396,7 @@ it.each<[string, () => unknown]>([
   ['there is no such file', () => a.work(new URL('./none.js', import.meta.url))],
   ['up to 1000 jobs at a time', () => a.work(() => {}, { concurrency: 1_001 })],
   ['croner', () => a.schedule('s', '0 9 * * 1' as never, 1)],
-  ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
+  ['return a later Date', () => a.schedule('s', { next: (after) => (after.getTime() + 1) as never }, 1)],
   ['timeoutMs is -1', async () => (await sim.settled(a.add(1))).result({ timeoutMs: -1 })],
   ["list is given 'active'", () => a.list('active' as never)],
 ])('a misuse of the queue API throws a helpful error: %s', async (text, call) => {

@@ -122,8 +122,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     }
     const { heapBytes } = this
     const answer = this.#answer(this.#touch(command.queue), command, process, context)
-    this.#eviction.makeSpace(this.heapBytes - heapBytes, context)
-    this.#dispatch()
+    this.#settle(heapBytes, context)
     return answer
   }
 
@@ -145,8 +144,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#now = Math.floor(context.timestamp)
     const { heapBytes } = this
     const added = this.#add(this.#touch(command.queue), command)
-    this.#eviction.makeSpace(this.heapBytes - heapBytes, context)
-    this.#dispatch()
+    this.#settle(heapBytes, context)
     return added
   }
 
@@ -358,6 +356,14 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     if (limit === null) this.#add(table, command)
     else this.#reportRefusal(limit, { owner: queue, count: 1, schedule: name })
     this.#schedules.advance(table, schedule, limit === null ? id : lastJob, this.#moment())
+  }
+
+  /** Ends a command: assigns jobs, and evicts done ones if the queues have grown beyond the memory limit. */
+  #settle(heapBytesBefore: number, context: PartContext): void {
+    this.#dispatch()
+    this.#eviction.makeSpace(this.heapBytes - heapBytesBefore, context)
+    // An eviction may have emptied a queue.
+    this.#dispatch()
   }
 
   /** Assigns jobs until there are no more free workers or no more runnable jobs. */

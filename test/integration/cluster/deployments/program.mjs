@@ -62,6 +62,33 @@ answerCalls({
   async counts() {
     return cluster.queue('jobs').counts
   },
+  /** Starts the worker and declares the schedules of the upgrade test. A job's data says whether it fails. */
+  async workOnOrders() {
+    cluster.queue('orders').work(({ data, attempt }) => {
+      if (data === 'fails' || (data === 'fails once' && attempt === 1)) throw new Error('the partner answers 503')
+    })
+    const rules = { interval: { everyMs: 300 }, rule: { next: (after) => new Date(after.getTime() + 300) } }
+    for (const [name, rule] of Object.entries(rules)) {
+      cluster.queue(name).work(() => {})
+      await cluster.queue(name).schedule('tick', rule, null)
+    }
+  },
+  async addOrder({ id, kind }) {
+    await cluster.queue('orders').add(kind, { id, attempts: 2, retryMs: 100 })
+  },
+  async orders() {
+    await cluster.sync({ timeoutMs: 60_000 })
+    const queue = cluster.queue('orders')
+    const jobs = Object.keys(queue.counts).flatMap((state) => queue.list(state))
+    return {
+      states: Object.fromEntries(jobs.map(({ id, state }) => [id, state])),
+      scheduled: { interval: cluster.queue('interval').counts.done, rule: cluster.queue('rule').counts.done },
+      version: cluster.node.status().configuration.stateVersion,
+    }
+  },
+  async deleteFailedOrders() {
+    return await cluster.queue('orders').deleteFailed()
+  },
   async transfer({ to }) {
     await cluster.node.transferLeadership(to)
   },

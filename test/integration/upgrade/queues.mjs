@@ -1,0 +1,119 @@
+// Upgrades an application that uses queues. Throughout, jobs are added, fail and are scheduled, in both releases. One
+// member is rolled back on the way, which is possible until all have been upgraded.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { poll } from '../../support/poll.mjs'
+import { AppProcesses } from '../cluster/deployments/fleet.mjs'
+import { ROOT } from './release.mjs'
+
+const PACE_MS = 50
+const PATIENCE_MS = 60_000
+/** The state version that the cluster must reach by itself. */
+const VERSION = 4
+const KINDS = ['succeeds', 'fails', 'fails once']
+
+/** @param release - the folder of a built release */
+export function hasQueues(release) {
+  return existsSync(join(release, 'dist/cluster/queues'))
+}
+
+/** Returns the figures of the run, and a description of everything that went wrong. */
+export async function upgradeQueues({ directory, earlier, secondsEach, onStep = () => {} }) {
+  const fleet = new AppProcesses(directory)
+  const producer = new Producer(fleet)
+  const problems = []
+  const until = (description, isReached) =>
+    poll(async () => isReached(await fleet.ask('a', 'orders')), {
+      description,
+      timeoutMs: PATIENCE_MS,
+      intervalMs: 200,
+    })
+  const afterStep = async (step) => {
+    const [before, added] = [await fleet.ask('a', 'orders'), producer.added.size]
+    await pause(secondsEach * 1_000)
+    const hasRun = ({ scheduled }) => Object.keys(scheduled).every((name) => scheduled[name] > before.scheduled[name])
+    const { version } = await until(`jobs after ${step}`, (now) => hasRun(now) && producer.added.size > added && now)
+    onStep({ step, version, jobs: producer.added.size })
+  }
+  try {
+    await fleet.bootstrap(['a', 'b', 'c'], { release: earlier })
+    for (const id of fleet.running) await fleet.ask(id, 'workOnOrders')
+    producer.start()
+    await afterStep('all run the earlier release')
+    for (const [id, release] of [
+      ['a', ROOT],
+      ['a', earlier],
+      ['b', ROOT],
+      ['a', ROOT],
+      ['c', ROOT],
+    ]) {
+      await fleet.close(id)
+      await fleet.start(id, { release })
+      await fleet.ask(id, 'workOnOrders')
+      await fleet.makeLeader(id)
+      await afterStep(`${id} leads, and runs ${release === ROOT ? "today's" : 'the earlier'} release`)
+    }
+    await until(`state version ${VERSION}`, ({ version }) => version >= VERSION)
+    await afterStep('the upgrade is complete')
+    await producer.stop()
+    const hasEnded = (state) => state === 'done' || state === 'failed'
+    const { version, scheduled } = await until(
+      'the last job',
+      (now) => Object.values(now.states).every(hasEnded) && now,
+    )
+    for (const id of fleet.running) problems.push(...producer.problemsIn(await fleet.ask(id, 'orders')))
+    const failed = [...producer.added.values()].filter((kind) => kind === 'fails').length
+    const deleted = await fleet.ask('b', 'deleteFailedOrders')
+    if (deleted !== failed) problems.push(`${failed} jobs have failed, but ${deleted} were deleted`)
+    problems.push(...fleet.warnings.filter((line) => line.includes('different states')))
+    return { jobs: producer.added.size, failed, scheduled: scheduled.interval + scheduled.rule, version, problems }
+  } finally {
+    void producer.stop()
+    fleet.end()
+  }
+}
+
+/** Adds jobs through each process in turn, and repeats an add with the same id until it is acknowledged. */
+class Producer {
+  /** The kinds of the acknowledged jobs, by id. */
+  added = new Map()
+  #fleet
+  #isStopping = false
+  #work
+
+  constructor(fleet) {
+    this.#fleet = fleet
+  }
+
+  start() {
+    this.#work = this.#produce()
+  }
+
+  async stop() {
+    this.#isStopping = true
+    await this.#work
+  }
+
+  problemsIn({ states }) {
+    return [...this.added].flatMap(([id, kind]) =>
+      states[id] === (kind === 'fails' ? 'failed' : 'done')
+        ? []
+        : `job ${id}, which ${kind}, is ${states[id] ?? 'gone'}`,
+    )
+  }
+
+  async #produce() {
+    let isPending = false
+    for (let turn = 0; this.#fleet.running.length > 0 && (isPending || !this.#isStopping); turn++) {
+      const { running } = this.#fleet
+      const order = { id: `order-${this.added.size}`, kind: KINDS[Math.floor(this.added.size / 2) % KINDS.length] }
+      isPending = await this.#fleet.ask(running[turn % running.length], 'addOrder', order).then(
+        () => false,
+        () => true,
+      )
+      if (!isPending) this.added.set(order.id, order.kind)
+      await pause(PACE_MS)
+    }
+  }
+}
