@@ -1,0 +1,42 @@
+// Compares the queues' memory estimate with the heap that they really take.
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect, it } from 'vitest'
+import { QueueReplica } from './queue-replica.js'
+import { bytes } from './state-replica.js'
+
+/** Just above a power of two, where a Map has the most unused space. */
+const JOBS = 17_000
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
+
+function usedHeap(): number {
+  collectGarbage()
+  collectGarbage()
+  return process.memoryUsage().heapUsed
+}
+
+const failure = (error: string, stack: string) => ({ how: 'failed', isFinal: true, error, stack })
+
+it.each<[string, (at: number) => object, ((at: number) => object)?]>([
+  ['short waiting', () => ({})],
+  ['long waiting', () => ({ data: bytes(250) })],
+  ['delayed', () => ({ inMs: 1e7 })],
+  ['grouped', (at) => ({ group: `customer-${at}` })],
+  ['two-byte', (at) => ({ id: `${'ж'.repeat(200)}${at}` })],
+  ['done', () => ({}), () => ({ how: 'done', result: bytes(30) })],
+  ['failed', () => ({}), (at) => failure(`no ${at}`, `${'s'.repeat(900)}${at}`)],
+  ['two-byte failed', () => ({}), (at) => failure(`ж ${at}`, `ж${'s'.repeat(900)}${at}`)],
+])('%s jobs take between half of their estimated memory and a tenth more', (_, optionsOf, endOf) => {
+  const q = new QueueReplica()
+  if (endOf !== undefined) q.room(1)
+  const before = usedHeap()
+  for (let at = 0; at < JOBS; at++) {
+    const { id } = q.put(undefined, optionsOf(at))
+    if (endOf !== undefined) q.do('finish', { id, token: q.get(id)?.run?.token, ...endOf(at) })
+  }
+  const ratio = (usedHeap() - before) / q.state.heapBytes
+  expect(ratio).toBeGreaterThan(0.5)
+  expect(ratio).toBeLessThan(1.1)
+})
