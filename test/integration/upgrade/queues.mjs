@@ -9,8 +9,8 @@ import { ROOT } from './release.mjs'
 
 const PACE_MS = 50
 const PATIENCE_MS = 60_000
-/** The state version that the cluster must reach by itself. */
-const VERSION = 4
+/** The node's state version while the cluster's part is at version 4: one more than the sum of its parts' versions. */
+const VERSION = 5
 const KINDS = ['succeeds', 'fails', 'fails once']
 
 /** @param release - the folder of a built release */

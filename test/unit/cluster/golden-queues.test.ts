@@ -51,7 +51,7 @@ test('the queues under version 4 produce the results, events, memory estimate an
   apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 10_000, foundingId: 'f' }], 0)
   for (const [at, fields] of COMMANDS.entries()) {
     const token = 'how' in fields && { token: state.parts.queues.jobsOf(1)[0]?.run?.token }
-    const bytes = msgpackCodec.encode(state.beforePropose(['queues', 1, { ...fields, ...token }] as ClusterCommand))
+    const bytes = msgpackCodec.encode(state.beforePropose(['queues', 1, { ...fields, ...token } as never]))
     const answer = apply(msgpackCodec.decode(bytes) as ClusterCommand, at + 1)
     lines.push(`${hex(bytes)} ${JSON.stringify(answer)} ${state.parts.queues.heapBytes}`)
   }
