@@ -364,7 +364,7 @@ export interface ReplicatedMap<V> extends Iterable<[string, Frozen<V>]> {
   delete(key: string, options?: { readonly ifVersion?: number | undefined }): Promise<boolean>
   /**
    * Reads, modifies and writes the value, retrying if another write came first. Resolves with the value that was
-   * written.
+   * written. Rejects with RAFT_TIMEOUT, without having written, if other writes still come first after 30 seconds.
    */
   update<Given = V>(key: string, change: (value: Frozen<V> | undefined) => Plain<V, Given>): Promise<V>
   /**

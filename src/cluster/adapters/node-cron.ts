@@ -194,10 +194,11 @@ class Coordinator implements RunCoordinator {
     return skippedFor === null
   }
 
-  #claimContextOf({ task, lock }: OwnRun): ClaimContext {
+  #claimContextOf(run: OwnRun): ClaimContext {
+    const { task, lock } = run
     const cluster = this.#cluster
     return {
-      ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(task) },
+      ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(run) },
       stateOf: (key, runLock) => {
         const outcome = cluster.runOf(key)?.outcome
         if (outcome === 'running' || this.#lockOf(runLock)?.holder) return 'running'
@@ -249,7 +250,7 @@ class Coordinator implements RunCoordinator {
   async #end(run: OwnRun): Promise<void> {
     // With `noOverlap`, node-cron itself skipped any runs that became due here during this run. Record them as skipped,
     // so that they aren't reported as missed.
-    const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null
+    const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run) : null
     for (;;) {
       try {
         await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => withoutRun(runs, run, skippedUntil))
@@ -270,8 +271,23 @@ function hasNoOverlap(task: CronTask | undefined): boolean {
   return Boolean(runner?.noOverlap ?? options?.noOverlap)
 }
 
-function nextAtOf(task: CronTask | undefined): number | null {
-  return task?.getNextRun()?.getTime() ?? null
+/**
+ * Returns when the run after this one is due, or null if that is unknown. The date serves only to detect missed runs, so
+ * a bad one must neither stop this run nor be stored.
+ */
+function nextAtOf(run: OwnRun): number | null {
+  let problem: string
+  try {
+    const nextAt = run.task?.getNextRun()?.getTime() ?? null
+    if (nextAt === null || nextAt > run.dueAt) return nextAt
+    // A date that isn't later would be reported as a missed run.
+    if (!Number.isNaN(nextAt)) return null
+    problem = 'returned an invalid date'
+  } catch (error) {
+    problem = `failed: ${textOf(error)}`
+  }
+  if (!Number.isNaN(run.dueAt)) warn(run, `has no known successor, because getNextRun ${problem}`)
+  return null
 }
 
 function warnOfLost({ name, date, reason }: LostRun): void {

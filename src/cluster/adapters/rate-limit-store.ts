@@ -1,6 +1,7 @@
 // A cluster-wide rate-limit store for express-rate-limit and @fastify/rate-limit. Neither is a dependency. The first
 // expects an object and the second a class, so the store is a class with static methods.
 import { createHash } from 'node:crypto'
+import { isMarkedText } from '../../codec/byte-order-mark.js'
 import { isWellFormed } from '../../codec/plain-value.js'
 import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import { LocalCluster } from '../local-cluster.js'
@@ -167,11 +168,12 @@ function toCallback(done: RouteLimitCallback, call: () => Promise<Count | null>)
 }
 
 /**
- * Sanitizes an untrusted key. A key that is too long, or wouldn't round-trip through the log, is replaced by its hash.
+ * Sanitizes an untrusted key. A key that is too long, or wouldn't round-trip through the log or an older member's
+ * snapshot, is replaced by its hash.
  */
 function keyOf(given: unknown): string {
   const key = String(given)
-  if (key.length < RATE_LIMITS.keyLength && isWellFormed(key)) return key
+  if (key.length < RATE_LIMITS.keyLength && isWellFormed(key) && !isMarkedText(key)) return key
   return createHash('sha256').update(key, 'utf16le').digest('hex')
 }
 

@@ -19,13 +19,14 @@ const NO_ENTRIES: ReadonlyMap<string, MapEntry> = new Map()
 /** State shared by all maps of a process. */
 export class ClusterMaps implements WatchContext {
   readonly engine: Engine
-  readonly updates: MapUpdates = new MapUpdates()
+  readonly updates: MapUpdates
   readonly resets: MapResets
   readonly #waiting = new Map<string, Set<Waiting>>()
   #hasWarned = false
 
   constructor(engine: Engine) {
     this.engine = engine
+    this.updates = new MapUpdates(engine.clock)
     this.resets = new MapResets(engine.clock)
     const { events } = engine.state
     events.on('changed', (map, key, version) => {

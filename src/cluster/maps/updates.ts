@@ -3,7 +3,6 @@
 // conflict with each other.
 import { RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
-import { systemClock } from '../../node/platform/system-clock.js'
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
 
 /**
@@ -39,7 +38,7 @@ export class MapUpdates {
   readonly #waiting = new Map<string, Update[]>()
   readonly #clock: Clock
 
-  constructor(clock: Clock = systemClock) {
+  constructor(clock: Clock) {
     this.#clock = clock
   }
 

@@ -5,6 +5,7 @@ import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import { leadershipOfferOfNode } from '../../node/calls/leadership-offer.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import { withAnySignal } from '../../node/platform/abort-watch.js'
 import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
@@ -91,8 +92,9 @@ export class Autopilot {
   async #abortIfUnresponsive(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
       this.#monitor.view().seen.every(({ id, isResponsive }) => isResponsive || !spares.includes(id))
-    const signal = AbortSignal.any([this.#signal, change.signal])
-    while (!signal.aborted && areThere()) await this.#monitor.nextChange(signal)
+    await withAnySignal([this.#signal, change.signal], async (signal) => {
+      while (!signal.aborted && areThere()) await this.#monitor.nextChange(signal)
+    })
     change.abort()
   }
 

@@ -1,7 +1,9 @@
 // Implements `cluster.exclude` and `cluster.readmit`, which record the decision in the replicated state. The excluded
 // process then releases what it holds and removes itself; the leader takes its vote, and removes it if it can't.
+import { RaftError } from '../../errors.js'
 import type { MemberSpec } from '../../core/types.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { withAnySignal } from '../../node/platform/abort-watch.js'
 import { fullError, setCommandOf } from '../maps/checks.js'
 import { EXCLUDED_KEY, EXCLUDED_MAP, type Exclusion, exclusionsOf } from '../state/excluded.js'
 import type { MemberMonitor } from './monitor.js'
@@ -27,9 +29,9 @@ export async function exclude(monitor: MemberMonitor, id: string, left: Deadline
   logger.info({ node: node.id, member: id }, 'Excluded a process from the cluster')
   const what = `'${id}' to be removed. It is excluded, and will be removed once the other voters can do without it`
   const { timeoutMs, signal } = left()
-  const { closeSignal } = engine.liveness
-  const wait = { what, timeoutMs, signal: signal === undefined ? closeSignal : AbortSignal.any([signal, closeSignal]) }
-  await monitor.until(() => find() === undefined, wait)
+  await withAnySignal([signal, engine.liveness.closeSignal], (either) =>
+    monitor.until(() => find() === undefined, { what, timeoutMs, signal: either }),
+  )
 }
 
 /** Ends the exclusion of the id, and adds it as a non-voter if its address is known. @throws RaftError */
@@ -44,7 +46,14 @@ export async function readmit(monitor: MemberMonitor, id: string, left: Deadline
   if (former === null) return
   // A running process that was removed receives no entries, so it learns of its readmission only by being added.
   const isOutside = (): boolean => node.status().configuration.members.every((member) => member.id !== id)
-  const add = (): Promise<unknown> => node.addMember({ id, ...former, suffrage: 'learner' }, left())
+  const add = async (): Promise<unknown> => {
+    // A busy leader refuses immediately, so the call's own timeout would never end the retries.
+    if (left().timeoutMs === 0) {
+      const text = `'${id}' is no longer excluded, but the call timed out before it was added as a member`
+      throw new RaftError('RAFT_TIMEOUT', `${text}: restart that process with join, or call node.addMember`)
+    }
+    return node.addMember({ id, ...former, suffrage: 'learner' }, left())
+  }
   await monitor.changeWhile(isOutside, add, left().signal)
 }
 
