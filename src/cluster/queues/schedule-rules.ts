@@ -11,6 +11,8 @@ import type { QueueLink } from './queue-link.js'
 const RULE_RETRY_MS = { first: 1_000, last: 60_000 }
 /** The first step by which a rule that gave no date is asked about a later time, in ms. */
 const FIRST_STEP_MS = 1_000
+/** How far ahead a new rule is tried before it counts as invalid, in ms. */
+const CHECKED_SPAN_MS = 86_400_000
 
 type Next = (after: Date) => Date | null
 type ScheduleName = Pick<Schedule, 'queue' | 'name'>
@@ -25,19 +27,12 @@ interface Rule extends ScheduleName {
 }
 
 /**
- * Rejects a rule that returns a value of the wrong type, which is a mistake in the program. Any other failure may pass,
- * like the past dates that cron libraries return when summer time ends, and must not keep an application from starting.
- * @throws RaftError RAFT_INVALID_OPTION
+ * Rejects a rule that fails both now and for the next day, such as an invalid cron pattern. A shorter failure, like the
+ * past dates that cron libraries return when summer time ends, must not keep an application from starting.
+ * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
  */
 export function checkRule(next: Next, now: number): void {
-  let date: unknown
-  try {
-    date = next(new Date(now))
-  } catch {
-    // It is logged when the cluster asks for the date.
-    return
-  }
-  if (date !== null && date !== undefined && !isDate(date)) refuseDate(now, date)
+  findDate(next, { after: now, now: now + CHECKED_SPAN_MS })
 }
 
 export class ScheduleRules {

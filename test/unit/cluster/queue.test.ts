@@ -396,6 +396,7 @@ it.each<[string, () => unknown]>([
   ['there is no such file', () => a.work(new URL('./none.js', import.meta.url))],
   ['up to 1000 jobs at a time', () => a.work(() => {}, { concurrency: 1_001 })],
   ['croner', () => a.schedule('s', '0 9 * * 1' as never, 1)],
+  ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
   ['return a later Date', () => a.schedule('s', { next: (after) => (after.getTime() + 1) as never }, 1)],
   ['timeoutMs is -1', async () => (await sim.settled(a.add(1))).result({ timeoutMs: -1 })],
   ["list is given 'active'", () => a.list('active' as never)],
