@@ -39,7 +39,7 @@ const links = new WeakMap<object, Link>()
  * the first Queue, Worker, QueueEvents or FlowProducer is created. Their `connection` option is then ignored. Closing
  * them leaves the cluster open, and closing the cluster gives the jobs running here five seconds to finish.
  *
- * The first use activates version 3 of the cluster's state, after which no older release of helios-raft can be a
+ * The first use activates a newer version of the cluster's state, after which no release that lacks it can be a
  * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
  * RAFT_TOO_LARGE for a job or a flow that doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority,
  * and RAFT_VERSION while a member is too old or if BullMQ is too new.
@@ -114,7 +114,7 @@ class Backend extends Runs implements IQueueBackend {
         ids.push(id)
       }
     }
-    return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey }))
+    return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey, link: this.link }))
   }
 
   /** Adds the whole flow atomically, in one log entry. */
@@ -125,7 +125,7 @@ class Backend extends Runs implements IQueueBackend {
     })
     return (await this.#add(jobs)).map((id) => {
       if (!isRefused(id)) return [null, id]
-      const error = errorOf(id.refused, { call: 'addJob' })
+      const error = errorOf(id.refused, { call: 'addJob', link: this.link })
       return typeof error.code === 'number' ? [null, error.code] : [error, 0]
     })
   }
@@ -190,7 +190,11 @@ class Backend extends Runs implements IQueueBackend {
 
   addLog(id: string, row: string, keep?: number): Promise<number> {
     const request = { type: 'log', id: String(id), row: textOf(row, BULL_LIMITS.logSize) } as const
-    return this.ask({ ...request, keep: clampInteger(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
+    if (String(row).length > BULL_LIMITS.logSize) {
+      const text = `A row of a job's log was truncated to ${BULL_LIMITS.logSize} characters`
+      this.link.warn({ queue: this.qualifiedName, id: request.id }, text)
+    }
+    return this.ask({ ...request, keep: clampInteger(keep) || Number.MAX_SAFE_INTEGER }, { call: 'addLog' })
   }
 
   async clearLogs(id: string, keep?: number): Promise<void> {

@@ -198,7 +198,12 @@ export class Connection extends EventEmitter {
    */
   protected async ask<Request extends BullRequest>(request: Request, call?: Call): Promise<OutcomeOf<Request>> {
     const id = 'id' in request ? request.id : undefined
-    return accepted(await this.link.ask(this.qualifiedName, request), { id, call: request.type, ...call })
+    return accepted(await this.link.ask(this.qualifiedName, request), {
+      id,
+      call: request.type,
+      link: this.link,
+      ...call,
+    })
   }
 
   /**

@@ -1,7 +1,9 @@
 // Errors in the format that BullMQ applications expect. BullMQ's error classes aren't imported: BullMQ and its users
 // match on names, codes and messages.
-import { isRefused, type Refusal, type Refused } from '../cluster/state/bullmq/commands.js'
+import type { StateLimits } from '../cluster/state/budgets.js'
+import { type BullBudget, isRefused, type Refusal, type Refused } from '../cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
+import type { Store } from '../cluster/state/bullmq/store.js'
 import { RaftError } from '../errors.js'
 
 export interface Call {
@@ -11,6 +13,8 @@ export interface Call {
   /** The state that the job was required to be in. */
   readonly stage?: string | undefined
   readonly parentKey?: string | undefined
+  /** Lets the error of a full budget give the numbers. */
+  readonly link?: { readonly store: Store; readonly limits: StateLimits }
 }
 
 /**
@@ -22,7 +26,10 @@ export function accepted<T>(outcome: T | Refused, call: Call): T {
   return outcome
 }
 
-export function errorOf(refusal: Refusal, { call, id, stage, parentKey }: Call): Error & { readonly code?: unknown } {
+export function errorOf(
+  refusal: Refusal,
+  { call, id, stage, parentKey, link }: Call,
+): Error & { readonly code?: unknown } {
   const coded = (code: number, text: string): Error => Object.assign(new Error(`${text}. ${call}`), { code })
   switch (refusal) {
     case 'noJob':
@@ -54,9 +61,30 @@ export function errorOf(refusal: Refusal, { call, id, stage, parentKey }: Call):
       return new Error('Cannot obliterate non-paused queue')
     case 'hasActive':
       return new Error('Cannot obliterate queue with active jobs')
+    case 'jobs':
+    case 'jobBytes':
+    case 'memory':
+      return new RaftError('RAFT_OVERLOADED', budgetMessageOf(refusal, link), { retryable: false })
     default:
       return new RaftError('RAFT_OVERLOADED', LIMIT_MESSAGES[refusal], { retryable: false })
   }
+}
+
+function budgetMessageOf(budget: BullBudget, link: Call['link']): string {
+  const name = budget === 'memory' ? 'memoryBytes' : budget
+  const limit = `limits.${name}${link === undefined ? '' : ` (${link.limits[name]})`}`
+  const cause =
+    budget === 'memory'
+      ? `the state of the cluster is too close to ${limit} for this BullMQ queue to grow`
+      : `the unfinished and failed jobs of the BullMQ queues would exceed ${limit}`
+  let most = { name: '', count: 0 }
+  for (const { name, stages } of link?.store.tables.values() ?? [])
+    if (stages.failed.size > most.count) most = { name, count: stages.failed.size }
+  const failed = most.count === 0 ? '' : `; '${most.name}' has ${most.count}`
+  return (
+    `${cause}: try later, or start more workers. Failed jobs are never evicted${failed}. ` +
+    "Delete them with queue.clean(0, 0, 'failed'), run them again with queue.retryJobs(), or set removeOnFail"
+  )
 }
 
 const LIMIT_MESSAGES = {

@@ -1,10 +1,11 @@
 // The backend's read operations. They are served from the local node's state, so a dashboard puts no load on the
 // cluster.
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
-import { type EndStage, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
+import { type EndStage, RESULT_NOT_STORED, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
 import { keyIn } from '../cluster/state/bullmq/deduplication.js'
 import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
 import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/bullmq/table.js'
+import { RaftError } from '../errors.js'
 import { ignore } from '../node/platform/promises.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
@@ -195,8 +196,20 @@ export class Getters extends Connection {
     })
   }
 
+  /** @throws RaftError RAFT_TOO_LARGE if a result wasn't stored, so that a parent never computes with a gap unawares */
   getProcessedChildrenValues(id: string): Promise<Record<string, string>> {
-    return this.#read((table) => valuesOf(childrenOf(table, id, 'processed'), String))
+    const resultOf = ([key, child]: readonly [string, Child]): readonly [string, string] => {
+      if (child.value !== RESULT_NOT_STORED) return [key, child.value]
+      // The child keeps its own copy until it is removed or evicted.
+      const own = this.link.store.job(child)?.result
+      if (own && own !== RESULT_NOT_STORED) return [key, own]
+      const text = `the child ${key} completed, but its return value was not stored, because it was too large or the queues were full`
+      throw new RaftError(
+        'RAFT_TOO_LARGE',
+        `${text}: job.getDependencies() gives the other results, and null for this one`,
+      )
+    }
+    return this.#read((table) => Object.fromEntries(childrenOf(table, id, 'processed').map(resultOf)))
   }
 
   getIgnoredChildrenFailures(id: string): Promise<Record<string, string>> {

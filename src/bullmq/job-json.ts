@@ -82,7 +82,7 @@ export function jsonOf(job: BullJob): JobJson {
   // biome-ignore format: one line for what is kept as it is
   const json = {
     id, name, data, timestamp, delay, priority, attemptsMade, attemptsStarted, stalledCounter: job.stalls,
-    opts: scheduler === null ? opts : { ...opts, jobId: id, delay: scheduler[1] },
+    opts: scheduler === null ? opts : scheduledOptionsOf(job, opts, scheduler[1]),
     progress: JSON.parse(job.progress || '0') as JobJson['progress'],
     processedOn: job.processedOn ?? undefined,
     processedBy: job.processedBy || undefined,
@@ -100,6 +100,15 @@ export function jsonOf(job: BullJob): JobJson {
   if (onFailure !== 'waits') Object.assign(json.parent ?? {}, { [FLAGS[onFailure]]: true })
   // The cast is needed because some fields that `JobJson` requires are missing. BullMQ's own backends omit them too.
   return json as JobJson
+}
+
+/**
+ * BullMQ computes a scheduler's next date from `prevMillis`. An overdue job that a declaration kept has the options of
+ * the following date, which would then be skipped.
+ */
+function scheduledOptionsOf({ id, timestamp }: BullJob, opts: JobsOptions, delay: number): JobsOptions {
+  const isAhead = (opts.prevMillis ?? 0) > timestamp + delay
+  return { ...opts, jobId: id, delay, ...(isAhead && { prevMillis: timestamp + delay }) }
 }
 
 /** Truncates a failure reason. If it exceeded the command size limit, the job could never be marked as failed. */

@@ -1,10 +1,11 @@
 // Per-process state shared by all backends of one cluster: access to the replicated state, change notifications and job
 // locks.
 import type { Engine } from '../cluster/engine/engine.js'
+import type { StateLimits } from '../cluster/state/budgets.js'
 import { THIRD_VERSION } from '../cluster/state/command-schema.js'
 import { THIRD_VERSION_REQUEST } from '../cluster/state/cluster-state.js'
 import type { Incarnation } from '../cluster/state/part.js'
-import type { BullCommand, BullRequest, Outcome, Outcomes, Refused } from '../cluster/state/bullmq/commands.js'
+import type { BullCommand, BullRequest, JobName, Outcome, Outcomes, Refused } from '../cluster/state/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/bullmq/job.js'
 import type { Store } from '../cluster/state/bullmq/store.js'
 import { BullTable } from '../cluster/state/bullmq/table.js'
@@ -88,6 +89,10 @@ export class Link {
     return this.engine.state.parts.bullmq.store
   }
 
+  get limits(): StateLimits {
+    return this.engine.state.limits
+  }
+
   /** Whether this node has caught up to the cluster's state as of the time the process joined. */
   get isReady(): boolean {
     return this.#isReady
@@ -105,6 +110,11 @@ export class Link {
   /** Returns the queue's table, or an empty table if the queue doesn't exist. */
   table(queue: string): BullTable {
     return this.store.tables.get(queue) ?? new BullTable(queue)
+  }
+
+  /** Logs something that a job lost before it reached the log. */
+  warn({ queue, id }: JobName, text: string): void {
+    this.engine.logger.warn({ node: this.engine.node.id, queue, job: id }, text)
   }
 
   nextClient(): number {

@@ -1,6 +1,12 @@
 // The part of the backend that workers call: fetching a job, renewing its lock and reporting the result of its run.
 import type { JobJson, KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from 'bullmq'
-import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/bullmq/commands.js'
+import {
+  type BullRequest,
+  type EndStage,
+  type Finish,
+  type OfRun,
+  RESULT_NOT_STORED,
+} from '../cluster/state/bullmq/commands.js'
 import { isRaftError } from '../errors.js'
 import { accepted } from './errors.js'
 import { Getters } from './getters.js'
@@ -69,9 +75,19 @@ export class Runs extends Getters {
     ]
   }
 
-  moveToCompleted(job: MinimalJob, result: unknown, keep: Keep, token: string, takes: boolean): Finished {
+  /** A return value that is too large is left out. BullMQ would otherwise fail the job and repeat its finished work. */
+  async moveToCompleted(job: MinimalJob, result: unknown, keep: Keep, token: string, takes: boolean): Finished {
     const value = textOf(JSON.stringify(result) ?? 'null')
-    return this.#finish(job, { stage: 'completed', value, ...this.#keep('completed', keep) }, { token, takes })
+    const end = { stage: 'completed', value, ...this.#keep('completed', keep) } as const
+    try {
+      return await this.#finish(job, end, { token, takes })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+      const failedReason = `The job completed, but its return value of ${value.length} characters exceeds limits.commandBytes and was replaced by null: return a reference to the data instead`
+      const finished = await this.#finish(job, { ...end, value: RESULT_NOT_STORED, failedReason }, { token, takes })
+      this.link.warn({ queue: this.qualifiedName, id: String(job.id) }, failedReason)
+      return finished
+    }
   }
 
   moveToFailed(job: MinimalJob, reason: string, keep: Keep, token: string, takes: boolean, fields?: Failure): Finished {

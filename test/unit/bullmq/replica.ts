@@ -1,5 +1,6 @@
 // The BullMQ queue state without a node. Processes 1 and 2 are registered, and each command is applied as one entry.
 import { msgpackCodec } from 'helios-raft'
+import { DEFAULT_LIMITS, type StateLimits } from '../../../src/cluster/state/budgets.js'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/bullmq/commands.js'
 
@@ -11,10 +12,14 @@ export function jobOf(more: Partial<NewJob> = {}): NewJob {
 }
 
 export class Replica {
-  state = new ClusterState()
   now = STARTED
+  /** The version and the limits under which the next entries are applied. */
+  version: number
+  limits: Partial<StateLimits> = {}
+  state = this.#newState()
 
-  constructor() {
+  constructor(version = 3) {
+    this.version = version
     for (const id of ['a', 'b']) this.apply(['processes', { type: 'hello', id, after: 0, aliveMs: 9, foundingId: 'f' }])
   }
 
@@ -27,7 +32,7 @@ export class Replica {
    */
   apply(command: ClusterCommand, asWritten = false): unknown {
     const read = asWritten ? msgpackCodec.decode(msgpackCodec.encode(this.state.beforePropose(command))) : command
-    return this.state.apply(read as ClusterCommand, { index: 1, term: 1, timestamp: this.now, version: 3 })
+    return this.state.apply(read as ClusterCommand, { index: 1, term: 1, timestamp: this.now, version: this.version })
   }
 
   ask(request: BullRequest, queue = 'q'): any {
@@ -46,7 +51,12 @@ export class Replica {
   async restart(meanwhile = (): void => {}): Promise<void> {
     const chunks = this.state.snapshot()
     meanwhile()
-    this.state = new ClusterState()
-    await this.state.restore(chunks, { lastIncludedTimestamp: this.now, configuration: { stateVersion: 3 } } as never)
+    this.state = this.#newState()
+    const meta = { lastIncludedTimestamp: this.now, configuration: { stateVersion: this.version } }
+    await this.state.restore(chunks, meta as never)
+  }
+
+  #newState(): ClusterState {
+    return Object.defineProperty(new ClusterState(), 'limits', { get: () => ({ ...DEFAULT_LIMITS, ...this.limits }) })
   }
 }

@@ -1,8 +1,10 @@
 // Adds jobs: a single job, a batch, or a flow across several queues. A job whose id already exists isn't added again,
 // but may gain a parent.
+import { admit, type Growth, limitOfResult } from './capacity.js'
 import type { AddedId, BullLimit, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
-import { fits, list, wakeIfFree } from './flows.js'
+import { list, wakeIfFree } from './flows.js'
+import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
 import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
 import { enqueue } from './moves.js'
@@ -30,17 +32,23 @@ function isLost(id: string | Refused | undefined): boolean {
 }
 
 function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
-  const names = new Set<string>()
-  let size = 0
+  const growths = new Map<string, Required<Growth>>()
+  let newQueues = 0
   for (const given of jobs) {
-    if (!store.tables.has(given.queue)) names.add(given.queue)
+    const { queue } = given
+    const isNew = !store.tables.has(queue) && !growths.has(queue)
+    if (isNew) newQueues += 1
+    const before = growths.get(queue) ?? { queue, jobs: 0, size: 0, heap: isNew ? HEAP.queue : 0 }
     const job = newJob(given, given.id ?? LONGEST_ID)
-    size += sizeOf(job)
-    if (job.parent !== null) size += RECORD_SIZE + 2 * keyOf(job).length
-    if (job.key !== null) size += RECORD_SIZE + job.key.length + job.id.length
+    const link = job.parent === null ? 0 : RECORD_SIZE + 2 * keyOf(job).length
+    const key = job.key === null ? 0 : RECORD_SIZE + job.key.length + job.id.length
+    const heap =
+      heapOfJob(job) + 2 * link + (key === 0 ? 0 : HEAP.key + 2 * key) + (given.hasChildren ? HEAP.family : 0)
+    const size = sizeOf(job) + link + key
+    growths.set(queue, { queue, jobs: before.jobs + 1, size: before.size + size, heap: before.heap + heap })
   }
-  if (names.size > 0 && store.tables.size + names.size > BULL_LIMITS.queues) return 'queues'
-  return store.limitOf({ jobs: jobs.length, size })
+  if (newQueues > 0 && store.tables.size + newQueues > BULL_LIMITS.queues) return 'queues'
+  return admit(store, ...growths.values())
 }
 
 function addOne(store: Store, given: NewJob, parents: JobName[]): string | Refused {
@@ -62,7 +70,11 @@ function addAgain(store: Store, before: BullJob, { parent }: NewJob, parents: Jo
   if (parent !== undefined) {
     const former = store.job(before.parent)
     if (former !== undefined && keyOf(former) !== keyOf(parent)) return { refused: 'otherParent' }
-    if (!fits(store, before.result)) return { refused: 'openSize' }
+    const refused = limitOfResult(store, before.result)
+    if (refused !== null) {
+      store.losses.add(before.queue, 'writes', refused)
+      return { refused }
+    }
     const child = store.put(before, { parent: parentOf(parent) })
     list(store, child, child.stage === 'completed' ? 'processed' : 'unprocessed', child.result)
     if (child.stage === 'completed') parents.push(parent)

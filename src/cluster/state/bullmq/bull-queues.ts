@@ -1,12 +1,15 @@
 // The replicated state of `helios-raft/bullmq`. It routes each command to its handler and then dispatches the jobs that
 // became ready.
+import type { BudgetUsage, StateLimits } from '../budgets.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 import { add } from './adding.js'
+import { evictFinished } from './capacity.js'
 import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
 import type { Asked, BullAnswer, BullCommand, Outcome } from './commands.js'
 import { keyIn } from './deduplication.js'
 import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './dispatch.js'
+import { HEAP } from './heap.js'
 import { BULL_LIMITS } from './limits.js'
 import { type BullRecord, loadRecord, recordsOf } from './records.js'
 import { detachFromParent, dropChosen, obliterate, prune, remove } from './removal.js'
@@ -33,20 +36,42 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     return lastNumber === 0 && tables.size === 0 ? '' : this.store.digest
   }
 
-  apply(command: BullCommand, process: Incarnation, { timestamp }: PartContext): BullAnswer {
+  get heapBytes(): number {
+    return this.store.heapBytes
+  }
+
+  usage({ jobs, jobBytes, doneJobBytes }: StateLimits): readonly BudgetUsage[] {
+    const { held, completed } = this.store
+    return [
+      { name: 'bullmqJobs', bytes: held.size, maxBytes: jobBytes, items: held.jobs, maxItems: jobs },
+      {
+        name: 'bullmqDoneJobs',
+        bytes: completed.size,
+        maxBytes: doneJobBytes,
+        items: completed.jobs.size,
+        maxItems: null,
+      },
+    ]
+  }
+
+  apply(command: BullCommand, process: Incarnation, context: PartContext): BullAnswer {
     const { store } = this
-    store.logTime = Math.floor(timestamp)
+    store.begin(context)
     store.now = command.now
     const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
     if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type))
       return { type: 'bullmq', outcome: { refused: 'queues' } }
+    const heapBefore = store.heapBytes
     const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
+    // Evict at least as much as the command has added, however small the completed jobs are.
+    const added = Math.max(0, store.heapBytes - heapBefore)
+    if (store.isFourthVersion) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
     this.#settle(process)
     return { type: 'bullmq', outcome }
   }
 
-  processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
-    this.store.now = this.store.logTime = Math.floor(timestamp)
+  processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void {
+    this.store.begin(context)
     processEnded(this.store, process, isClosed)
     this.#settle()
   }
@@ -59,22 +84,16 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     return null
   }
 
-  takeDue({ timestamp }: PartContext): void {
+  takeDue(context: PartContext): void {
     const { store } = this
-    if (store.tables.size === 0) return
-    store.now = store.logTime = Math.floor(timestamp)
+    if (store.tables.size === 0 && store.eventHeap === 0) return
+    store.begin(context)
     for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
       const key = store.timedKeys.first
       if (key === undefined || key.until > store.logTime) break
       store.setKey(store.touch(key.queue), key.key, null)
     }
-    for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
-      const job = store.firstToEvict
-      if (job === undefined) break
-      // This eviction wasn't requested by the application, so don't unblock a parent that is waiting for the failed
-      // child.
-      store.remove(job)
-    }
+    evictFinished(store, BULL_LIMITS.atOnce)
     this.#settle()
   }
 
@@ -163,6 +182,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
 
   #settle(author: Incarnation | null = null): void {
     const { store } = this
+    for (const pressure of store.losses.take()) this.#queueEvent('pressure', pressure)
     if (store.touched.size === 0) return
     for (const table of store.touched) {
       settle(store, table, author)

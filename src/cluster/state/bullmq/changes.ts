@@ -1,6 +1,8 @@
 // Changes to a job or to a whole queue that don't require the job's lock.
-import type { Asked, Fields, Outcome } from './commands.js'
+import { admit, type Growth, growthOf, limitOf, limitOfRunning } from './capacity.js'
+import type { Asked, BullLimit, Fields, Outcome } from './commands.js'
 import { kindOf, list } from './flows.js'
+import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { pushWaiting, toDelayed, toWaiting } from './moves.js'
@@ -19,9 +21,14 @@ export function changeJob(
   switch (command.type) {
     case 'data':
     case 'progress': {
-      const refused = store.limitOf({ size: command.value.length - job[command.type].length })
-      if (refused !== null) return { refused }
-      store.put(job, { [command.type]: command.value })
+      const refused = limitOfChange(
+        store,
+        job,
+        growthOf(job.queue, { before: job[command.type], after: command.value }),
+      )
+      if (refused === null) store.put(job, { [command.type]: command.value })
+      else if (command.type === 'progress' && isRunning(store, job)) store.losses.add(job.queue, 'progress', refused)
+      else return refuse(store, job, refused)
       if (command.type === 'progress') store.emitOf(job, 'progress', 'data', command.value)
       return 1
     }
@@ -93,13 +100,38 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
     if (logSize > 0 && logSize + size > BULL_LIMITS.logSize) break
     logSize += size
   }
-  const refused = store.limitOf({ size: logSize - job.logSize })
-  return refused === null ? store.put(job, { logs: all.slice(first), logSize }).logs.length : { refused }
+  const size = logSize - job.logSize
+  const heap = 2 * size + HEAP.logRow * (all.length - first - job.logs.length)
+  const refused = limitOfChange(store, job, { queue: job.queue, size, heap })
+  if (refused !== null) {
+    if (!isRunning(store, job)) return refuse(store, job, refused)
+    store.losses.add(job.queue, 'newLogRows', refused)
+    return job.logs.length
+  }
+  const dropped = first - Math.max(0, all.length - keep)
+  if (dropped > 0) store.losses.add(job.queue, 'oldLogRows', 'jobBytes', dropped)
+  return store.put(job, { logs: all.slice(first), logSize }).logs.length
+}
+
+/** From version 4, a running job doesn't fail because its progress or its log can't be stored. */
+function isRunning(store: Store, job: BullJob): boolean {
+  return store.isFourthVersion && job.stage === 'active'
+}
+
+function limitOfChange(store: Store, job: BullJob, growth: Growth): BullLimit | null {
+  return isRunning(store, job) ? limitOfRunning(store, growth) : limitOf(store, growth)
+}
+
+function refuse(store: Store, { queue }: BullJob, refused: BullLimit): Outcome {
+  store.losses.add(queue, 'writes', refused)
+  return { refused }
 }
 
 function revive(store: Store, job: BullJob, isFirst: boolean): Outcome {
   const from = job.stage
-  const refused = hasEnded(job) ? store.limitOf({ jobs: 1, size: sizeOf(job) }) : null
+  // From version 4 a failed job is already counted, so it can be retried even if the queues are full.
+  const isNew = store.isFourthVersion ? from === 'completed' : hasEnded(job)
+  const refused = isNew ? admit(store, { queue: job.queue, jobs: 1, size: sizeOf(job), heap: heapOfJob(job) }) : null
   if (refused !== null) return { refused }
   const cleared = from === 'failed' ? { failedReason: '' } : { result: '' }
   toWaiting(store, { ...job, ...(hasEnded(job) ? { ...cleared, processedOn: null } : { delay: 0 }) }, { isFirst, from })

@@ -196,7 +196,15 @@ export type Refusal =
   | 'noClient'
   | BullLimit
 
-export type BullLimit = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize'
+/** From version 4, the budgets `jobs`, `jobBytes` and `memory` replace `openJobs` and `openSize`. */
+export type BullLimit = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize' | BullBudget
+export type BullBudget = 'jobs' | 'jobBytes' | 'memory'
+
+/**
+ * Stands for a return value that could not be stored. It is JSON for null in a spelling that `JSON.stringify` never
+ * produces, so it can be told from a job's own null.
+ */
+export const RESULT_NOT_STORED = ' null'
 
 export interface Refused {
   readonly refused: Refusal

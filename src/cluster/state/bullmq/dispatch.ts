@@ -3,10 +3,11 @@
 // the replicated state: it lasts until the client's process releases the job or ends.
 import { MAX_SPAN_MS } from '../command-schema.js'
 import type { Incarnation } from '../part.js'
+import { limitOfSchedulers } from './capacity.js'
 import type { Asked, Outcome } from './commands.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
-import { toWaiting } from './moves.js'
+import { toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Client } from './table.js'
 
@@ -33,7 +34,7 @@ export function clientOf(store: Store, table: BullTable, process: Incarnation, n
 export function take(store: Store, client: Client, room?: number): number {
   const { table } = client
   promoteDue(store, table)
-  const limitedMs = table.limitedMs(table.maxOr(client.max), store.logTime)
+  const limitedMs = table.limitedMs(maxOf(store, client), store.logTime)
   if (limitedMs > 0) store.clients.change(client, { room: 0 })
   else if (room !== undefined) store.clients.change(client, { room: Math.min(room, BULL_LIMITS.jobsOfWorker) })
   const job = limitedMs > 0 ? undefined : table.next
@@ -93,7 +94,7 @@ export function settle(store: Store, table: BullTable, author: Incarnation | nul
   for (let client = table.free.first; client !== undefined; client = table.free.first) {
     const job = table.next
     if (job === undefined) return
-    const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
+    const isLimited = table.limitedMs(maxOf(store, client), store.logTime) > 0
     // Another process may have died unnoticed, and a job assigned to it would count as stalled although it never ran.
     // So if the job has already stalled, or one stall would fail it, wait for that worker to ask for it.
     const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
@@ -112,13 +113,18 @@ export function promoteDue(store: Store, table: BullTable): void {
   for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
     const job = table.stages.delayed.first
     if (job === undefined || job.rank > store.now) return
-    toWaiting(store, { ...job, delay: 0 }, { from: 'delayed' })
+    const limit = table.isScheduled(job) ? limitOfSchedulers(store, table.name) : null
+    if (limit === null) toWaiting(store, { ...job, delay: 0 }, { from: 'delayed' })
+    else {
+      store.losses.add(table.name, 'postponedRuns', limit)
+      toDelayed(store, { ...job, delay: BULL_LIMITS.postponedMs }, store.now)
+    }
   }
 }
 
 function assign(store: Store, job: BullJob, client: Client): void {
-  const { table, process, workerName } = client
-  if (table.maxOr(client.max) > 0 && job.doom === '') countInWindow(store, client)
+  const { process, workerName } = client
+  if (maxOf(store, client) > 0 && job.doom === '') countInWindow(store, client)
   const number = store.number()
   const active = store.put(job, {
     stage: 'active',
@@ -133,9 +139,16 @@ function assign(store: Store, job: BullJob, client: Client): void {
   store.emitOf(job, 'active', 'prev', 'waiting')
 }
 
+/** Returns how many jobs may start per window, or 0. On Redis, a queue's limit of 0 still lets the first job start. */
+function maxOf(store: Store, { table, max }: Client): number {
+  return Math.max(table.maxOr(max), store.isFourthVersion && table.head.meta.has('max') ? 1 : 0)
+}
+
 function countInWindow(store: Store, { table, durationMs }: Client): void {
   const { begun, windowEnd, meta } = table.head
-  const lengthMs = durationMs || Math.floor(Math.abs(Number(meta.get('duration')))) || 0
+  const ofQueueMs = Math.floor(Math.abs(Number(meta.get('duration')))) || 0
+  // From version 4 the queue's duration wins over the worker's, as its maximum does.
+  const lengthMs = store.isFourthVersion && meta.has('duration') ? ofQueueMs : durationMs || ofQueueMs
   if (windowEnd > store.logTime) store.setHead(table, { begun: Math.min(begun + 1, Number.MAX_SAFE_INTEGER) })
   else store.setHead(table, { begun: 1, windowEnd: store.logTime + Math.min(lengthMs, MAX_SPAN_MS) })
 }

@@ -1,9 +1,17 @@
 // The recent events of the BullMQ queues. Each node derives them, with identical numbers, while applying entries. They
 // aren't in snapshots, so no replicated state may depend on them.
-import { RECORD_SIZE } from './limits.js'
+import { HEAP, heapOfText } from './heap.js'
 
-/** Maximum total size of the events of all queues. Beyond it, the oldest are dropped. */
+/** Maximum heap size of the events of all queues, in bytes. Beyond it, the oldest are dropped. */
 const MAX_SIZE = 33_554_432
+/** The log shrinks with the memory limit, but always has space for a few of the largest results. */
+const MIN_SIZE = 4_194_304
+const MEMORY_SHARE = 1 / 16
+
+/** Returns the most that events count towards this memory limit. */
+export function eventBudgetOf(memoryBytes: number): number {
+  return Math.min(MAX_SIZE, Math.floor(memoryBytes * MEMORY_SHARE))
+}
 
 export interface BullEvent {
   readonly queue: string
@@ -16,6 +24,12 @@ export class EventLog {
   readonly #all = new Fifo()
   readonly #byQueue = new Map<string, Fifo>()
   #size = 0
+  #maxSize = MAX_SIZE
+
+  resize(budget: number): void {
+    this.#maxSize = Math.max(MIN_SIZE, budget)
+    while (this.#size > this.#maxSize) this.#evictOldest()
+  }
 
   /** @param keep - the maximum number of events to keep for the event's queue */
   add(event: BullEvent, keep: number): void {
@@ -23,9 +37,9 @@ export class EventLog {
     if (own === undefined) this.#byQueue.set(event.queue, (own = new Fifo()))
     own.push(event)
     this.#all.push(event)
-    this.#size += sizeOf(event)
+    this.#size += heapOfEvent(event.fields)
     if (own.size > keep) this.trim(event.queue, keep)
-    while (this.#size > MAX_SIZE) this.#evictOldest()
+    while (this.#size > this.#maxSize) this.#evictOldest()
   }
 
   count(queue: string): number {
@@ -45,15 +59,15 @@ export class EventLog {
 
   #evictOldest(): void {
     const event = this.#all.shift()
-    this.#size -= sizeOf(event)
+    this.#size -= heapOfEvent(event.fields)
     const own = this.#byQueue.get(event.queue)
     if (own?.first === event) this.trim(event.queue, own.size - 1)
   }
 }
 
-function sizeOf({ fields }: BullEvent): number {
-  let size = 2 * RECORD_SIZE
-  for (const text of fields) size += text.length
+export function heapOfEvent(fields: readonly string[]): number {
+  let size: number = HEAP.event
+  for (const text of fields) size += heapOfText(text)
   return size
 }
 

@@ -1,8 +1,9 @@
 // Parent-child flows, possibly across queues: what a parent records about each child, and when it stops waiting for
 // them.
-import type { JobName } from './commands.js'
+import { limitOfResult } from './capacity.js'
+import { type JobName, RESULT_NOT_STORED } from './commands.js'
 import { type BullJob, keyOf } from './job.js'
-import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
+import { RECORD_SIZE } from './limits.js'
 import { toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import { type BullTable, type Child, type Family, type Kind, KINDS } from './table.js'
@@ -58,14 +59,11 @@ export function ensureFamily({ families }: BullTable, id: string): Family {
   return family
 }
 
-/** Returns whether this result or failure reason can be stored with a parent without exceeding the size limit. */
-export function fits(store: Store, value: string): boolean {
-  return store.open.size + value.length <= BULL_LIMITS.openSizeWithResults
-}
-
 export function childCompleted(store: Store, child: BullJob, result: string): void {
   if (kindOf(store, child) !== 'unprocessed') return
-  list(store, child, 'processed', result)
+  // Before version 4, a child whose result doesn't fit isn't allowed to complete.
+  const isStored = !store.isFourthVersion || fits(store, child, result)
+  list(store, child, 'processed', isStored ? result : RESULT_NOT_STORED)
   wakeIfFree(store, child.parent)
 }
 
@@ -73,7 +71,13 @@ export function childFailed(store: Store, child: BullJob, reason: string): void 
   const onFailure = child.parent?.onFailure ?? 'waits'
   if (onFailure === 'waits' || kindOf(store, child) !== 'unprocessed') return
   if (onFailure === 'fails') list(store, child, 'failed')
-  else list(store, child, onFailure === 'forgets' ? null : 'ignored', fits(store, reason) ? reason : '')
+  else
+    list(
+      store,
+      child,
+      onFailure === 'forgets' ? null : 'ignored',
+      onFailure === 'forgets' || fits(store, child, reason) ? reason : '',
+    )
   const parent = store.job(child.parent)
   if (parent === undefined) return
   if (onFailure === 'fails') deferFailure(store, parent, `child ${keyOf(child)} failed`)
@@ -97,6 +101,13 @@ export function detach(store: Store, child: BullJob): boolean {
   if (kindOf(store, child) !== 'unprocessed') return false
   list(store, child, null)
   return true
+}
+
+/** Returns whether the parent can store this result or failure reason of its child, and reports it if not. */
+function fits(store: Store, child: BullJob, value: string): boolean {
+  const limit = limitOfResult(store, value)
+  if (limit !== null) store.losses.add(child.queue, 'childResults', limit)
+  return limit === null
 }
 
 function deferFailure(store: Store, parent: BullJob, reason: string): void {

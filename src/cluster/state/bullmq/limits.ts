@@ -7,7 +7,7 @@ export const BULL_LIMITS = {
   /** Maximum number of workers and event readers, across all processes. */
   clients: 20_000,
   schedulers: 10_000,
-  /** Maximum number of unfinished jobs, across all queues. */
+  /** Maximum number of unfinished jobs, across all queues. From version 4, `StateLimits` replaces these four. */
   openJobs: 1_000_000,
   /** Maximum total size of unfinished jobs, schedulers, deduplication keys and metrics. */
   openSize: 268_435_456,
@@ -30,6 +30,10 @@ export const BULL_LIMITS = {
   jobsOfWorker: 10_000,
   /** Maximum number of jobs that one log entry promotes, retries, removes or evicts. Later entries handle the rest. */
   atOnce: 1_000,
+  /** Maximum number of jobs that `removeOnComplete` or `removeOnFail` removes in one entry, from version 4. */
+  trimmedAtOnce: 10_000,
+  /** How long a scheduler's job waits each time that its queue is found full of failed jobs, in ms. */
+  postponedMs: 10_000,
 } as const
 
 /** Size overhead of a small record, excluding its strings, so that the number of empty records is bounded too. */

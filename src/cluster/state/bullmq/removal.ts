@@ -5,7 +5,7 @@ import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
-import { pushWaiting, toWaiting } from './moves.js'
+import { pushWaiting } from './moves.js'
 import type { Store } from './store.js'
 import { type BullTable, type Kind, KINDS, NEW_HEAD } from './table.js'
 
@@ -75,7 +75,7 @@ export function drop(store: Store, first: BullJob, { keepsKey = false }: { reado
     if (job !== first || !keepsKey) freeKey(store, job)
     store.remove(job)
     const parent: BullJob | undefined = wasOpen ? freeParent(store, job.parent) : undefined
-    if (parent !== undefined && parent.queue !== first.queue) return pushWaiting(store, parent, true)
+    if (parent !== undefined && parent.queue !== first.queue) return release(store, parent)
     job = parent
   }
 }
@@ -92,8 +92,16 @@ export function removeFinished(store: Store, job: BullJob): void {
 function leaveParent(store: Store, job: BullJob): boolean {
   if (!detach(store, job)) return false
   const parent = freeParent(store, job.parent)
-  if (parent !== undefined) toWaiting(store, parent, { isFirst: true, from: 'waiting-children' })
+  if (parent === undefined) return true
+  release(store, parent)
+  store.emitOf(parent, 'waiting', 'prev', 'waiting-children')
   return true
+}
+
+/** Lets a parent whose last child was removed run next. From version 4 it ignores its priority, as on Redis. */
+function release(store: Store, parent: BullJob): void {
+  if (store.isFourthVersion) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })
+  else pushWaiting(store, parent, true)
 }
 
 function isLocked({ run }: BullJob): boolean {

@@ -1,10 +1,12 @@
 // Handles the end of a run: the job finishes, is retried, or goes back to waiting. The same log entry may assign the
 // worker its next job.
 import type { Incarnation } from '../part.js'
+import { growthOf, limitOf, limitOfResult } from './capacity.js'
 import type { Asked, Finish, OfRun, Outcome, Refusal } from './commands.js'
 import { passKeyOn } from './deduplication.js'
-import { childCompleted, childFailed, countOf, familyOf, fits, kindOf } from './flows.js'
+import { childCompleted, childFailed, countOf, familyOf, kindOf } from './flows.js'
 import { clientOf, promoteDue, take } from './dispatch.js'
+import { SHORT_REASON_LENGTH } from './heap.js'
 import { type BullJob, endFieldsOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE } from './limits.js'
 import { toDelayed, toWaiting, toWaitingChildren } from './moves.js'
@@ -46,7 +48,10 @@ function refusalByFamily(store: Store, job: BullJob, command: RunEnd): Refusal |
   const completes = command.type === 'finish' && command.stage === 'completed'
   if (completes && countOf(store, job, 'unprocessed') > 0) return 'openChildren'
   if ((completes || command.type === 'await') && countOf(store, job, 'failed') > 0) return 'failedChildren'
-  return completes && kindOf(store, job) === 'unprocessed' && !fits(store, command.value) ? 'openSize' : null
+  if (store.isFourthVersion || !completes || kindOf(store, job) !== 'unprocessed') return null
+  const limit = limitOfResult(store, command.value)
+  if (limit !== null) store.losses.add(job.queue, 'writes', limit)
+  return limit
 }
 
 function waitsFor(store: Store, job: BullJob, child: string | undefined): boolean {
@@ -55,14 +60,29 @@ function waitsFor(store: Store, job: BullJob, child: string | undefined): boolea
 }
 
 /**
- * Records the failure on the job, unless the queues are full: the errors of a million jobs awaiting retry would take
- * more space than their data.
+ * Records the failure on the job. If the queues are full it keeps only the start of the reason (before version 4,
+ * nothing of a retried job's), because the errors of a million jobs would take more space than their data.
  */
-function withFailure(store: Store, job: BullJob, command: RunEnd & OfRun): BullJob {
-  const { failedReason = job.failedReason, stacktrace = job.stacktrace } = command
-  const size = failedReason.length + stacktrace.length - job.failedReason.length - job.stacktrace.length
-  const isTooMuch = command.type !== 'finish' && store.limitOf({ size }) !== null
-  return isTooMuch ? { ...job, isOrphan: false } : { ...job, isOrphan: false, failedReason, stacktrace }
+function withFailure(store: Store, before: BullJob, command: RunEnd & OfRun): BullJob {
+  const job = { ...before, isOrphan: false }
+  const isFinish = command.type === 'finish'
+  const { stacktrace = job.stacktrace } = command
+  const failedReason =
+    isFinish && command.stage === 'failed' ? command.value : (command.failedReason ?? job.failedReason)
+  // A job that is going to be evicted or removed can keep everything.
+  const isKept = !isFinish || (store.isFourthVersion && command.stage === 'failed' && command.keepCount !== 0)
+  const growth = growthOf(job.queue, { before: job.failedReason + job.stacktrace, after: failedReason + stacktrace })
+  const limit = isKept ? limitOf(store, growth) : null
+  if (limit === null) return { ...job, failedReason, stacktrace }
+  const start = store.isFourthVersion ? startOf(failedReason) : job.failedReason
+  if (start !== failedReason || stacktrace !== job.stacktrace) store.losses.add(job.queue, 'errors', limit)
+  return { ...job, failedReason: start }
+}
+
+/** Returns a copy, because a slice would keep the whole text in memory. It never ends in half a surrogate pair. */
+function startOf(reason: string): string {
+  const start = reason.slice(0, SHORT_REASON_LENGTH).replace(/\p{Surrogate}$/u, '')
+  return start.split('').join('')
 }
 
 function move(store: Store, job: BullJob, command: RunEnd): void {
@@ -93,20 +113,43 @@ function finish(store: Store, before: BullJob, command: Finish): void {
   const job =
     stage === 'completed'
       ? store.put(before, { stage, rank, place, run: null, result: value })
-      : store.put(before, { stage, rank, place, run: null, failedReason: value, doom: '' })
+      : store.put(before, { stage, rank, place, run: null, doom: '' })
   passKeyOn(store, job)
   if (stage === 'completed') childCompleted(store, job, value)
   else childFailed(store, job, value)
   if (command.keepCount === 0) removeFinished(store, job)
-  else trim(store, table, command)
-  store.emitOf(job, stage, ...endFieldsOf(job))
+  else if (store.isFourthVersion) trim(store, table, command)
+  else trimInThirdVersion(store, table, command)
+  store.emitOf(job, stage, ...endFieldsOf(stage === 'failed' ? { ...job, failedReason: value } : job))
   if (stage === 'failed' && job.attemptsMade >= attempts) {
     store.emitOf(job, 'retries-exhausted', 'attemptsMade', String(job.attemptsMade))
   }
   if (command.points) recordMetrics(store, table, command)
 }
 
-function trim(store: Store, table: BullTable, command: Finish): void {
+/**
+ * Applies `removeOnComplete` or `removeOnFail` as Redis does: first by age, then by count, and the latest job first. A
+ * parent that waited only for a removed child becomes ready to run.
+ */
+function trim(
+  store: Store,
+  table: BullTable,
+  { stage, keepCount, keepMs, keepLimit = BULL_LIMITS.atOnce }: Finish,
+): void {
+  const finished = table.stages[stage]
+  const removeAll = (jobs: readonly BullJob[]): void => {
+    for (const job of jobs.toReversed()) removeFinished(store, job)
+  }
+  if (keepMs !== undefined) {
+    const expired = finished.countOf(({ rank }) => rank <= store.now - keepMs)
+    removeAll(finished.slice(Math.max(0, expired - Math.min(keepLimit, BULL_LIMITS.trimmedAtOnce)), expired))
+  }
+  if (keepCount !== undefined && finished.size > keepCount)
+    removeAll(finished.slice(0, Math.min(finished.size - keepCount, BULL_LIMITS.trimmedAtOnce)))
+}
+
+/** Old log entries replay under this rule, which also removes the parent of a failed child. */
+function trimInThirdVersion(store: Store, table: BullTable, command: Finish): void {
   const { keepCount = Number.POSITIVE_INFINITY, keepMs, keepLimit = BULL_LIMITS.atOnce } = command
   const finished = table.stages[command.stage]
   for (let done = 0; done < BULL_LIMITS.atOnce; done++) {
@@ -125,8 +168,11 @@ function recordMetrics(store: Store, table: BullTable, { stage, points: wanted =
   const most = Math.min(wanted, BULL_LIMITS.metricPoints)
   const minutes = Math.min(Math.floor(store.now / MINUTE_MS) - Math.floor(before.lastAt / MINUTE_MS), most)
   if (minutes <= 0) return store.setHead(table, { [stage]: { ...before, count } })
-  const isFull = store.limitOf({ size: minutes * POINT_SIZE }) !== null
+  const limit = limitOf(store, { queue: table.name, size: minutes * POINT_SIZE })
   const points = Array.from({ length: minutes - 1 }, () => 0).concat(before.count - before.lastCount, before.points)
-  points.length = Math.min(points.length, most, isFull ? before.points.length : most)
+  const wantedLength = Math.min(points.length, most)
+  points.length = limit === null ? wantedLength : Math.min(wantedLength, before.points.length)
+  if (limit !== null && points.length < wantedLength)
+    store.losses.add(table.name, 'metrics', limit, wantedLength - points.length)
   store.setHead(table, { [stage]: { count, lastAt: store.now, lastCount: before.count, points } })
 }

@@ -1,7 +1,9 @@
 // Job schedulers. Each has one upcoming job, and the worker that starts it requests the next one. Dates for a cron
 // pattern are supplied in the command, because time zone data differs between Node.js versions and the replicated state
 // must not depend on it.
+import { admit, type Growth, limitOfSchedulers } from './capacity.js'
 import type { Outcome, Repeat, Schedule, Template } from './commands.js'
+import { HEAP } from './heap.js'
 import { type BullJob, newJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { enqueue } from './moves.js'
@@ -16,10 +18,11 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   const { id, name, data, shown, everyMs } = command
   const before = table.schedulers.get(id)
   if (before === undefined && store.open.schedulers >= BULL_LIMITS.schedulers) return { refused: 'schedulers' }
-  const refused = store.limitOf({ jobs: 1, size: 2 * (name.length + data.length) + shown.length + command.opts.length })
-  if (refused !== null) return { refused }
   const replaced = before && replaceable(table, before)
-  const first = firstDate(store.now, command, before, replaced !== undefined)
+  const refused = admit(store, growthOf(store, table, command, replaced))
+  if (refused !== null) return { refused }
+  const keepsDate = store.isFourthVersion && before && replaced && isOverdue(store.now, before, command)
+  const first = keepsDate ? before.dueAt : firstDate(store.now, command, before, replaced !== undefined)
   const isTaken = (dueAt: number): boolean => (table.jobs.get(jobIdOf(id, dueAt)) ?? replaced) !== replaced
   let dueAt = first
   for (let left = everyMs > 0 ? SPARE_DATES : 0; left > 0 && isTaken(dueAt); left--) dueAt += everyMs
@@ -48,6 +51,7 @@ export function repeat(store: Store, table: BullTable, command: Repeat): string 
   const id = jobIdOf(before.id, dueAt)
   if (table.jobs.has(id)) {
     store.emitOf({ queue: table.name, id }, 'duplicated')
+    store.losses.add(table.name, 'stoppedSchedulers', 'jobs')
     return null
   }
   addJobOf(store, { ...before, jobId: id, dueAt, count: before.count + 1 }, command)
@@ -63,6 +67,33 @@ export function unschedule(store: Store, table: BullTable, id: string): number {
   drop(store, job)
   store.emitOf(job, 'removed', 'prev', 'delayed')
   return 1
+}
+
+/**
+ * Returns what a declaration adds. From version 4, one that repeats an existing scheduler adds only the difference, so
+ * that an application can start while its queues are full.
+ */
+function growthOf(store: Store, table: BullTable, command: Schedule, replaced: BullJob | undefined): Growth {
+  const sizeOf = ({ name, data, shown }: Schedule | Scheduler): number => 2 * (name.length + data.length) + shown.length
+  const before = table.schedulers.get(command.id)
+  const isPending = before !== undefined && (replaced ?? table.jobs.get(before.jobId)?.run ?? null) !== null
+  if (store.isFourthVersion && isPending) return { queue: table.name, size: sizeOf(command) - sizeOf(before) }
+  const size = sizeOf(command) + command.opts.length
+  return { queue: table.name, jobs: 1, size, heap: HEAP.scheduler + HEAP.job + 2 * size }
+}
+
+/**
+ * Returns whether a declaration with an unchanged pattern would skip a run that is already due. On Redis a starting
+ * worker usually takes that job before the declaration arrives; here it needs one log entry more.
+ */
+function isOverdue(now: number, before: Scheduler, command: Schedule): boolean {
+  const isSkipped = before.dueAt <= now && command.dueAt > now && command.startAt <= now
+  return isSkipped && before.everyMs + command.everyMs === 0 && patternOf(before.shown) === patternOf(command.shown)
+}
+
+/** Returns the cron pattern and time zone in a scheduler's displayed fields, without parsing what may be malformed. */
+function patternOf(shown: string): string {
+  return shown.match(/(?<=[{,])"(?:tz|pattern)":"[^"]*"/g)?.join() ?? ''
 }
 
 function jobIdOf(scheduler: string, dueAt: number): string {
@@ -106,7 +137,8 @@ function slotAfter(now: number, { everyMs, offsetMs }: Pick<Scheduler, 'everyMs'
 function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }: Template): number {
   const { queue, id, name, data, dueAt } = scheduler
   const table = store.touch(queue)
-  const delay = Math.max(0, dueAt - store.now)
+  // A job that may have to be postponed passes through `delayed`, where that is decided.
+  const delay = Math.max(limitOfSchedulers(store, queue) === null ? 0 : 1, dueAt - store.now)
   store.setScheduler(table, id, scheduler)
   store.setHead(table, { lastId: table.head.lastId + 1 })
   const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, scheduler.jobId)

@@ -1,14 +1,19 @@
 // Storage for the BullMQ queues. Every change goes through this class, which keeps the sorted indexes, the size totals
 // and the digest consistent. BullMQ's rules are not here but in the functions of the neighbouring files.
+import { DEFAULT_LIMITS, type StateLimits } from '../budgets.js'
+import { FOURTH_VERSION } from '../command-schema.js'
 import { Fingerprint } from '../fingerprint.js'
+import type { PartContext } from '../part.js'
 import { ENDED_JOB_BYTES, numberAfter } from '../queues/limits.js'
 import { SortedBlocks } from '../queues/sorted-blocks.js'
 import { Clients } from './clients.js'
-import type { BullLimit, JobName } from './commands.js'
-import { EventLog } from './event-log.js'
+import type { JobName } from './commands.js'
+import { eventBudgetOf, EventLog, heapOfEvent } from './event-log.js'
+import { HEAP, heapOfJob, heapOfText } from './heap.js'
 import { type BullJob, endFieldsOf, hasEnded, sizeOf } from './job.js'
-import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
-import { BullTable, type Head, type Key, type Scheduler } from './table.js'
+import { POINT_SIZE, RECORD_SIZE } from './limits.js'
+import { Losses } from './losses.js'
+import { BullTable, type Head, type Held, type Key, type Scheduler } from './table.js'
 
 /**
  * The default number of events that a queue keeps (as in BullMQ), and the minimum number. The minimum gives readers a
@@ -18,6 +23,15 @@ const KEPT_EVENTS = 10_000
 const MIN_EVENTS = 100
 
 const byPlace = (one: BullJob, other: BullJob): number => one.place - other.place
+const byCompletedSize = (one: BullTable, other: BullTable): number =>
+  other.completedSize - one.completedSize || Number(one.name > other.name) - Number(one.name < other.name)
+
+/** The completed or the failed jobs of all queues. */
+interface Finished {
+  readonly jobs: SortedBlocks<BullJob>
+  size: number
+  heap: number
+}
 
 export class Store {
   readonly tables: Map<string, BullTable> = new Map()
@@ -32,10 +46,26 @@ export class Store {
     (one, other) => one.until - other.until || one.number - other.number,
   )
   readonly open: { jobs: number; size: number; schedulers: number } = { jobs: 0, size: 0, schedulers: 0 }
-  readonly #completed = { jobs: new SortedBlocks(byPlace), size: 0 }
-  readonly #failed = { jobs: new SortedBlocks(byPlace), size: 0 }
+  readonly held: Held = { jobs: 0, size: 0, heap: 0 }
+  readonly completed: Finished = { jobs: new SortedBlocks(byPlace), size: 0, heap: 0 }
+  readonly failed: Finished = { jobs: new SortedBlocks(byPlace), size: 0, heap: 0 }
+  /** The queues that have completed jobs, beginning with the one that holds most. */
+  readonly byCompletedSize: SortedBlocks<BullTable> = new SortedBlocks(byCompletedSize)
+  readonly losses: Losses = new Losses()
   readonly #fingerprint = new Fingerprint()
+  #settingsHeap = 0
+  /** The part of `held.size` that parents keep about their children. */
+  familySize = 0
   lastNumber = 0
+  /**
+   * What the event log takes on a node that has applied every entry of version 4. It is replicated, unlike the events,
+   * so that all nodes agree on the size of the state.
+   */
+  eventHeap = 0
+  /** These three describe the entry being applied. */
+  isFourthVersion = false
+  limits: StateLimits = DEFAULT_LIMITS
+  fitsInMemory: PartContext['fitsInMemory'] = () => true
   /**
    * `logTime` is the timestamp of the log entry being applied, and `now` is the wall-clock time of the process that
    * proposed it. Both are in whole ms.
@@ -44,18 +74,26 @@ export class Store {
   now = 0
 
   get digest(): string {
-    const sums = [this.open.jobs, this.open.size, this.#completed.size + this.#failed.size]
+    const sums = [this.open.jobs, this.open.size, this.completed.size + this.failed.size]
+    if (this.eventHeap > 0) sums.push(this.eventHeap)
     return [this.lastNumber, this.tables.size, ...sums, this.#fingerprint.text, this.clients.digest].join('/')
   }
 
-  /**
-   * The next finished job to evict while over the size limit. It comes from whichever of completed and failed jobs
-   * takes more space, so that a flood of one kind doesn't push out the other.
-   */
-  get firstToEvict(): BullJob | undefined {
-    const [completed, failed] = [this.#completed, this.#failed]
-    if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
-    return (completed.size >= failed.size ? completed : failed).jobs.first
+  get heapBytes(): number {
+    const records = HEAP.queue * this.tables.size + HEAP.client * this.clients.size
+    return this.held.heap + this.completed.heap + this.#settingsHeap + this.eventHeap + records
+  }
+
+  /** Prepares for applying an entry. */
+  begin({ timestamp, version, limits, fitsInMemory }: PartContext): void {
+    this.now = this.logTime = Math.floor(timestamp)
+    this.isFourthVersion = version >= FOURTH_VERSION
+    this.limits = limits
+    this.fitsInMemory = fitsInMemory
+    if (!this.isFourthVersion) return
+    const budget = eventBudgetOf(limits.memoryBytes)
+    this.eventHeap = Math.min(this.eventHeap, budget)
+    this.events.resize(budget)
   }
 
   /** Returns the next number of a strictly increasing sequence. */
@@ -74,12 +112,6 @@ export class Store {
 
   job(name: JobName | null): BullJob | undefined {
     return name === null ? undefined : this.tables.get(name.queue)?.jobs.get(name.id)
-  }
-
-  /** Returns the limit that adding this much would exceed, or null. */
-  limitOf({ jobs = 0, size }: { readonly jobs?: number; readonly size: number }): BullLimit | null {
-    if (jobs > 0 && this.open.jobs + jobs > BULL_LIMITS.openJobs) return 'openJobs'
-    return size > 0 && this.open.size + size > BULL_LIMITS.openSize ? 'openSize' : null
   }
 
   /** Stores the job with the changes applied, replacing any job with the same id. Returns the stored record. */
@@ -127,16 +159,18 @@ export class Store {
   /** Stores a deduplication key, or removes it if `key` is null. */
   setKey(table: BullTable, name: string, key: Key | null): void {
     const before = table.keys.get(name)
-    if (before !== undefined) this.#countKey(before, -1)
+    if (before !== undefined) this.#countKey(table, before, -1)
     if (key === null) return void table.keys.delete(name)
     table.keys.set(name, key)
-    this.#countKey(key, 1)
+    this.#countKey(table, key, 1)
   }
 
   /** @param fields - alternating names and values. @returns the number of the event */
   emit(queue: string, fields: readonly string[]): number {
     const number = this.number()
     this.events.add({ queue, number, fields }, keptEventsOf(this.touch(queue)))
+    if (this.isFourthVersion)
+      this.eventHeap = Math.min(this.eventHeap + heapOfEvent(fields), eventBudgetOf(this.limits.memoryBytes))
     return number
   }
 
@@ -149,7 +183,7 @@ export class Store {
    * contain no events. Call it right after loading a snapshot. It changes no replicated state.
    */
   rebuildFinishEvents(after: number): void {
-    const ended = [this.#completed, this.#failed].flatMap(({ jobs }) => {
+    const ended = [this.completed, this.failed].flatMap(({ jobs }) => {
       const known = jobs.countOf(({ place }) => place <= after)
       return jobs.slice(known, jobs.size)
     })
@@ -161,13 +195,18 @@ export class Store {
 
   #count(table: BullTable, job: BullJob, by: 1 | -1): void {
     const change = by === 1 ? 'add' : 'delete'
-    const size = sizeOf(job)
+    const [size, heap] = [sizeOf(job), heapOfJob(job)]
     table.stages[job.stage][change](job)
     this.#fingerprint[by === 1 ? 'add' : 'remove'](job.id, job.stage, job.rank, job.place, job.revision)
+    if (job.stage === 'completed') this.#countCompleted(table, by * (size + ENDED_JOB_BYTES))
+    else this.#hold(table, { jobs: by, size: by * size, heap: by * heap })
+    if (job.stage !== 'completed') this.familySize += by * job.familySize
+    if (job.stage === 'failed') table.failedHeap += by * heap
     if (hasEnded(job)) {
-      const ended = job.stage === 'completed' ? this.#completed : this.#failed
+      const ended = job.stage === 'completed' ? this.completed : this.failed
       ended.jobs[change](job)
       ended.size += by * (size + ENDED_JOB_BYTES)
+      ended.heap += by * heap
       return
     }
     this.open.jobs += by
@@ -176,9 +215,31 @@ export class Store {
     this.clients.count(job, by)
   }
 
+  #countCompleted(table: BullTable, size: number): void {
+    this.byCompletedSize.delete(table)
+    table.completedSize += size
+    if (table.completedSize > 0) this.byCompletedSize.add(table)
+  }
+
+  #hold(table: BullTable, { jobs, size, heap }: Held): void {
+    for (const held of [this.held, table.held]) {
+      held.jobs += jobs
+      held.size += size
+      held.heap += heap
+    }
+  }
+
+  /** Counts a record that is not a job. */
+  #countRecord(table: BullTable, { size, heap }: Omit<Held, 'jobs'>, by: 1 | -1): void {
+    this.open.size += by * size
+    this.#hold(table, { jobs: 0, size: by * size, heap: by * heap })
+  }
+
   #countHead(table: BullTable, by: 1 | -1): void {
     const { lastId, meta, begun, windowEnd, completed, failed } = table.head
-    this.open.size += by * POINT_SIZE * ((completed?.points.length ?? 0) + (failed?.points.length ?? 0))
+    const size = POINT_SIZE * ((completed?.points.length ?? 0) + (failed?.points.length ?? 0))
+    this.#countRecord(table, { size, heap: size }, by)
+    for (const [name, value] of meta) this.#settingsHeap += by * (HEAP.setting + 2 * (name.length + value.length))
     const numbers = [lastId, meta.size, begun, windowEnd, completed?.count ?? 0, failed?.count ?? 0]
     // Leave the queue-wide counters out of the state hash while they are all zero, because a new queue's initial
     // counters were never added to it.
@@ -188,14 +249,16 @@ export class Store {
   #countScheduler(table: BullTable, scheduler: Scheduler, by: 1 | -1): void {
     const { id, name, data, shown, dueAt, count } = scheduler
     this.open.schedulers += by
-    this.open.size += by * (id.length + name.length + data.length + shown.length)
+    const heap = HEAP.scheduler + 2 * (2 * id.length + name.length) + heapOfText(data) + heapOfText(shown)
+    this.#countRecord(table, { size: id.length + name.length + data.length + shown.length, heap }, by)
     table.schedulersByDate[by === 1 ? 'add' : 'delete'](scheduler)
     this.#fingerprint[by === 1 ? 'add' : 'remove'](id, dueAt, count)
   }
 
-  #countKey(key: Key, by: 1 | -1): void {
-    this.open.size +=
-      by * (RECORD_SIZE + key.key.length + key.jobId.length + (key.next === null ? 0 : sizeOf(key.next)))
+  #countKey(table: BullTable, key: Key, by: 1 | -1): void {
+    const names = key.key.length + key.jobId.length
+    const [size, heap] = key.next === null ? [0, 0] : [sizeOf(key.next), heapOfJob(key.next)]
+    this.#countRecord(table, { size: RECORD_SIZE + names + size, heap: HEAP.key + 2 * names + heap }, by)
     if (key.until > 0) this.timedKeys[by === 1 ? 'add' : 'delete'](key)
     this.#fingerprint[by === 1 ? 'add' : 'remove'](key.key, key.jobId, key.until, key.number)
   }

@@ -76,6 +76,13 @@ export interface Head extends Readonly<Record<EndStage, Metrics | null>> {
   readonly windowEnd: number
 }
 
+/** What can't be evicted: unfinished and failed jobs, and in `size` and `heap` also schedulers, keys and metrics. */
+export interface Held {
+  jobs: number
+  size: number
+  heap: number
+}
+
 export const NEW_HEAD: Head = { lastId: 0, meta: new Map(), begun: 0, windowEnd: 0, completed: null, failed: null }
 
 const inOrder = (one: BullJob, other: BullJob): number => one.rank - other.rank || one.place - other.place
@@ -99,6 +106,9 @@ export class BullTable {
   readonly schedulers: Map<string, Scheduler> = new Map()
   readonly schedulersByDate: SortedBlocks<Scheduler> = new SortedBlocks(byDate)
   readonly keys: Map<string, Key> = new Map()
+  readonly held: Held = { jobs: 0, size: 0, heap: 0 }
+  completedSize = 0
+  failedHeap = 0
 
   constructor(name: string) {
     this.name = name

@@ -12,8 +12,8 @@ export const childOf = (id: string, onFailure: Parent['onFailure'] = 'waits', qu
 export class BullReplica extends StateReplica {
   #lastEvent = 0
 
-  constructor() {
-    super()
+  constructor(version?: number) {
+    super(version)
     this.open(1)
   }
 
