@@ -44,7 +44,14 @@ const STATES: Record<string, (replica: BullReplica) => void> = {
   'completed jobs': running((replica, id, at) => replica.complete(id, { value: textOf(at, 300) })),
   'failed jobs': running((replica, id, at) => replica.fail(id, { value: textOf(at, 99), stacktrace: textOf(at, 900) })),
   'events of removed jobs': running((replica, id, at) => replica.complete(id, { value: textOf(at, 50), keepCount: 0 })),
-  logs: running((replica, id) => each(20, (_, row) => replica.do('log', { id, row: textOf(row, 30), keep: 99 }))(replica), 2_000),
+  'events of large removed jobs': each(JOBS, (replica, at) => {
+    replica.begin(textOf(at, 36), { name: 'send the welcome mail', data: textOf(at, 3_000) })
+    replica.complete(textOf(at, 36), { keepCount: 0 })
+  }),
+  logs: running(
+    (replica, id) => each(20, (_, row) => replica.do('log', { id, row: textOf(row, 30), keep: 99 }))(replica),
+    2_000,
+  ),
   schedulers: each(5_000, (replica, at) => replica.do('schedule', { ...schedule, id: textOf(at, 20), everyMs: 5_000 })),
   queues: each(3_000, (replica, at) => {
     replica.do('meta', { queue: `bull:${at}`, set: [['version', 'bullmq:6.9.0']], unset: [] })

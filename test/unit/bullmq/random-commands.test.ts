@@ -3,32 +3,12 @@ import { describe, expect, it } from 'vitest'
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
 import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
+import { SeededRandom } from '../../support/seeded-random.js'
 import { sized } from '../../support/sized.js'
 import { jobOf, OPEN_CLIENT, Replica } from './replica.js'
 
 const SEEDS = sized({ quick: 12, long: 300 })
 const STEPS = 400
-
-class SeededRandom {
-  #state: number
-
-  constructor(seed: number) {
-    this.#state = Math.imul(seed, 0x9e3779b1)
-  }
-
-  below(count: number): number {
-    this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0
-    return Math.floor((this.#state / 2 ** 32) * count)
-  }
-
-  of<const T>(...values: readonly T[]): T {
-    return values[this.below(values.length)]!
-  }
-
-  get flag(): boolean {
-    return this.below(2) === 0
-  }
-}
 
 function newJob(random: SeededRandom, { now }: Replica): NewJob {
   const name = () => ({ queue: random.of('p', 'q'), id: random.of('a', 'b', 'c', 'd', 'e', 'f') })

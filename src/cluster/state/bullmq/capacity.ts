@@ -1,5 +1,8 @@
 // Decides what the BullMQ queues may still store, and evicts finished jobs. From version 4, failed jobs count as
 // unfinished, and only completed jobs are evicted.
+//
+// The queues share their limits by the rule of `cluster.queue`: one queue may use a whole limit, and there is a reserve
+// that a queue may use only while it holds less than what is left of it.
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
 import { heapOfText } from './heap.js'
 import type { BullJob } from './job.js'
@@ -16,12 +19,8 @@ export interface Growth {
   readonly heap?: number
 }
 
-/** The part of each limit that is reserved for small queues, and the most that a small queue holds. */
-const RESERVE = 1 / 8
-const SMALL_QUEUE = 1 / 32
-/** The part of the memory that completed jobs may take, and the part that they leave free for other writes. */
-const COMPLETED_MEMORY = 1 / 4
-const FREE_MEMORY = 1 / 8
+const QUEUE_RESERVE = 0.25
+const MEMORY_RESERVE = 0.1
 /** A scheduler's job is postponed in a full queue if failed jobs take this part of the queue's memory. */
 const FAILED_SHARE = 1 / 16
 
@@ -37,19 +36,14 @@ export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit 
     if (sum.jobs > 0 && store.open.jobs + sum.jobs > BULL_LIMITS.openJobs) return 'openJobs'
     return sum.size > 0 && store.open.size + sum.size > BULL_LIMITS.openSize ? 'openSize' : null
   }
-  const { jobs, jobBytes, memoryBytes } = store.limits
-  const areSmall = (measure: 'jobs' | 'size' | 'heap', limit: number): boolean =>
-    growths.every((growth) => {
-      const added = growth[measure] ?? (measure === 'heap' ? 2 * growth.size : 0)
-      return (store.tables.get(growth.queue)?.held[measure] ?? 0) + added <= Math.ceil(limit * SMALL_QUEUE)
-    })
-  // Children's results may exceed `jobBytes`, and must not use up the reserve.
-  const reserve = (measure: 'jobs' | 'size', limit: number): number =>
-    areSmall(measure, limit) ? Math.ceil(limit * RESERVE) + (measure === 'size' ? store.familySize : 0) : 0
-  if (sum.jobs > 0 && store.held.jobs + sum.jobs > jobs + reserve('jobs', jobs)) return 'jobs'
-  if (sum.size > 0 && store.held.size + sum.size > jobBytes + reserve('size', jobBytes)) return 'jobBytes'
-  const spare = areSmall('heap', memoryBytes) ? 0 : Math.floor(memoryBytes * RESERVE)
-  return sum.heap > 0 && !fitsInMemory(store, sum.heap + spare) ? 'memory' : null
+  const { limits } = store
+  for (const { queue, jobs = 0, size, heap = 2 * size } of growths) {
+    const held = store.tables.get(queue)?.held ?? { jobs: 0, size: 0, heap: 0 }
+    if (jobs > 0 && !fits(store, 'jobs', { own: held.jobs + jobs, more: sum.jobs }, limits.jobs)) return 'jobs'
+    if (size > 0 && !fits(store, 'size', { own: held.size + size, more: sum.size }, limits.jobBytes)) return 'jobBytes'
+    if (heap > 0 && !fitsInMemory(store, sum.heap + reservedMemory(store, held.heap))) return 'memory'
+  }
+  return null
 }
 
 /** Like `limitOf`, and reports a refusal. */
@@ -66,11 +60,9 @@ export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | 
 export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
   const limit = limitOf(store, growth)
   if (limit === null || !store.isFourthVersion) return limit
-  const { jobBytes, memoryBytes } = store.limits
-  if (store.held.size + growth.size > jobBytes * (1 + RESERVE / 2)) return 'jobBytes'
-  return fitsInMemory(store, (growth.heap ?? 2 * growth.size) + Math.floor((memoryBytes * RESERVE) / 2))
-    ? null
-    : 'memory'
+  const { size, heap = 2 * size } = growth
+  if (limit !== 'memory' && store.held.size + size > store.limits.jobBytes * (1 + QUEUE_RESERVE / 2)) return limit
+  return fitsInHalfOfReserve(store, heap) ? null : 'memory'
 }
 
 /** Returns the limit that a parent would exceed by storing this result or failure reason of a child, or null. */
@@ -79,9 +71,8 @@ export function limitOfResult(store: Store, value: string): BullLimit | null {
     return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
   // The shortest results take no more space than their placeholder.
   if (value.length <= RESULT_NOT_STORED.length) return null
-  const { jobBytes, memoryBytes } = store.limits
-  if (store.held.size + value.length > 2 * jobBytes) return 'jobBytes'
-  return fitsInMemory(store, 2 * value.length + Math.floor((memoryBytes * RESERVE) / 2)) ? null : 'memory'
+  if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
+  return fitsInHalfOfReserve(store, 2 * value.length) ? null : 'memory'
 }
 
 /** Returns the growth of a queue in which one text replaces another. */
@@ -120,8 +111,7 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   const { completed, limits } = store
   if (completed.jobs.size === 0) return null
   if (completed.size > limits.doneJobBytes) return 'doneJobBytes'
-  const isTooMuch = completed.heap > limits.memoryBytes * COMPLETED_MEMORY
-  return isTooMuch || !store.fitsInMemory(Math.floor(limits.memoryBytes * FREE_MEMORY)) ? 'memory' : null
+  return store.fitsInMemory(reservedMemory(store, completed.heap)) ? null : 'memory'
 }
 
 function nextToEvict({ isFourthVersion, byCompletedSize, completed, failed }: Store): BullJob | undefined {
@@ -129,6 +119,32 @@ function nextToEvict({ isFourthVersion, byCompletedSize, completed, failed }: St
   if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
   // Take from the kind that is larger, so that a flood of one kind doesn't push out the other.
   return (completed.size >= failed.size ? completed : failed).jobs.first
+}
+
+/** @param growth - what the queue would hold (`own`), and what the command adds to all queues (`more`) */
+function fits(
+  store: Store,
+  unit: 'jobs' | 'size',
+  { own, more }: { own: number; more: number },
+  limit: number,
+): boolean {
+  if (store.held[unit] + more <= limit) return true
+  const reserve = Math.ceil(limit * QUEUE_RESERVE)
+  if (own > reserve) return false
+  // One queue may be far above the limit, because it was lowered or through children's results. That excess doesn't use
+  // up the reserve of the others.
+  let excess = 0
+  for (const { held } of store.tables.values()) excess = Math.max(excess, held[unit] - limit)
+  return Math.max(own, more) <= limit + reserve - (store.held[unit] - excess)
+}
+
+/** Returns the memory that jobs which take this much must leave free for other queues and other data. */
+function reservedMemory({ limits }: Store, heap: number): number {
+  return Math.min(heap, Math.floor(limits.memoryBytes * MEMORY_RESERVE))
+}
+
+function fitsInHalfOfReserve(store: Store, heap: number): boolean {
+  return fitsInMemory(store, heap + Math.floor(reservedMemory(store, store.held.heap) / 2))
 }
 
 /** Completed jobs count as free memory. They are evicted at the end of the entry, when no rule is using them. */

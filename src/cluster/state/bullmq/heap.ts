@@ -12,10 +12,10 @@ export const HEAP = {
   logRow: 48,
   queue: 3_000,
   setting: 160,
-  client: 700,
+  client: 900,
   scheduler: 500,
   key: 260,
-  event: 200,
+  event: 230,
 } as const
 
 /**

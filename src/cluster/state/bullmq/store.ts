@@ -54,8 +54,6 @@ export class Store {
   readonly losses: Losses = new Losses()
   readonly #fingerprint = new Fingerprint()
   #settingsHeap = 0
-  /** The part of `held.size` that parents keep about their children. */
-  familySize = 0
   lastNumber = 0
   /**
    * What the event log takes on a node that has applied every entry of version 4. It is replicated, unlike the events,
@@ -200,7 +198,6 @@ export class Store {
     this.#fingerprint[by === 1 ? 'add' : 'remove'](job.id, job.stage, job.rank, job.place, job.revision)
     if (job.stage === 'completed') this.#countCompleted(table, by * (size + ENDED_JOB_BYTES))
     else this.#hold(table, { jobs: by, size: by * size, heap: by * heap })
-    if (job.stage !== 'completed') this.familySize += by * job.familySize
     if (job.stage === 'failed') table.failedHeap += by * heap
     if (hasEnded(job)) {
       const ended = job.stage === 'completed' ? this.completed : this.failed
