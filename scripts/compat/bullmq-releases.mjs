@@ -1,7 +1,8 @@
 // `npm run bullmq [-- RELEASE...]`: installs each BullMQ release into a temporary folder, checks that our backend
-// implements every method of its interface, and runs the backend's tests against it. Without arguments, it tests the
-// releases in the table in docs/reference/compatibility.md plus the latest, and rewrites that table. Exits with 1 if
-// any cell is `no`. Needs a built dist.
+// implements every method of its interface and that its Lua scripts are the reviewed ones, and runs the backend's tests
+// against it. Without arguments, it tests the releases in the table in docs/reference/compatibility.md plus the latest,
+// and rewrites that table. Exits with 1 if any cell is `no`. `--reviewed RELEASE` first records that release's scripts
+// as reviewed. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,13 +11,18 @@ import { fileURLToPath } from 'node:url'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
+import { changedScripts, recordReview, versionOf } from './bullmq-scripts.mjs'
 import { putIntoPage, tableOf } from './runtimes/table.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-const RELEASES = ['6.2.0', devDependencies.bullmq, 'latest']
+const RELEASES = ['6.2.0', '6.7.12', devDependencies.bullmq, 'latest']
 const INTERFACE = 'dist/esm/interfaces/queue-backend.d.ts'
-const COLUMNS = [{ name: 'the backend has all its methods' }, { name: 'the tests of the backend pass' }]
+const COLUMNS = [
+  { name: 'the backend has all its methods' },
+  { name: 'no unreviewed change in its Lua scripts' },
+  { name: 'the tests of the backend pass' },
+]
 // Drop this project's npm_* variables, so that they don't affect npm in another project.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
@@ -76,19 +82,20 @@ async function resultOf(release) {
   try {
     console.error(`installing bullmq@${release} ...`)
     const bullmq = install(release, folder)
-    const { version } = JSON.parse(readFileSync(join(bullmq, 'package.json'), 'utf8'))
-    const title = `BullMQ ${version}`
+    const title = `BullMQ ${versionOf(bullmq)}`
     // A release without backend support would run the tests against any Redis listening on the default port.
     if (!existsSync(join(bullmq, INTERFACE))) return { title, problems: COLUMNS.map(() => `it has no ${INTERFACE}`) }
-    return { title, problems: [await missingMethods(bullmq), failedTests(bullmq)] }
+    if (isReviewed) recordReview(bullmq)
+    return { title, problems: [await missingMethods(bullmq), changedScripts(bullmq), failedTests(bullmq)] }
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 }
 
-const wanted = process.argv.slice(2)
-if (!wanted.every((release) => /^\w[\w.-]*$/.test(release))) {
-  console.error('usage: npm run bullmq [-- RELEASE...], such as latest or 6.2.0')
+const isReviewed = process.argv[2] === '--reviewed'
+const wanted = process.argv.slice(isReviewed ? 3 : 2)
+if ((isReviewed && wanted.length !== 1) || !wanted.every((release) => /^\w[\w.-]*$/.test(release))) {
+  console.error('usage: npm run bullmq [-- RELEASE... | -- --reviewed RELEASE], such as latest or 6.2.0')
   process.exit(wanted.includes('--help') ? 0 : 2)
 }
 const results = new Map()

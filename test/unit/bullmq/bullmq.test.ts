@@ -128,7 +128,7 @@ describe('BullMQ jobs', () => {
     expect(await sim.settled(queue.getFailed())).toMatchObject([{ failedReason: 'no', stacktrace: { length: 2 } }])
   })
 
-  it('a BullMQ job fails if its result or error is too large to fit in a Raft log entry', async () => {
+  it('a BullMQ job whose result or error is too large for a Raft log entry still finishes, and says so', async () => {
     const large = 'x'.repeat(2 ** 21)
     work(b, async ({ data }) => (data === 'result' ? large : Promise.reject(new Error(large))))
     const jobs = [await add('result'), await add('error')]

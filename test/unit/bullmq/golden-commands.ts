@@ -1,5 +1,9 @@
 // Every BullMQ command type with every field it can have, for test/unit/cluster/golden.test.ts.
-import { type ClusterCommand, THIRD_VERSION_REQUEST } from '../../../src/cluster/state/cluster-state.js'
+import {
+  type ClusterCommand,
+  FOURTH_VERSION_REQUEST,
+  THIRD_VERSION_REQUEST,
+} from '../../../src/cluster/state/cluster-state.js'
 import type { BullRequest } from '../../../src/cluster/state/bullmq/commands.js'
 import { jobOf, OPEN_CLIENT, STARTED } from './replica.js'
 
@@ -54,8 +58,39 @@ const REQUESTS: readonly BullRequest[] = [
   { type: 'obliterate', isForced: false },
 ]
 
+const rule = { ...schedule, id: 'daily', everyMs: 0, shown: '{"pattern":"0 0 * * *"}' }
+const waiting = { ...parent, onFailure: 'waits' } as const
+
+/** The rules that version 4 changes, on a queue of their own. */
+const CORRECTED: readonly BullRequest[] = [
+  {
+    type: 'meta',
+    set: [
+      ['max', '2'],
+      ['duration', '60000'],
+    ],
+    unset: [],
+  },
+  { ...OPEN_CLIENT, client: 2, max: 1, durationMs: 200 },
+  { type: 'add', jobs: [jobOf({ queue: 'r', id: 'parent', hasChildren: true, priority: 1 })] },
+  {
+    type: 'add',
+    jobs: [jobOf({ queue: 'r', id: 'a', parent: { ...waiting, queue: 'r' } }), jobOf({ queue: 'r', id: 'b' })],
+  },
+  { type: 'take', client: 2 },
+  { ...ends, id: 'a', stage: 'failed', next: 2 },
+  { ...ends, id: 'b', stage: 'failed', next: 2, keepCount: 1 },
+  { ...rule, dueAt: STARTED },
+  { ...rule, dueAt: 1_800_000_000_000 },
+]
+
 export const OF_BULLMQ: readonly ClusterCommand[] = [
   ['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 10_000, foundingId: 'f' }],
   ['orders', 1, THIRD_VERSION_REQUEST],
   ...REQUESTS.map((request, at): ClusterCommand => ['bullmq', 1, { ...request, queue: 'q', now: STARTED + 100 * at }]),
+]
+
+export const OF_BULLMQ_4: readonly ClusterCommand[] = [
+  ...OF_BULLMQ.with(1, ['orders', 1, FOURTH_VERSION_REQUEST]),
+  ...CORRECTED.map((request): ClusterCommand => ['bullmq', 1, { ...request, queue: 'r', now: STARTED + 9_000 }]),
 ]

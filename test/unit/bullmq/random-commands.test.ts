@@ -9,6 +9,7 @@ import { jobOf, OPEN_CLIENT, Replica } from './replica.js'
 
 const SEEDS = sized({ quick: 12, long: 300 })
 const STEPS = 400
+const LIMITS = [{}, { jobs: 12, jobBytes: 1_500, doneJobBytes: 900 }, { memoryBytes: 30_000 }]
 
 function newJob(random: SeededRandom, { now }: Replica): NewJob {
   const name = () => ({ queue: random.of('p', 'q'), id: random.of('a', 'b', 'c', 'd', 'e', 'f') })
@@ -92,6 +93,7 @@ function violationsOf({ store, state }: Replica): string[] {
   for (const table of store.tables.values()) {
     const staged = Object.values(table.stages).reduce((sum, { size }) => sum + size, 0)
     check(staged === table.jobs.size, 'each job is in one stage')
+    check(table.held.jobs === staged - table.stages.completed.size, 'unfinished and failed jobs are counted')
     check(!table.free.first || !table.next, 'no job waits beside a worker with room')
     for (const { process } of table.clients) check(state.processes.get(process), 'a client has a living process')
     for (const key of table.keys.values()) check(key.until > 0 || table.jobs.has(key.jobId), 'no key stays for ever')
@@ -117,6 +119,9 @@ describe('BullMQ queue state', () => {
     async (seed) => {
       const [random, steady, restarted] = [new SeededRandom(seed), new Replica(), new Replica()]
       for (let step = 0; step < STEPS; step++) {
+        // Most seeds move to version 4 at some point, with limits that may be below what is stored by then.
+        if (step === (seed % 4) * 150)
+          for (const each of [steady, restarted]) [each.version, each.limits] = [4, LIMITS[seed % 3]!]
         restarted.now = steady.now += random.below(100) === 0 ? 60_000 : random.below(8)
         const command = commandOf(random, steady)
         if (step % 20 === 0) {
@@ -124,7 +129,7 @@ describe('BullMQ queue state', () => {
           expect(contentOf(restarted)).toBe(contentOf(steady))
         }
         const [one, other] = [steady, restarted].map((each) =>
-          JSON.stringify([each.apply(command, true), each.state.digest()]),
+          JSON.stringify([each.apply(command, true), each.state.digest(), each.state.usage(), each.store.heapBytes]),
         )
         const faults = violationsOf(steady)
         if (one !== other || faults.length > 0) expect([step, command, other, faults]).toEqual([step, command, one, []])

@@ -1,7 +1,7 @@
 // Deduplication keys: while a job holds a key, other jobs with that key aren't added. A key is removed when its job
 // finishes, or when its TTL expires on the replicated clock.
 import type { Deduplication, JobName } from './commands.js'
-import type { BullJob } from './job.js'
+import { type BullJob, hasEnded } from './job.js'
 import { enqueue, toDelayed } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Key } from './table.js'
@@ -39,7 +39,7 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   }
   if (rule.keepsLast && holder?.stage === 'active') set({ jobId, until: 0, next: job })
   else if (rule.replaces) return jobId
-  else if (rule.extends && until > 0) set({ jobId, until, next: key.next })
+  else if (rule.extends && (until > 0 || endsWithJob(store, rule, holder))) set({ jobId, until, next: key.next })
   emitDeduplicated({ queue: job.queue, id: jobId }, job)
   if (rule.reschedules && holder?.stage === 'delayed') toDelayed(store, { ...holder, delay: job.delay }, job.timestamp)
   return jobId
@@ -65,6 +65,11 @@ export function freeKey(store: Store, job: BullJob): void {
   const table = store.touch(job.queue)
   const key = keyOfJob(table, job)
   if (key !== undefined) store.setKey(table, key.key, null)
+}
+
+/** From version 4, extending a key with `keepLastIfActive` makes it last until its job finishes, as on Redis. */
+function endsWithJob(store: Store, rule: Deduplication, holder: BullJob | undefined): boolean {
+  return store.isFourthVersion && rule.ttlMs > 0 && holder !== undefined && holder.key === rule.id && !hasEnded(holder)
 }
 
 function keyOfJob({ keys }: BullTable, job: BullJob): Key | undefined {

@@ -1,0 +1,123 @@
+// One side of the comparison: BullMQ's objects on Redis or on the cluster, and everything that an application can read.
+import { createRedisBackend, FlowProducer, type Job, Queue, Worker, type WorkerOptions } from 'bullmq'
+
+export const QUEUES = ['p', 'q'] as const
+export const STATES = [
+  'waiting',
+  'prioritized',
+  'delayed',
+  'waiting-children',
+  'active',
+  'completed',
+  'failed',
+] as const
+export const KEYS = ['k', 'l'] as const
+/** Redis expires keys by its own clock, so everything with a lifetime lasts a multiple of this and never expires. */
+export const LONG_MS = 360_000_000
+
+export type QueueName = (typeof QUEUES)[number]
+/**
+ * What can be read, by path: `p.waiting` holds the ids in a state, `p:a.priority` a field of a job, `p.events` the events
+ * since the last view, and `answer` the result of the last call.
+ */
+export type View = Readonly<Record<string, any>>
+
+export class Side {
+  readonly queues: Record<QueueName, Queue>
+  readonly workers: Record<QueueName, Worker>
+  readonly flows: FlowProducer
+  readonly #isRedis: boolean
+  readonly #lastEvents = { p: '0-0', q: '0-0' }
+
+  constructor(factory: any, options: Pick<WorkerOptions, 'connection' | 'prefix' | 'limiter'>) {
+    const { limiter: _, ...common } = options
+    const manual = { ...options, autorun: false, lockDuration: LONG_MS, skipStalledCheck: true }
+    this.queues = { p: new Queue('p', common, factory), q: new Queue('q', common, factory) }
+    this.workers = { p: new Worker('p', null, manual, factory), q: new Worker('q', null, manual, factory) }
+    this.#isRedis = factory === createRedisBackend
+    this.flows = new FlowProducer(common, factory)
+  }
+
+  async ready(): Promise<void> {
+    const all = [...Object.values(this.queues), ...Object.values(this.workers), this.flows]
+    await Promise.all(all.map((each) => each.waitUntilReady()))
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(QUEUES.flatMap((name) => [this.workers[name].close(true), this.queues[name].close()]))
+    await this.flows.close()
+  }
+
+  /** Redis leaves `delay` on the promoted jobs. Clearing it there lets the comparison continue ("delay is cleared"). */
+  async promoteJobs(name: QueueName): Promise<void> {
+    const queue = this.queues[name]
+    const ids = await queue.getRanges(['delayed'], 0, -1)
+    await queue.promoteJobs()
+    const client = this.#isRedis ? await (queue.getBackend() as any).client : null
+    for (const id of ids) await client?.hset(queue.toKey(id), { delay: 0 })
+  }
+
+  async view(): Promise<View> {
+    return Object.fromEntries((await Promise.all(QUEUES.map((name) => this.#entriesOf(name)))).flat())
+  }
+
+  async #entriesOf(name: QueueName): Promise<[string, unknown][]> {
+    const queue = this.queues[name]
+    const [lists, keys, schedulers, limitedMs, events] = await Promise.all([
+      Promise.all(STATES.map((state) => queue.getRanges([state], 0, -1, true))),
+      Promise.all(KEYS.map((key) => queue.getDeduplicationJobId(key))),
+      queue.getJobSchedulers(),
+      queue.getRateLimitTtl(),
+      this.#eventsOf(name),
+    ])
+    const jobs = await Promise.all(
+      lists.flat().map(async (id) => [id, await fieldsOf(await queue.getJob(id))] as const),
+    )
+    const own = { keys, schedulers, events, limitedFor: Math.round(Math.max(0, limitedMs) / LONG_MS) }
+    const states = STATES.map(
+      (state, at) => [state, state === 'waiting-children' ? lists[at]!.sort() : lists[at]] as const,
+    )
+    return [
+      ...[...states, ...Object.entries(own)].map(([key, value]) => [`${name}.${key}`, value]),
+      ...jobs.flatMap(([id, fields]) => Object.entries(fields).map(([key, value]) => [`${name}:${id}.${key}`, value])),
+    ].map(([path, value]) => [path as string, normalized(value)])
+  }
+
+  /** Reads up to an event of its own, because a read from Redis would wait if there were none. */
+  async #eventsOf(name: QueueName): Promise<string[]> {
+    const backend = this.queues[name].getBackend() as any
+    const last = await backend.publishEvent({ event: 'viewed' }, 10_000)
+    const events: string[] = []
+    while (this.#lastEvents[name] !== last) {
+      const read: [string, [string, string[]][]][] = await backend.readEvents(this.#lastEvents[name], 1)
+      for (const [id, fields] of read[0]![1]) {
+        this.#lastEvents[name] = id
+        if (id !== last) events.push(fields.join(' '))
+      }
+    }
+    // The order of the events of one call is not compared.
+    return events.sort()
+  }
+}
+
+async function fieldsOf(job: Job | undefined): Promise<object> {
+  if (job === undefined) return { isMissing: true }
+  // Only a job with progress has a log, because one call writes both.
+  const [children, logs] = await Promise.all([
+    job.getDependencies(),
+    job.progress && (job as any).queue.getJobLogs(job.id),
+  ])
+  children.unprocessed?.sort()
+  children.failed?.sort()
+  const { stacktrace, ...fields } = job.toJSON()
+  return { ...fields, traces: stacktrace?.length, children, logs }
+}
+
+/** Sorts the keys of objects, and treats null as absent. */
+export function normalized(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(normalized)
+  if (typeof value !== 'object' || value === null) return value ?? undefined
+  const entries = Object.entries(value).filter(([, each]) => each !== undefined && each !== null)
+  entries.sort(([one], [other]) => (one < other ? -1 : 1))
+  return Object.fromEntries(entries.map(([key, each]) => [key, normalized(each)]))
+}

@@ -1,0 +1,56 @@
+// What an application sees when something doesn't fit, or when it restarts at a scheduler's due time.
+import { FlowProducer } from 'bullmq'
+import { beforeEach, expect, it, vi } from 'vitest'
+import { a, add, b, c, factoryOf, OPTIONS, produceIn, queue, sim, useCluster, work } from './bullmq-cluster.js'
+
+useCluster()
+beforeEach(() => produceIn(a))
+
+it('an add that failed jobs leave no space for says how to clean them, and succeeds afterwards', async () => {
+  await sim.settled(queue.waitUntilReady())
+  for (const { state } of [a, b, c]) vi.spyOn(state, 'limits', 'get').mockReturnValue({ ...state.limits, jobs: 2 })
+  work(b, () => Promise.reject(new Error('no')))
+  for (const data of [1, 2]) await add(data)
+  await sim.run(200)
+  await expect(add(3)).rejects.toMatchObject({
+    code: 'RAFT_OVERLOADED',
+    message: expect.stringMatching(/limits\.jobs \(2\).*'bull:mails' has 2.*clean\(0, 0, 'failed'\).*retryJobs\(\)/),
+  })
+  await sim.settled(queue.clean(0, 0, 'failed'))
+  expect((await add(3)).id).toBe('3')
+})
+
+it('a child whose return value is too large completes once, with a warning, and its parent is told of the gap', async () => {
+  const warn = vi.spyOn(b.engine.logger, 'warn')
+  const ran: string[] = []
+  work(b, async (job) => {
+    ran.push(job.name)
+    return job.name === 'child' ? 'x'.repeat(2 ** 21) : job.getChildrenValues()
+  })
+  const children = [{ name: 'child', queueName: 'mails', opts: { attempts: 3, jobId: 'c' } }]
+  const { job } = await sim.settled(
+    new FlowProducer(OPTIONS, factoryOf(a)).add({ name: 'parent', queueName: 'mails', children }),
+  )
+  await sim.run(500)
+  expect(ran).toEqual(['child', 'parent'])
+  expect(await sim.settled(queue.getCompleted())).toMatchObject([{ id: 'c', returnvalue: null }])
+  expect(warn).toHaveBeenCalledWith(
+    expect.objectContaining({ job: 'c' }),
+    expect.stringContaining('limits.commandBytes'),
+  )
+  expect((await sim.settled(queue.getJob(job.id!)))?.failedReason).toMatch(
+    /bull:mails:c completed, but its return value/,
+  )
+  expect((await sim.settled(job.getDependencies())).processed).toEqual({ 'bull:mails:c': null })
+})
+
+it('a run that fell due while no worker ran survives the next declaration, and so does the run after it', async () => {
+  const declare = () => sim.settled(queue.upsertJobScheduler('s', { pattern: '*/2 * * * * *' }))
+  const dueAt = Number((await declare()).id!.split(':')[2])
+  await sim.run(dueAt - Date.now() + 100)
+  await declare()
+  const ran: string[] = []
+  work(b, async ({ id }) => void ran.push(id!))
+  await sim.run(2_200)
+  expect(ran).toEqual([`repeat:s:${dueAt}`, `repeat:s:${dueAt + 2_000}`])
+})
