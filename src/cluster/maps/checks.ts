@@ -2,6 +2,7 @@
 import { RaftError } from '../../errors.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { currentOptions } from '../deprecated.js'
+import type { StateLimits } from '../state/budgets.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
 import { MAP_LIMITS } from '../state/maps/limits.js'
 import { bytesOfValue } from '../state/stored-value.js'
@@ -67,12 +68,16 @@ export function checkValueBytes({ length }: Uint8Array): void {
  * Returns the error for an exceeded map limit. It isn't retryable, because the call can only succeed after something is
  * deleted.
  */
-export function fullError(limit: MapLimit): RaftError {
-  const { maps, keys, bytes, keysOfProcess } = MAP_LIMITS
+export function fullError(limit: MapLimit, limits?: StateLimits): RaftError {
+  const { maps, keys, keysOfProcess } = MAP_LIMITS
+  const size = (name: keyof StateLimits): string => (limits === undefined ? '' : ` of ${limits[name]} bytes`)
   const texts: Readonly<Record<MapLimit, string>> = {
     maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
     keys: `all maps together hold ${keys} keys already: delete some, or give keys a ttlMs`,
-    bytes: `all maps together hold ${bytes} bytes at most: delete keys, or store smaller values`,
+    bytes: `all maps together would exceed limits.mapBytes${size('mapBytes')}: delete keys, or store smaller values`,
+    memory: `the cluster's data would exceed limits.memoryBytes${size('memoryBytes')}: delete keys or jobs, or give every member more memory`,
+    sessions: `the session is larger than limits.sessionBytes${size('sessionBytes')}: store less in it, or raise that limit`,
+    cache: `the value is larger than limits.cacheBytes${size('cacheBytes')}: cache smaller values, or raise that limit`,
     keysOfProcess: `this process holds ${keysOfProcess} ephemeral keys already: delete some`,
   }
   return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })

@@ -4,6 +4,7 @@
 // Announcements are extra fields of `hello` and `beat`, which older releases ignore and drop from their snapshots.
 // Replicas may therefore differ here: no command's result may depend on an announcement, and the digest omits them.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
+import type { StateLimits } from './budgets.js'
 
 /** The versions that a process supports. Its fields are stored in the log, so they must not change. */
 export interface Support {
@@ -13,6 +14,8 @@ export interface Support {
   readonly max?: number | undefined
   /** The boot number of the process's node. */
   readonly boot: number
+  /** The limits that the process asks for, where they differ from `DEFAULT_LIMITS`. */
+  readonly limits?: Partial<StateLimits> | undefined
 }
 
 export interface Announcement extends Support {

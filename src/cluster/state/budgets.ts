@@ -1,14 +1,17 @@
 // The budgets of the replicated state. Each kind of data has its own, so that none can starve another.
 
+/** Equal to `FOURTH_VERSION`, for the parts that the schema of commands imports. */
+export const BUDGETS_VERSION = 4
+
 /** The limits that are in force at a log entry, from state version 4. They are the same on every node. */
 export interface StateLimits {
   /** Total size of the keys and values of the application's own maps. */
   readonly mapBytes: number
-  /** Total size of the sessions of `sessionStore`. */
+  /** Memory of the sessions of `sessionStore`: their keys and values, and an overhead for each. */
   readonly sessionBytes: number
-  /** Total size of the entries of `keyvStore`. */
+  /** Memory of the entries of `keyvStore`. */
   readonly cacheBytes: number
-  /** Total size of the rate-limit counters. */
+  /** Memory of the rate-limit counters. */
   readonly rateLimitBytes: number
   /** Number of unfinished and failed jobs. It applies to `cluster.queue` and to BullMQ separately, as do the next two. */
   readonly jobs: number
@@ -16,7 +19,10 @@ export interface StateLimits {
   readonly jobBytes: number
   /** Total size of the jobs that succeeded. */
   readonly doneJobBytes: number
-  /** Estimated heap size of the whole state. */
+  /**
+   * Estimated memory of the application's own data. Sessions, caches and rate limits don't count, so that visitors
+   * can't use it up.
+   */
   readonly memoryBytes: number
 }
 
@@ -33,6 +39,8 @@ export const DEFAULT_LIMITS: StateLimits = {
   memoryBytes: Number.MAX_SAFE_INTEGER,
 }
 
+export const LIMIT_NAMES: readonly (keyof StateLimits)[] = Object.keys(DEFAULT_LIMITS) as (keyof StateLimits)[]
+
 export type BudgetName =
   | 'maps'
   | 'sessions'
@@ -43,16 +51,34 @@ export type BudgetName =
   | 'bullmqJobs'
   | 'bullmqDoneJobs'
   | 'memory'
+  | 'mapNames'
+  | 'rateLimiters'
+  | 'locks'
+  | 'roles'
+  | 'once'
+  | 'queues'
+  | 'schedules'
+  | 'bullmqQueues'
+  | 'bullmqSchedulers'
 
 /** How full one budget is. */
 export interface BudgetUsage {
   readonly name: BudgetName
   readonly bytes: number
-  readonly maxBytes: number
+  /** Null if only the items are limited. */
+  readonly maxBytes: number | null
   /** The number of keys, counters or jobs. */
   readonly items: number
   /** Null if only the bytes are limited. */
   readonly maxItems: number | null
+}
+
+/** Returns the usage of a bound that limits only a number of items. */
+export function countUsage(
+  name: BudgetName,
+  { items, maxItems }: { readonly items: number; readonly maxItems: number },
+): BudgetUsage {
+  return { name, bytes: 0, maxBytes: null, items, maxItems }
 }
 
 /** Items that one log entry evicted or refused because a budget was full. */

@@ -5,9 +5,10 @@ import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
 import type { Support } from './announcements.js'
-import { DEFAULT_LIMITS, type BudgetUsage, type StateLimits } from './budgets.js'
+import type { BudgetUsage, StateLimits } from './budgets.js'
 import { FOURTH_VERSION, isCommand, MAX_SPAN_MS, THIRD_VERSION } from './command-schema.js'
 import { StateEmitter } from './events.js'
+import { Limits } from './limits.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps/maps.js'
 import { OnceJobs } from './once.js'
@@ -32,6 +33,7 @@ interface Parts {
   readonly writes: Writes
   /** The counters behind `rateLimitStore`. */
   readonly rates: Rates
+  readonly limits: Limits
 }
 
 /**
@@ -48,7 +50,8 @@ function makeParts(queueEvent: StateEmitter['queueEvent']): Parts {
     queues,
     bullmq: new BullQueues(queueEvent),
     writes: new Writes(maps, queues),
-    rates: new Rates(),
+    rates: new Rates(queueEvent),
+    limits: new Limits(),
   }
 }
 
@@ -75,6 +78,11 @@ export type ClusterAnswer =
 
 /** Threshold for the `gap` event: how far apart the timestamps of two consecutive log entries must be, in ms. */
 const GAP_MS = 1_000
+/**
+ * A part may grow to this share of `memoryBytes` even if other parts have used all of it. Otherwise a backlog of jobs
+ * would also refuse the locks and settings that the application needs to work it off.
+ */
+const GUARANTEED_SHARE = 1 / 32
 
 /**
  * The command that requests an upgrade to the state machine version that supports queues. So that version 1 members can
@@ -109,6 +117,10 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly events: StateEmitter = new StateEmitter()
   /** Returns what the local process announces with its `hello` and `beat` commands; null to announce nothing. */
   ownSupport: (() => Support) | null = null
+  /** The limits that the local process asks for, where they differ from the defaults; null to announce none. */
+  ownLimits: Partial<StateLimits> | null = null
+  /** Called with each command that the local process proposes. It may throw to refuse the command. */
+  checkProposal: ((command: ClusterCommand) => void) | null = null
   #root: StateRoot = this.#make()
   #logTime = 0
   #versionInForce = 1
@@ -134,10 +146,10 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
 
   /** The limits that apply from version 4. */
   get limits(): StateLimits {
-    return DEFAULT_LIMITS
+    return this.parts.limits.current
   }
 
-  /** The estimated heap size of the state, in bytes. */
+  /** The estimated memory of the application's own data, in bytes. */
   get heapBytes(): number {
     let sum = 0
     for (const part of this.#root.all) sum += part.heapBytes ?? 0
@@ -145,8 +157,19 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   /** Returns how full each budget is. */
-  usage(): readonly BudgetUsage[] {
-    return this.#root.all.flatMap((part) => part.usage?.(this.limits) ?? [])
+  usage(limits: StateLimits = this.limits): readonly BudgetUsage[] {
+    return [
+      { name: 'memory', bytes: this.heapBytes, maxBytes: limits.memoryBytes, items: 0, maxItems: null },
+      ...this.#root.all.flatMap((part) => part.usage?.(limits) ?? []),
+    ]
+  }
+
+  /** Returns whether a command for this part may add `bytes` to the memory of the state. */
+  fitsInMemory(name: PartName | 'processes' | 'tick', bytes: number, { memoryBytes }: StateLimits): boolean {
+    if (this.heapBytes + bytes <= memoryBytes) return true
+    // A command of `writes` changes two parts, so neither share is its own.
+    const part: StatePart<never, unknown> | null = name === 'processes' || name === 'tick' ? null : this.parts[name]
+    return part?.heapBytes !== undefined && part.heapBytes + bytes <= memoryBytes * GUARANTEED_SHARE
   }
 
   /** The state machine version that was active at the last applied entry. */
@@ -163,7 +186,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
-    const context = this.#contextOf(entry)
+    const context = this.#contextOf(entry, command[0])
     if (entry.timestamp - this.#logTime > GAP_MS) this.events.emit('gap', entry.timestamp)
     this.#logTime = entry.timestamp
     if ((entry.version ?? 1) > this.#versionInForce) this.events.queueEvent('raised')
@@ -177,11 +200,13 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   /**
    * Validates a command before it is proposed, because a malformed one would crash every node that applies it. Adds
    * the local process's announcement to a `hello` or `beat`.
-   * @throws RaftError RAFT_INVALID_OPTION
+   * @throws RaftError RAFT_INVALID_OPTION, and the error of `checkProposal`
    */
   beforePropose(command: ClusterCommand): ClusterCommand {
-    if (isCommand(command, this.#versionInForce)) return this.#withSupport(command)
-    return refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
+    if (!isCommand(command, this.#versionInForce))
+      refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
+    this.checkProposal?.(command)
+    return this.#withSupport(command)
   }
 
   /**
@@ -224,13 +249,12 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     this.events.emit('restored')
   }
 
-  readonly #fitsInMemory = (bytes: number): boolean => this.heapBytes + bytes <= this.limits.memoryBytes
-
   #withSupport(command: ClusterCommand): ClusterCommand {
     if (command[0] !== 'processes' || this.ownSupport === null) return command
     const [, asked] = command
     if (asked.type !== 'hello' && asked.type !== 'beat') return command
-    return ['processes', { ...asked, supports: this.ownSupport() }]
+    const supports = { ...this.ownSupport(), ...(this.ownLimits !== null && { limits: this.ownLimits }) }
+    return ['processes', { ...asked, supports }]
   }
 
   #make(): StateRoot {
@@ -255,7 +279,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return (this.parts[name] as StatePart<typeof asked, AnswerOf<PartName>>).apply(asked, process, context)
   }
 
-  #contextOf({ index, term, timestamp, version = 1 }: ApplyContext): PartContext {
+  #contextOf({ index, term, timestamp, version = 1 }: ApplyContext, name: ClusterCommand[0]): PartContext {
     const root = this.#root
     const nextToken = (): number => {
       // Fencing tokens are at least the entry's timestamp, so that they keep increasing after a backup is restored or
@@ -263,7 +287,9 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       root.lastToken = Math.max(root.lastToken + 1, Math.floor(timestamp))
       return root.lastToken
     }
-    return { index, term, timestamp, version, nextToken, limits: this.limits, fitsInMemory: this.#fitsInMemory }
+    const { limits } = this
+    const fitsInMemory = (bytes: number): boolean => this.fitsInMemory(name, bytes, limits)
+    return { index, term, timestamp, version, nextToken, limits, fitsInMemory }
   }
 }
 

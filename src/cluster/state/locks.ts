@@ -1,6 +1,8 @@
 // The holder and the FIFO wait queue of each lock. Each request takes a ticket. The entry that releases a lock also
 // grants it to the next waiter, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a
 // separate instance.
+import { type BudgetUsage, countUsage } from './budgets.js'
+import { FOURTH_VERSION } from './command-schema.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
@@ -16,10 +18,13 @@ export type LockCommand =
 
 export type LockAnswer =
   | { readonly type: 'held'; readonly token: number }
-  | { readonly type: 'waiting' | 'taken' | 'left' | 'full' }
+  | { readonly type: 'waiting' | 'taken' | 'left' }
+  | { readonly type: 'full'; readonly limit?: 'memory' }
 
 /** Maximum number of tickets across all locks. */
 const MAX_TICKETS = 100_000
+/** Memory of a ticket that holds a lock, excluding the lock's name. Measured. */
+const TICKET_BYTES = 400
 
 interface Ticket {
   readonly lock: string
@@ -52,6 +57,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   readonly #held = new Map<Incarnation, number>()
   readonly #fingerprint = new Fingerprint()
   #count = 0
+  #heapBytes = 0
 
   constructor(queueEvent: StateEmitter['queueEvent'], next: NextHolder) {
     this.#queueEvent = queueEvent
@@ -71,6 +77,14 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return `${this.#count}/${this.#fingerprint.text}`
   }
 
+  get heapBytes(): number {
+    return this.#heapBytes
+  }
+
+  usage(): readonly BudgetUsage[] {
+    return [countUsage(this.#budget, { items: this.#count, maxItems: MAX_TICKETS })]
+  }
+
   apply(command: LockCommand, process: Incarnation, context: PartContext): LockAnswer {
     const known = this.#tickets.get(process)?.get(command.ticket)
     if (command.type === 'leave') {
@@ -82,7 +96,9 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     if (known !== undefined) return known.token > 0 ? { type: 'held', token: known.token } : { type: 'waiting' }
     const state = this.#locks.get(command.lock)
     if (state !== undefined && !command.waits) return { type: 'taken' }
-    if (this.#count >= MAX_TICKETS) return { type: 'full' }
+    if (this.#count >= MAX_TICKETS) return this.#refuse(this.#budget, command.lock)
+    if (context.version >= FOURTH_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
+      return this.#refuse('memory', command.lock)
     const token = state === undefined ? context.nextToken() : 0
     this.#add({ lock: command.lock, process, ticket: command.ticket, token })
     return token > 0 ? { type: 'held', token } : { type: 'waiting' }
@@ -109,6 +125,15 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     this.#add(record as Ticket)
   }
 
+  get #budget(): 'locks' | 'roles' {
+    return this.#next === 'first' ? 'locks' : 'roles'
+  }
+
+  #refuse(budget: 'locks' | 'roles' | 'memory', owner: string): LockAnswer {
+    this.#queueEvent('pressure', { budget, action: 'refused', count: 1, owner })
+    return budget === 'memory' ? { type: 'full', limit: budget } : { type: 'full' }
+  }
+
   /**
    * Adds a request (ticket) for a lock. It becomes the holder if the lock is free, and otherwise joins the wait queue.
    */
@@ -121,6 +146,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     if (own === undefined) this.#tickets.set(process, new Map([[ticket.ticket, ticket]]))
     else own.set(ticket.ticket, ticket)
     this.#count += 1
+    this.#heapBytes += heapBytesOf(lock)
     this.#fingerprint.add(lock, process, ticket.ticket, token)
     if (token > 0) this.#countHeld(process, 1)
   }
@@ -128,6 +154,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   #leave(ticket: Ticket, context: PartContext): void {
     const { lock, process, token } = ticket
     this.#count -= 1
+    this.#heapBytes -= heapBytesOf(lock)
     this.#fingerprint.remove(lock, process, ticket.ticket, token)
     const own = this.#tickets.get(process)
     own?.delete(ticket.ticket)
@@ -173,4 +200,8 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     if (count === 0) this.#held.delete(process)
     else this.#held.set(process, count)
   }
+}
+
+function heapBytesOf(lock: string): number {
+  return TICKET_BYTES + 2 * lock.length
 }

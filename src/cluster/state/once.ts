@@ -1,6 +1,8 @@
 // The state of `cluster.once` jobs, which run once per key: which process claimed each job, until when the claim lasts,
 // and the outcome. After a job has stopped running, its claim expires on the replicated clock, at the end of the
 // duration that the caller gave. Expiry requires no action, so the leader appends no log entry for it.
+import { type BudgetUsage, countUsage } from './budgets.js'
+import { FOURTH_VERSION } from './command-schema.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
@@ -24,7 +26,8 @@ export type OnceCommand =
 
 export type OnceAnswer =
   | { readonly type: 'claimed'; readonly token: number }
-  | { readonly type: 'taken' | 'full' | 'noted' }
+  | { readonly type: 'taken' | 'noted' }
+  | { readonly type: 'full'; readonly limit?: 'memory' }
 
 /** `broken`: the process ended while running the job, or after claiming it but before starting it. */
 type OnceOutcome = 'running' | 'done' | 'failed' | 'broken'
@@ -42,6 +45,8 @@ export interface OnceJob {
 }
 
 const MAX_ONCE_JOBS = 100_000
+/** Memory of a job, excluding its key. Measured. */
+const JOB_BYTES = 300
 /**
  * How many stored jobs each new claim checks, evicting those that have expired. The larger number applies when the job
  * limit has been reached.
@@ -56,6 +61,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   readonly #running = new Map<Incarnation, Set<string>>()
   readonly #fingerprint = new Fingerprint()
   readonly #queueEvent: StateEmitter['queueEvent']
+  #heapBytes = 0
 
   constructor(queueEvent: StateEmitter['queueEvent']) {
     this.#queueEvent = queueEvent
@@ -68,6 +74,14 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
 
   get digest(): string {
     return `${this.#jobs.size}/${this.#fingerprint.text}`
+  }
+
+  get heapBytes(): number {
+    return this.#heapBytes
+  }
+
+  usage(): readonly BudgetUsage[] {
+    return [countUsage('once', { items: this.#jobs.size, maxItems: MAX_ONCE_JOBS })]
   }
 
   apply(command: OnceCommand, process: Incarnation, context: PartContext): OnceAnswer {
@@ -120,12 +134,21 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     const isTaken = before?.outcome === 'running' || (before !== undefined && timestamp < before.until)
     if (isTaken) return { type: 'taken' }
     if (before !== undefined) this.#delete(before)
-    if (this.#jobs.size >= MAX_ONCE_JOBS) this.#sweep(SWEPT_WHEN_FULL, timestamp)
-    if (this.#jobs.size >= MAX_ONCE_JOBS) return { type: 'full' }
+    if (this.#limitOf(key, context) !== null) this.#sweep(SWEPT_WHEN_FULL, timestamp)
+    const budget = this.#limitOf(key, context)
+    if (budget !== null) {
+      this.#queueEvent('pressure', { budget, action: 'refused', count: 1, owner: '' })
+      return budget === 'memory' ? { type: 'full', limit: budget } : { type: 'full' }
+    }
     const times = { claimedAt: timestamp, until: timestamp + forMs }
     const token = context.nextToken()
     this.#put({ key, process, ticket, by, token, ...times, outcome: 'running' })
     return { type: 'claimed', token }
+  }
+
+  #limitOf(key: string, context: PartContext): 'once' | 'memory' | null {
+    if (this.#jobs.size >= MAX_ONCE_JOBS) return 'once'
+    return context.version >= FOURTH_VERSION && !context.fitsInMemory(heapBytesOf(key)) ? 'memory' : null
   }
 
   #sweep(count: number, timestamp: number): void {
@@ -165,5 +188,10 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
 
   #mark(change: 'add' | 'remove', { key, token, outcome, until }: OnceJob): void {
     this.#fingerprint[change](key, token, outcome, until)
+    this.#heapBytes += (change === 'add' ? 1 : -1) * heapBytesOf(key)
   }
+}
+
+function heapBytesOf(key: string): number {
+  return JOB_BYTES + 2 * key.length
 }

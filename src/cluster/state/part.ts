@@ -47,7 +47,10 @@ export interface StatePart<Command, Answer> {
    * then omitted from digests and snapshots.
    */
   readonly digest: string
-  /** The estimated heap size of the part, in bytes. It depends only on the replicated data, and costs O(1). */
+  /**
+   * The estimated memory of the part that counts towards `memoryBytes`. It depends only on the replicated data, and
+   * costs O(1).
+   */
   readonly heapBytes?: number
   /** Returns how full the part's budgets are. */
   usage?(limits: StateLimits): readonly BudgetUsage[]

@@ -1,18 +1,18 @@
 // The replicated rate-limit counters. Processes reserve one sequence number per request, and each counter records how
 // many were reserved for a key in its current window. No number is issued twice, and none is freed when a process ends.
 // Windows expire on the replicated clock; expiry requires no action, so the leader appends no log entry for it.
+import { BUDGETS_VERSION, type BudgetUsage, countUsage, type StateLimits } from './budgets.js'
+import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
+import { RateRanks } from './rate-ranks.js'
 
-/**
- * These limits are fixed, not configurable, because all nodes must reject the same commands and evict the same
- * counters.
- */
+/** All nodes must enforce these limits identically, so changing one needs a new version of the state machine. */
 export const RATE_LIMITS = {
   /** Maximum number of limiters that have counters. */
   names: 1_000,
-  /** Maximum number of counters across all limiters. */
+  /** Maximum number of counters across all limiters. From version 4, `rateLimitBytes` may allow fewer. */
   counters: 100_000,
   keyLength: 64,
   /** Maximum count of request sequence numbers that one `draw` command can reserve. */
@@ -21,15 +21,31 @@ export const RATE_LIMITS = {
   endsAtOnce: 1_000,
 } as const
 
+/** Memory of a counter with the longest key. Measured. */
+const COUNTER_BYTES = 335
+/** The share of all counters that one limiter may hold, so that one full of blocked keys leaves some to the others. */
+const LIMITER_SHARE = 0.9
+
+/** Returns how many counters all limiters together may hold, from version 4. */
+export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
+  return Math.min(RATE_LIMITS.counters, Math.floor(rateLimitBytes / COUNTER_BYTES))
+}
+
 export type RateCommand = { readonly name: string; readonly key: string } & (
   | /** Reserves `want` request sequence numbers from the key's counter. `windowMs` is used only if this starts a new rate-limit window. */
-  { readonly type: 'draw'; readonly want: number; readonly windowMs: number }
+  { readonly type: 'draw'; readonly want: number; readonly windowMs: number; readonly limit?: number }
   /** Subtracts one request from the key's counter, if `window` is still its current rate-limit window. */
   | { readonly type: 'refund'; readonly window: number }
   | { readonly type: 'reset' }
 )
 
-export type RateAnswer = Drawn | { readonly type: 'noted' } | { readonly type: 'full' }
+export type RateAnswer =
+  | Drawn
+  | { readonly type: 'noted' }
+  /** There are too many limiters. */
+  | { readonly type: 'full' }
+  /** There is no space for another counter, because nearly all are blocked. From version 4. */
+  | { readonly type: 'crowded' }
 
 /** The result of a `draw` command, which reserves `want` consecutive request numbers starting at `first`. */
 export interface Drawn {
@@ -37,7 +53,7 @@ export interface Drawn {
   readonly window: number
   readonly first: number
   readonly leftMs: number
-  /** The limiter whose counter was evicted to make space for this one. */
+  /** The limiter whose counter was evicted to make space for this one. Only before version 4. */
   readonly crowded?: string
 }
 
@@ -53,21 +69,29 @@ export interface Counter {
   /** When the rate-limit window ends, on the replicated clock. */
   readonly endsAt: number
   drawn: number
+  /** The limit of the last `draw`, if it was known. From version 4. The key is blocked once `drawn` reaches it. */
+  limit: number | undefined
 }
 
 interface Limiter {
   readonly byKey: Map<string, Counter>
   readonly byEnd: SortedBlocks<Counter>
+  readonly ranks: RateRanks<Counter>
 }
 
-type Saved = readonly [name: string, key: string, window: number, endsAt: number, drawn: number]
+type Saved = readonly [name: string, key: string, window: number, endsAt: number, drawn: number, ...limit: number[]]
 
 export class Rates implements StatePart<RateCommand, RateAnswer> {
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #limiters = new Map<string, Limiter>()
   readonly #fingerprint = new Fingerprint()
   #size = 0
   /** Lower bound on the earliest expiry. Only an optimization: it doesn't affect which counters expire. */
   #firstEnd = Number.POSITIVE_INFINITY
+
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
+  }
 
   /**
    * Returns the key's counter. Its window may already be over, because counters expire only when a log entry is
@@ -81,12 +105,20 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     return this.#size === 0 ? '' : `${this.#size}/${this.#fingerprint.text}`
   }
 
+  usage(limits: StateLimits): readonly BudgetUsage[] {
+    const size = { bytes: this.#size * COUNTER_BYTES, items: this.#size }
+    return [
+      { name: 'rateLimits', ...size, maxBytes: limits.rateLimitBytes, maxItems: maxCountersOf(limits) },
+      countUsage('rateLimiters', { items: this.#limiters.size, maxItems: RATE_LIMITS.names }),
+    ]
+  }
+
   apply(command: RateCommand, _: unknown, context: PartContext): RateAnswer {
     const counter = this.#limiters.get(command.name)?.byKey.get(command.key)
     if (command.type === 'draw') return this.#draw(command, counter, context)
     if (counter === undefined) return { type: 'noted' }
     if (command.type === 'reset') this.#remove(counter)
-    else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1)
+    else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1, counter.limit)
     return { type: 'noted' }
   }
 
@@ -114,47 +146,90 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   load(record: object): void {
-    const [name, key, window, endsAt, drawn] = record as Saved
-    this.#add({ name, key, window, endsAt, drawn })
+    const [name, key, window, endsAt, drawn, limit] = record as Saved
+    this.#add({ name, key, window, endsAt, drawn, limit })
   }
 
   #draw(
-    { name, key, want, windowMs }: Extract<RateCommand, { readonly type: 'draw' }>,
+    { name, key, want, windowMs, limit: givenLimit }: Extract<RateCommand, { readonly type: 'draw' }>,
     before: Counter | undefined,
-    { index, timestamp }: PartContext,
+    { index, timestamp, version, limits }: PartContext,
   ): RateAnswer {
+    const limit = version >= BUDGETS_VERSION ? givenLimit : undefined
     if (before !== undefined && timestamp < before.endsAt) {
       const first = before.drawn + 1
-      this.#count(before, want)
+      this.#count(before, want, limit)
       return { type: 'drawn', window: before.window, first, leftMs: before.endsAt - timestamp }
     }
     if (before !== undefined) this.#remove(before)
-    if (!this.#limiters.has(name) && this.#limiters.size >= RATE_LIMITS.names) return { type: 'full' }
-    const crowded = this.#size >= RATE_LIMITS.counters ? { crowded: this.#evictOne() } : {}
-    this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want })
+    if (!this.#limiters.has(name) && this.#limiters.size >= RATE_LIMITS.names) {
+      this.#queueEvent('pressure', { budget: 'rateLimiters', action: 'refused', count: 1, owner: name })
+      return { type: 'full' }
+    }
+    if (version >= BUDGETS_VERSION && !this.#makeSpace(name, maxCountersOf(limits))) {
+      this.#queueEvent('pressure', { budget: 'rateLimits', action: 'refused', count: 1, owner: name })
+      return { type: 'crowded' }
+    }
+    const isFull = version < BUDGETS_VERSION && this.#size >= RATE_LIMITS.counters
+    const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
+    this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want, limit })
     return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }
   }
 
-  /**
-   * Evicts a counter from the rate limiter that has the most counters, so that a flood of keys on one limiter doesn't
-   * disable the other limiters. Returns that limiter's name.
-   */
-  #evictOne(): string {
+  /** Returns whether the limiter may add a counter. Above a lowered limit it evicts two, so that the counters shrink. */
+  #makeSpace(name: string, maxCounters: number): boolean {
+    const hasShare = (): boolean => (this.#limiters.get(name)?.byKey.size ?? 0) >= maxCounters * LIMITER_SHARE
+    const isFull = (): boolean => hasShare() || this.#size >= maxCounters
+    const evict = (): boolean => (!hasShare() && this.#evictLowest(this.#largest())) || this.#evictLowest(name)
+    if (!isFull()) return true
+    if (evict()) {
+      if (isFull()) evict()
+      return true
+    }
+    // Blocked keys can exceed a lowered limit until they expire. That mustn't shut out the other limiters.
+    const ofOthers = this.#size - (this.#limiters.get(this.#largest())?.byKey.size ?? 0)
+    return !hasShare() && this.#size > maxCounters && ofOthers + 1 <= maxCounters * (1 - LIMITER_SHARE)
+  }
+
+  #evictLowest(name: string): boolean {
+    const limiter = this.#limiters.get(name)
+    return this.#evict(limiter?.ranks.victim(limiter.byKey.size))
+  }
+
+  /** The rule before version 4. Returns the name of the limiter that lost a counter. */
+  #evictFirstToEnd(): string {
+    const largest = this.#largest()
+    this.#evict(this.#limiters.get(largest)?.byEnd.first)
+    return largest
+  }
+
+  #evict(counter: Counter | undefined): boolean {
+    if (counter === undefined) return false
+    this.#remove(counter)
+    this.#queueEvent('pressure', { budget: 'rateLimits', action: 'evicted', count: 1, owner: counter.name })
+    return true
+  }
+
+  /** Returns the limiter with the most counters. Evicting from it keeps a flood on one from disabling the others. */
+  #largest(): string {
     let [largest, most] = ['', 0]
     // Break ties by name, because insertion order may differ on a node that restored a snapshot.
     for (const [name, { byKey }] of this.#limiters) {
       if (byKey.size > most || (byKey.size === most && name < largest)) [largest, most] = [name, byKey.size]
     }
-    const counter = this.#limiters.get(largest)?.byEnd.first
-    if (counter !== undefined) this.#remove(counter)
     return largest
   }
 
   #add(counter: Counter): void {
-    const limiter = this.#limiters.get(counter.name) ?? { byKey: new Map(), byEnd: new SortedBlocks(compareEnds) }
+    const limiter = this.#limiters.get(counter.name) ?? {
+      byKey: new Map(),
+      byEnd: new SortedBlocks(compareEnds),
+      ranks: new RateRanks<Counter>(compareEnds),
+    }
     this.#limiters.set(counter.name, limiter)
     limiter.byKey.set(counter.key, counter)
     limiter.byEnd.add(counter)
+    limiter.ranks.add(counter)
     this.#size += 1
     this.#firstEnd = Math.min(this.#firstEnd, counter.endsAt)
     this.#fingerprint.add(...savedOf(counter))
@@ -164,20 +239,25 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     const limiter = this.#limiters.get(counter.name)
     limiter?.byKey.delete(counter.key)
     limiter?.byEnd.delete(counter)
+    limiter?.ranks.delete(counter)
     if (limiter?.byKey.size === 0) this.#limiters.delete(counter.name)
     this.#size -= 1
     this.#fingerprint.remove(...savedOf(counter))
   }
 
-  #count(counter: Counter, more: number): void {
+  #count(counter: Counter, more: number, limit: number | undefined): void {
+    const ranks = this.#limiters.get(counter.name)?.ranks
+    ranks?.delete(counter)
     this.#fingerprint.remove(...savedOf(counter))
     counter.drawn += more
+    counter.limit = limit
+    ranks?.add(counter)
     this.#fingerprint.add(...savedOf(counter))
   }
 }
 
-function savedOf({ name, key, window, endsAt, drawn }: Counter): Saved {
-  return [name, key, window, endsAt, drawn]
+function savedOf({ name, key, window, endsAt, drawn, limit }: Counter): Saved {
+  return limit === undefined ? [name, key, window, endsAt, drawn] : [name, key, window, endsAt, drawn, limit]
 }
 
 function compareEnds(one: Counter, other: Counter): number {

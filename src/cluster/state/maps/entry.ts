@@ -11,6 +11,29 @@ export interface MapName {
   readonly number: number
 }
 
+/**
+ * Whose an entry is: the application's, a cache's, or a session store's. A `newSession` hasn't been used again since
+ * the request that created it. Snapshots store the index, so the order must not change.
+ */
+export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session'] as const
+export type EntryKind = (typeof ENTRY_KINDS)[number]
+
+/** Memory of an entry with an expiry and its items in the indexes, excluding its key and value. Measured. */
+const ENTRY_BYTES = 320
+/** Further memory of a value that is kept as an array of its own, outside the heap. Measured. */
+const ARRAY_BYTES = 200
+const LONGEST_TEXT_BYTES = 256
+
+/** Returns the estimated memory of a session or cache entry. The index of expiries has a second copy of the key. */
+export function storeBytesOf(key: string, valueBytes: number): number {
+  return ENTRY_BYTES + 2 * key.length + valueBytes + (valueBytes > LONGEST_TEXT_BYTES ? ARRAY_BYTES : 0)
+}
+
+/** Returns the estimated memory of one of the application's entries, which also keeps its decoded value. */
+export function ownBytesOf(key: string, valueBytes: number): number {
+  return storeBytesOf(key, valueBytes) + valueBytes
+}
+
 /** The replicated fields of an entry, other than its value. */
 export interface EntryFields {
   readonly key: string
@@ -23,6 +46,8 @@ export interface EntryFields {
    * 0 for other keys.
    */
   readonly owner: Incarnation
+  /** Undefined if the entry was written before version 4. It then counts as the application's own. */
+  readonly kind?: EntryKind | undefined
 }
 
 /** Marks a value that isn't cached: it hasn't been read yet, or it is mutable and so is decoded again on each read. */
@@ -33,17 +58,19 @@ export class MapEntry implements EntryFields {
   readonly version: number
   readonly endsAt: number
   readonly owner: Incarnation
+  readonly kind: EntryKind | undefined
   readonly map: MapName
   readonly checksum: number
   readonly #bytes: KeptBytes
   #value: unknown = UNREAD
 
-  constructor(map: MapName, { key, version, endsAt, owner }: EntryFields, bytes: Uint8Array) {
+  constructor(map: MapName, { key, version, endsAt, owner, kind }: EntryFields, bytes: Uint8Array) {
     this.map = map
     this.key = key
     this.version = version
     this.endsAt = endsAt
     this.owner = owner
+    this.kind = kind
     this.checksum = portableCrc32(bytes)
     this.#bytes = keptBytes(bytes)
   }
@@ -58,6 +85,10 @@ export class MapEntry implements EntryFields {
     return this.key.length + this.#bytes.length
   }
 
+  get valueBytes(): number {
+    return this.#bytes.length
+  }
+
   /** A copy of the encoded value. */
   get bytes(): Uint8Array {
     return copyOfKept(this.#bytes)
@@ -70,7 +101,8 @@ export class MapEntry implements EntryFields {
 
   #read(): unknown {
     const { value, isFrozen } = storedValue(bytesOfKept(this.#bytes))
-    if (isFrozen) this.#value = value
+    // The budgets of sessions and caches don't cover decoded values.
+    if (isFrozen && (this.kind ?? 'own') === 'own') this.#value = value
     return value
   }
 }

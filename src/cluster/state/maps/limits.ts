@@ -4,9 +4,9 @@
 export interface MapLimits {
   /** Maximum number of maps that have ever been written to. */
   readonly maps: number
-  /** Maximum number of keys across all maps. */
+  /** Maximum number of keys across all maps. From version 4, sessions and cache entries don't count. */
   readonly keys: number
-  /** Maximum total size of the keys and values of all maps. */
+  /** Maximum total size of the keys and values of all maps. From version 4, `mapBytes` may be lower. */
   readonly bytes: number
   /** Maximum number of `whileAlive` keys per process. */
   readonly keysOfProcess: number
@@ -23,7 +23,7 @@ export const MAP_LIMITS: MapLimits = {
 }
 
 /**
- * Maximum number of keys expired per log entry. The rest expire in later entries, so that a million simultaneous
+ * Maximum number of keys expired, or evicted for a lowered limit, per log entry. The rest expire in later entries, so that a million simultaneous
  * expiries don't block the node.
  */
 export const MAX_EXPIRIES_PER_ENTRY: number = 1_000

@@ -2,45 +2,34 @@
 // determines when the key expires: after a TTL, when the writing process ends, or never. `map.ts` implements the reads.
 import { DueQueue } from '../../../state-machines/due-queue.js'
 import { isBytes } from '../../../values.js'
+import { type BudgetName, type BudgetUsage, countUsage, type StateLimits } from '../budgets.js'
+import { FOURTH_VERSION } from '../command-schema.js'
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
-import { type EntryFields, MapEntry } from './entry.js'
+import type { MapAnswer, MapCommand, MapLimit, MarkCommand, SetCommand } from './commands.js'
+import { type EntryFields, type EntryKind, MapEntry, ownBytesOf, storeBytesOf } from './entry.js'
 import { HISTORY_BYTES, type MapChange } from './history.js'
 import { MAP_LIMITS, MAX_EXPIRIES_PER_ENTRY } from './limits.js'
+import { type EntryRecord, fieldsOf, fingerprintFieldsOf, type MapRecord, recordsOf } from './records.js'
+import { type StoreBudget, StoreIndex, storeBudgetOf } from './stores.js'
 import { MapTable } from './table.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 
-export type MapCommand = SetCommand | DeleteCommand
+export type { MapAnswer, MapCommand, MapLimit } from './commands.js'
 
-interface SetCommand {
-  readonly type: 'set'
-  readonly map: string
-  readonly key: string
-  readonly value: Uint8Array
-  /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
-  readonly ifVersion?: number
-  /** The key's time to live, in whole ms, measured on the replicated clock. */
-  readonly ttlMs?: number
-  /** The key is deleted when the process that set it ends. */
-  readonly whileAlive?: true
-  /** If set, the write leaves the key's existing expiry unchanged. */
-  readonly keepsEnd?: true
+/** What the limits of a write depend on. */
+export type LimitContext = Pick<PartContext, 'version' | 'limits' | 'fitsInMemory'>
+
+/** How much some commands add to the application's own entries. Space that some of them free isn't credited. */
+export interface MapGrowth {
+  readonly keys: number
+  readonly bytes: number
+  readonly heapBytes: number
 }
 
-interface DeleteCommand {
-  readonly type: 'delete'
-  readonly map: string
-  readonly key: string
-  readonly ifVersion?: number
-}
-
-export type MapAnswer =
-  | { readonly type: 'changed'; readonly version: number }
-  /** The key doesn't exist, or its version doesn't match. */
-  | { readonly type: 'other' }
-  | { readonly type: 'full'; readonly limit: MapLimit }
-
-export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
+const STORE_BUDGETS: readonly StoreBudget[] = ['sessions', 'cache']
+/** The history isn't replicated, so it can't count towards `memoryBytes`. It takes at most this share on top. */
+const HISTORY_SHARE = 1 / 8
 
 /** How a key was removed. */
 type Ending = 'delete' | 'expire'
@@ -51,14 +40,19 @@ type Ending = 'delete' | 'expire'
  */
 const COUNTS_PER_MS = 1_000
 
-export class Maps implements StatePart<MapCommand, MapAnswer> {
+export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
   readonly #queueEvent: StateEmitter['queueEvent']
   readonly #tables = new Map<string, MapTable>()
   readonly #ends = new DueQueue<MapEntry>(({ endsAt }) => endsAt)
   readonly #owned = new Map<Incarnation, Set<MapEntry>>()
   readonly #fingerprint = new Fingerprint()
+  readonly #stores = { sessions: new StoreIndex(), cache: new StoreIndex() }
+  /** The totals of the application's own entries. */
+  readonly #own = { keys: 0, bytes: 0, heapBytes: 0 }
   #keys = 0
-  #bytes = 0
+  #historyLimit = HISTORY_BYTES
+  /** The time of the last entry if it left a store above its budget. It only makes the leader append another entry. */
+  #overBudgetAt: number | null = null
   /** Sum of the versions of all maps, modulo 2^32. */
   #versions = 0
   /** The map that is currently being restored from a snapshot. */
@@ -77,36 +71,85 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     return `${this.#tables.size}/${this.#keys}/${this.#versions}/${this.#fingerprint.text}`
   }
 
-  apply(command: MapCommand, process: Incarnation, { timestamp }: PartContext): MapAnswer {
-    const refusal = command.type === 'set' && !isValidSet(command) ? 'other' : this.refusalOf([command], process)
-    if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
+  get heapBytes(): number {
+    return this.#own.heapBytes
+  }
+
+  usage(limits: StateLimits): readonly BudgetUsage[] {
+    const { keys, bytes } = this.#own
+    const stores = STORE_BUDGETS.map((name): BudgetUsage => {
+      const store = this.#stores[name]
+      return { name, bytes: store.bytes, maxBytes: maxBytesOf(name, limits), items: store.keys, maxItems: null }
+    })
+    return [
+      { name: 'maps', bytes, maxBytes: limits.mapBytes, items: keys, maxItems: MAP_LIMITS.keys },
+      ...stores,
+      countUsage('mapNames', { items: this.#tables.size, maxItems: MAP_LIMITS.maps }),
+    ]
+  }
+
+  apply(command: MapCommand | MarkCommand, process: Incarnation, context: PartContext): MapAnswer {
+    if (command.type === 'mark') return this.#mark(command, context)
+    const isValid = command.type !== 'set' || isValidSet(command)
+    const refusal = isValid ? this.refusalOf([command], process, context) : 'other'
+    if (refusal === 'other') return { type: 'other' }
+    if (refusal !== null) {
+      this.#queueEvent('pressure', { budget: budgetOf(refusal), action: 'refused', count: 1, owner: command.map })
+      return { type: 'full', limit: refusal }
+    }
     const table = this.#tables.get(command.map)
     const before = table?.entries.get(command.key)
-    if (command.type === 'set') return this.#set(command, { process, timestamp, before })
+    if (command.type === 'set') return this.#set(command, { process, context, before })
     if (table === undefined || before === undefined) return { type: 'other' }
     this.#end(before, 'delete')
     return { type: 'changed', version: table.version }
   }
 
   /**
-   * Returns why one of these commands would be rejected, or null if none would. Each must be for a different key. Space
-   * that some of them free isn't credited.
+   * Returns why one of these commands would be rejected, or null if none would. Each must be for a different key.
+   * @param context - without it, only the fixed limits apply
    */
-  refusalOf(commands: readonly MapCommand[], process: Incarnation): MapLimit | 'other' | null {
-    const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
+  refusalOf(commands: readonly MapCommand[], process: Incarnation, context?: LimitContext): MapLimit | 'other' | null {
+    const hasBudgets = context !== undefined && context.version >= FOURTH_VERSION
+    const newMaps = new Set<string>()
+    const own: SetCommand[] = []
+    let ephemeral = this.#owned.get(process)?.size ?? 0
     for (const command of commands) {
       const before = this.#tables.get(command.map)?.entries.get(command.key)
       if (command.ifVersion !== undefined && command.ifVersion !== (before?.version ?? 0)) return 'other'
       if (command.type !== 'set') continue
-      more.bytes += Math.max(0, command.key.length + command.value.length - (before?.size ?? 0))
-      if (before === undefined) more.keys += 1
-      if (command.whileAlive && !command.keepsEnd && before?.owner !== process) more.keysOfProcess += 1
-      if (!this.#tables.has(command.map)) more.maps.add(command.map)
+      const { key, value, budget } = command
+      if (!hasBudgets || budget === undefined) own.push(command)
+      else if (storeBytesOf(key, value.length) > maxBytesOf(budget, context.limits)) return budget
+      if (command.whileAlive && !command.keepsEnd && before?.owner !== process) ephemeral += 1
+      if (!this.#tables.has(command.map)) newMaps.add(command.map)
     }
-    if (more.keysOfProcess + (this.#owned.get(process)?.size ?? 0) > MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
-    if (more.bytes + this.#bytes > MAP_LIMITS.bytes) return 'bytes'
-    if (more.keys + this.#keys > MAP_LIMITS.keys) return 'keys'
-    return more.maps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null
+    if (ephemeral > MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
+    const limit = this.limitOf(this.growthOf(own), hasBudgets ? context : undefined)
+    return limit ?? (newMaps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null)
+  }
+
+  /** Returns how much these commands would add if all were the application's own. */
+  growthOf(commands: readonly MapCommand[]): MapGrowth {
+    const more = { keys: 0, bytes: 0, heapBytes: 0 }
+    for (const command of commands) {
+      if (command.type !== 'set') continue
+      const { key, value } = command
+      const held = this.#tables.get(command.map)?.entries.get(key)
+      const before = storeBudgetOf(held?.kind) === null ? held : undefined
+      if (before === undefined) more.keys += 1
+      more.bytes += Math.max(0, key.length + value.length - (before?.size ?? 0))
+      more.heapBytes += Math.max(0, ownBytesOf(key, value.length) - (before ? ownBytesOf(key, before.valueBytes) : 0))
+    }
+    return more
+  }
+
+  /** Returns the limit that this growth exceeds. A write that adds nothing passes, even above a lowered limit. */
+  limitOf({ keys, bytes, heapBytes }: MapGrowth, context?: Omit<LimitContext, 'version'>): MapLimit | null {
+    const maxBytes = Math.min(MAP_LIMITS.bytes, context?.limits.mapBytes ?? MAP_LIMITS.bytes)
+    if (bytes > 0 && bytes + this.#own.bytes > maxBytes) return 'bytes'
+    if (keys > 0 && keys + this.#own.keys > MAP_LIMITS.keys) return 'keys'
+    return heapBytes > 0 && context?.fitsInMemory(heapBytes) === false ? 'memory' : null
   }
 
   processEnded(process: Incarnation): void {
@@ -117,11 +160,14 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   nextDue(): number | null {
-    return this.#ends.next()
+    return this.#overBudgetAt ?? this.#ends.next()
   }
 
-  takeDue({ timestamp }: PartContext): void {
+  takeDue(context: PartContext): void {
+    const { timestamp, limits } = context
+    this.#historyLimit = Math.min(HISTORY_BYTES, limits.memoryBytes * HISTORY_SHARE)
     for (const [, entry] of this.#ends.takeFirst(timestamp, MAX_EXPIRIES_PER_ENTRY)) this.#end(entry, 'expire')
+    this.#shrinkStores(context)
   }
 
   /**
@@ -149,20 +195,78 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
       const { map, version } = record as MapRecord
       this.#loading = this.#addTable(map, version)
     } else if (this.#loading !== null) {
-      const [key, bytes, version, endsAt, owner] = record as unknown as EntryRecord
-      this.#put(this.#loading, { key, version, endsAt, owner }, bytes)
+      const saved = record as unknown as EntryRecord
+      this.#put(this.#loading, fieldsOf(saved), saved[1])
     }
   }
 
-  #set(command: SetCommand, { process, timestamp, before }: SetContext): MapAnswer {
+  #set(command: SetCommand, { process, context, before }: SetContext): MapAnswer {
     const { key, value, ttlMs, whileAlive, keepsEnd } = command
     const owner = keepsEnd ? (before?.owner ?? 0) : whileAlive ? process : 0
-    const endsAt = keepsEnd ? (before?.endsAt ?? 0) : ttlMs === undefined ? 0 : Math.floor(timestamp) + ttlMs
+    const endsAt = keepsEnd ? (before?.endsAt ?? 0) : ttlMs === undefined ? 0 : Math.floor(context.timestamp) + ttlMs
     const table = this.#tables.get(command.map) ?? this.#addTable(command.map)
+    const kind = context.version >= FOURTH_VERSION ? kindOf(command, before) : undefined
+    if (kind !== undefined) this.#makeSpace(command, { table, kind, before, limits: context.limits })
     if (before !== undefined) this.#unindex(before)
-    const entry = this.#put(table, { key, version: table.version + 1, endsAt, owner }, value)
+    const entry = this.#put(table, { key, version: table.version + 1, endsAt, owner, kind }, value)
     this.#changed(table, { type: 'set', key, entry, previous: before ?? null })
     return { type: 'changed', version: entry.version }
+  }
+
+  /** Evicts what a store's write needs. Above a lowered limit, `#shrinkStores` evicts the rest over later entries. */
+  #makeSpace({ key, value, maxKeys }: SetCommand, { table, kind, before, limits }: SpaceContext): void {
+    const budget = storeBudgetOf(kind)
+    if (budget === null) return
+    const store = this.#stores[budget]
+    const bytes = storeBytesOf(key, value.length)
+    const replaced = storeBudgetOf(before?.kind) === budget ? before : undefined
+    const growth = bytes - (replaced === undefined ? 0 : storeBytesOf(key, replaced.valueBytes))
+    const maxBytes = maxBytesOf(budget, limits)
+    const target = Math.max(maxBytes, store.bytes) - growth
+    const newcomer = { map: table, before, probationBytes: kind === 'session' ? 0 : Math.max(0, growth) }
+    if (maxKeys !== undefined && replaced === undefined) {
+      const keys = Math.max(maxKeys, store.keysIn(table) - MAX_EXPIRIES_PER_ENTRY)
+      this.#evict(budget, () => (store.keysIn(table) >= keys ? store.victimForKey(newcomer, maxKeys) : undefined))
+    }
+    this.#evict(budget, () => (store.bytes > target ? store.victimForBytes(maxBytes, newcomer) : undefined))
+  }
+
+  /** Evicts from stores that are above their budget, because it was lowered or older entries came under it. */
+  #shrinkStores({ timestamp, limits }: PartContext): void {
+    this.#overBudgetAt = null
+    for (const budget of STORE_BUDGETS) {
+      const store = this.#stores[budget]
+      const maxBytes = maxBytesOf(budget, limits)
+      if (store.bytes <= maxBytes) continue
+      let left = MAX_EXPIRIES_PER_ENTRY
+      this.#evict(budget, () => (store.bytes > maxBytes && left-- > 0 ? store.victimForBytes(maxBytes) : undefined))
+      if (store.bytes > maxBytes) this.#overBudgetAt = timestamp
+    }
+  }
+
+  /** Evicts the entries that `next` returns, until it returns none. */
+  #evict(budget: StoreBudget, next: () => MapEntry | undefined): void {
+    let counts: Map<string, number> | undefined
+    for (let victim = next(); victim !== undefined; victim = next()) {
+      this.#end(victim, 'expire')
+      counts ??= new Map()
+      counts.set(victim.map.name, (counts.get(victim.map.name) ?? 0) + 1)
+    }
+    for (const [owner, count] of counts ?? []) this.#queueEvent('pressure', { budget, action: 'evicted', count, owner })
+  }
+
+  #mark({ map, keys, kind }: MarkCommand, context: PartContext): MapAnswer {
+    const table = this.#tables.get(map)
+    if (table === undefined || context.version < FOURTH_VERSION) return { type: 'other' }
+    for (const key of keys) {
+      const before = table.entries.get(key)
+      if (before === undefined || !mayBecome(before.kind, kind)) continue
+      this.#unindex(before)
+      const { version, endsAt, owner } = before
+      this.#put(table, { key, version, endsAt, owner, kind }, before.bytes)
+    }
+    this.#shrinkStores(context)
+    return { type: 'changed', version: table.version }
   }
 
   #end(entry: MapEntry, type: Ending): void {
@@ -186,7 +290,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   get #historyBytes(): number {
-    return HISTORY_BYTES / this.#tables.size
+    return this.#historyLimit / this.#tables.size
   }
 
   #addTable(name: string, version = 0): MapTable {
@@ -202,8 +306,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     const entry = new MapEntry(table, fields, bytes)
     const { key, endsAt, owner } = entry
     table.entries.set(key, entry)
-    this.#keys += 1
-    this.#bytes += entry.size
+    this.#account(entry, 1)
     this.#fingerprint.add(...fingerprintFieldsOf(entry))
     if (endsAt !== 0) this.#ends.add(entry.name, entry)
     if (owner === 0) return entry
@@ -218,41 +321,64 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
    */
   #unindex(entry: MapEntry): void {
     const { endsAt, owner } = entry
-    this.#keys -= 1
-    this.#bytes -= entry.size
+    this.#account(entry, -1)
     this.#fingerprint.remove(...fingerprintFieldsOf(entry))
     if (endsAt !== 0) this.#ends.remove(entry.name, entry)
     const owned = this.#owned.get(owner)
     owned?.delete(entry)
     if (owned?.size === 0) this.#owned.delete(owner)
   }
+
+  /** Adds an entry to the totals of its budget, or removes it from them. */
+  #account(entry: MapEntry, sign: 1 | -1): void {
+    const { key, valueBytes, size, kind } = entry
+    const table = entry.map as MapTable
+    this.#keys += sign
+    table.storeBytes += sign * storeBytesOf(key, valueBytes)
+    const budget = storeBudgetOf(kind)
+    if (budget === null) {
+      this.#own.keys += sign
+      this.#own.bytes += sign * size
+      this.#own.heapBytes += sign * ownBytesOf(key, valueBytes)
+    } else if (sign > 0) this.#stores[budget].add(entry)
+    else this.#stores[budget].remove(entry)
+  }
 }
 
 interface SetContext {
   readonly process: Incarnation
-  readonly timestamp: number
+  readonly context: PartContext
   readonly before: MapEntry | undefined
 }
 
-/** Begins a map in a snapshot; its entries follow. */
-interface MapRecord {
-  readonly map: string
-  readonly version: number
+interface SpaceContext {
+  readonly table: MapTable
+  readonly kind: EntryKind
+  readonly before: MapEntry | undefined
+  readonly limits: StateLimits
 }
 
-type EntryRecord = readonly [key: string, bytes: Uint8Array, version: number, endsAt: number, owner: Incarnation]
-
-interface CapturedMap {
-  readonly name: string
-  readonly version: number
-  readonly entries: readonly MapEntry[]
+export function maxBytesOf(budget: StoreBudget, { sessionBytes, cacheBytes }: StateLimits): number {
+  return budget === 'sessions' ? sessionBytes : cacheBytes
 }
 
-function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | EntryRecord> {
-  for (const { name, version, entries } of captured) {
-    yield { map: name, version }
-    for (const entry of entries) yield [entry.key, entry.bytes, entry.version, entry.endsAt, entry.owner]
-  }
+/** Returns the budget under which a refusal is counted. */
+export function budgetOf(limit: MapLimit): BudgetName {
+  if (limit === 'maps') return 'mapNames'
+  return limit === 'keys' || limit === 'bytes' || limit === 'keysOfProcess' ? 'maps' : limit
+}
+
+/** Saving a session again doesn't count as using it again, because one request may save it several times. */
+function kindOf({ budget }: SetCommand, before: MapEntry | undefined): EntryKind {
+  if (budget !== 'sessions') return budget ?? 'own'
+  return before === undefined || before.kind === 'newSession' ? 'newSession' : 'session'
+}
+
+/** No command can make one of the application's own entries evictable. */
+export function mayBecome(before: EntryKind | undefined, kind: EntryKind): boolean {
+  return (
+    before === undefined || (before === 'newSession' && kind === 'session') || (before === 'cache' && kind === 'own')
+  )
 }
 
 /**
@@ -261,8 +387,4 @@ function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | Ent
  */
 function isValidSet({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
   return typeof map === 'string' && typeof key === 'string' && isBytes(value) && Number.isSafeInteger(ttlMs)
-}
-
-function fingerprintFieldsOf({ map, key, version, endsAt, owner, checksum }: MapEntry): readonly (string | number)[] {
-  return [map.name, key, version, endsAt, owner, checksum]
 }

@@ -9,6 +9,8 @@ export class MapTable implements MapName {
   readonly history: MapHistory = new MapHistory()
   /** Incremented on every change, without gaps. */
   version = 0
+  /** What all entries would take of a store's budget. */
+  storeBytes = 0
 
   constructor(name: string, number: number) {
     this.name = name

@@ -1,0 +1,47 @@
+// The maps in a snapshot, and what their digest covers.
+import { ENTRY_KINDS, type EntryFields, type MapEntry } from './entry.js'
+import type { Incarnation } from '../part.js'
+
+/** Begins a map in a snapshot; its entries follow. */
+export interface MapRecord {
+  readonly map: string
+  readonly version: number
+}
+
+/** `kind` is an index into `ENTRY_KINDS`. It is absent for an entry from before version 4. */
+export type EntryRecord = readonly [
+  key: string,
+  bytes: Uint8Array,
+  version: number,
+  endsAt: number,
+  owner: Incarnation,
+  kind?: number,
+]
+
+interface CapturedMap {
+  readonly name: string
+  readonly version: number
+  readonly entries: readonly MapEntry[]
+}
+
+export function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | EntryRecord> {
+  for (const { name, version, entries } of captured) {
+    yield { map: name, version }
+    for (const { key, bytes, version, endsAt, owner, kind } of entries) {
+      yield kind === undefined
+        ? [key, bytes, version, endsAt, owner]
+        : [key, bytes, version, endsAt, owner, ENTRY_KINDS.indexOf(kind)]
+    }
+  }
+}
+
+export function fieldsOf([key, , version, endsAt, owner, kind]: EntryRecord): EntryFields {
+  return { key, version, endsAt, owner, kind: kind === undefined ? undefined : ENTRY_KINDS[kind] }
+}
+
+export function fingerprintFieldsOf(entry: MapEntry): readonly (string | number)[] {
+  const { map, key, version, endsAt, owner, checksum, kind } = entry
+  const fields = [map.name, key, version, endsAt, owner, checksum]
+  if (kind !== undefined) fields.push(kind)
+  return fields
+}
