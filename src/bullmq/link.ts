@@ -7,10 +7,12 @@ import { THIRD_VERSION_REQUEST } from '../cluster/state/cluster-state.js'
 import type { Incarnation } from '../cluster/state/part.js'
 import type { BullCommand, BullRequest, JobName, Outcome, Outcomes, Refused } from '../cluster/state/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/bullmq/job.js'
+import type { BullPressure } from '../cluster/state/bullmq/losses.js'
 import type { Store } from '../cluster/state/bullmq/store.js'
 import { BullTable } from '../cluster/state/bullmq/table.js'
 import { VersionGate } from '../cluster/engine/version-gate.js'
 import type { CallOptions } from '../node/options/call-options.js'
+import { LogThrottle } from '../node/platform/logger.js'
 import { turnScheduler } from '../node/platform/system-clock.js'
 import { LogClock } from '../state-machines/log-clock.js'
 import { clampInteger } from './job-json.js'
@@ -71,6 +73,7 @@ export class Link {
       this.wake(null)
     })
     state.events.on('ended', () => this.#resyncClients())
+    this.#logLosses()
     let before = this.store
     state.events.on('restored', () => {
       // Recreate the job completion events that the restored snapshot skipped, or `waitUntilFinished` would wait for
@@ -229,6 +232,16 @@ export class Link {
     await this.engine.liveness.registered(left())
     await this.#gate.opened(left)
     this.#isReady = true
+  }
+
+  /** Logs the losses that the warning about a full budget doesn't explain, but not those of replayed entries. */
+  #logLosses(): void {
+    const { state, clock, logger, node } = this.engine
+    const throttle = new LogThrottle(clock)
+    state.events.on('pressure', ({ owner: queue, count, detail }: BullPressure) => {
+      if (detail !== undefined && this.#isReady && throttle.allows(`${queue} ${detail}`))
+        logger.warn({ node: node.id, queue, count }, detail)
+    })
   }
 
   #resyncClients(): void {

@@ -43,6 +43,9 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
     )
   },
 
+  'cycles can be removed': ({ call: { name }, redis }) =>
+    (name === 'remove' || name === 'prune') && /^throws .*stack overflow/.test(redis['answer']),
+
   "drain spares a scheduler's job": ({ call: { name, queue }, before, redis, cluster, paths }) => {
     const id = `repeat:s:${before[`${queue}.schedulers`][0]?.next}`
     if (name !== 'drain' || !isSame(cluster[`${queue}.waiting`], [id]) || redis[`${queue}.waiting`].length !== 1)

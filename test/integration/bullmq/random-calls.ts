@@ -140,8 +140,8 @@ function producerCalls(draw: Draw): Record<string, Kind> {
       () => ({ ...draw.options(), deduplication: deduplication(), ...draw.maybe(4, { jobId: draw.newId() }) }),
       add,
     ],
-    child: [child, add],
-    flow: [() => draw.flow(1 + random.below(2)), async (side, flow) => (await side.flows.add(flow)).job.id],
+    child: [child, (side, opts) => (side.parents.add(opts.parent.id), add(side, opts))],
+    flow: [() => draw.flow(1 + random.below(2)), addFlow],
     schedule: [
       schedule,
       async (side, { rule, opts }) =>
@@ -155,6 +155,15 @@ function producerCalls(draw: Draw): Record<string, Kind> {
         (await Object.assign(side.workers[queue] as any, { limitUntil: 0 }).getNextJob(TOKEN, { block: false }))?.id,
     ],
   }
+}
+
+async function addFlow(side: Side, flow: FlowJob): Promise<unknown> {
+  const nodes = [flow]
+  for (const { opts, children } of nodes) {
+    if (children !== undefined) side.parents.add(opts!.jobId!)
+    nodes.push(...((children ?? []) as FlowJob[]))
+  }
+  return (await side.flows.add(flow)).job.id
 }
 
 function runCalls(draw: Draw): Record<string, Kind> {

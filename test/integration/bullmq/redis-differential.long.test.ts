@@ -1,7 +1,7 @@
 // Makes the same seeded random BullMQ calls on a real redis-server and on the cluster. After each call it compares the
 // answer, every job, the schedulers, the keys, the rate limit and the events. A difference must match a known one.
 //
-//   BULLMQ_CALLS=20000 npm test -- test/integration/bullmq    more calls
+//   BULLMQ_CALLS=20000 npm test -- test/integration/bullmq    more calls; BULLMQ_FIRST_SEED for other ones
 //   BULLMQ_SEED=17 npm test -- test/integration/bullmq        one seed, with all its calls in a failure
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -19,8 +19,9 @@ import { type Call, randomCall } from './random-calls.js'
 import { LONG_MS, normalized, Side, type View } from './side.js'
 
 const CALLS = Number(process.env['BULLMQ_CALLS'] ?? 1_500)
+const FIRST_SEED = Number(process.env['BULLMQ_FIRST_SEED'] ?? 1)
 const ONLY_SEED = process.env['BULLMQ_SEED']
-const CALLS_PER_SEED = 60
+const CALLS_PER_SEED = 50
 const STARTED = 1_800_000_000_001
 
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0
@@ -87,7 +88,11 @@ async function runSeed(seed: number, connection: object, tally: Tally): Promise<
   now = STARTED
   const [transport, node] = [new MemoryNetwork().transport('a'), { logger: consoleLogger('error') }]
   const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport, aliveMs: 600_000, node })
-  const options = { connection, prefix: `s${seed}`, ...(seed % 3 === 0 && { limiter: { max: 4, duration: LONG_MS } }) }
+  const options = {
+    connection: { ...connection, enableAutoPipelining: true },
+    prefix: `s${seed}`,
+    ...(seed % 3 === 0 && { limiter: { max: 4, duration: LONG_MS } }),
+  }
   const sides = [new Side(createRedisBackend, options), new Side(bullmqBackend(cluster), options)] as const
   try {
     await Promise.all(sides.map((side) => side.ready()))
@@ -109,7 +114,7 @@ it.skipIf(!hasRedis || isOtherRelease)(
     onTestFinished(() => void (Date.now = realNow))
     const tally: Tally = { calls: 0, explained: {}, unexplained: [] }
     if (ONLY_SEED) for (const seed of ONLY_SEED.split(',')) await runSeed(Number(seed), connection, tally)
-    else for (let seed = 1; tally.calls < CALLS; seed++) await runSeed(seed, connection, tally)
+    else for (let seed = FIRST_SEED; tally.calls < CALLS; seed++) await runSeed(seed, connection, tally)
     console.log(`${tally.calls} calls, ${tally.unexplained.length} unexplained differences, known:`, tally.explained)
     expect(tally.unexplained.map((text) => text.split('\n')[0])).toEqual([])
   },

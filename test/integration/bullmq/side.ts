@@ -26,6 +26,8 @@ export class Side {
   readonly queues: Record<QueueName, Queue>
   readonly workers: Record<QueueName, Worker>
   readonly flows: FlowProducer
+  /** The ids that calls have given to parents. Only their children are read. */
+  readonly parents = new Set<string>()
   readonly #isRedis: boolean
   readonly #lastEvents = { p: '0-0', q: '0-0' }
 
@@ -71,7 +73,7 @@ export class Side {
       this.#eventsOf(name),
     ])
     const jobs = await Promise.all(
-      lists.flat().map(async (id) => [id, await fieldsOf(await queue.getJob(id))] as const),
+      lists.flat().map(async (id) => [id, await fieldsOf(await queue.getJob(id), this.parents.has(id))] as const),
     )
     const own = { keys, schedulers, events, limitedFor: Math.round(Math.max(0, limitedMs) / LONG_MS) }
     const states = STATES.map(
@@ -100,11 +102,11 @@ export class Side {
   }
 }
 
-async function fieldsOf(job: Job | undefined): Promise<object> {
+async function fieldsOf(job: Job | undefined, isParent: boolean): Promise<object> {
   if (job === undefined) return { isMissing: true }
   // Only a job with progress has a log, because one call writes both.
-  const [children, logs] = await Promise.all([
-    job.getDependencies(),
+  const [children, logs]: [{ unprocessed?: string[]; failed?: string[] }, unknown] = await Promise.all([
+    isParent ? job.getDependencies() : {},
     job.progress && (job as any).queue.getJobLogs(job.id),
   ])
   children.unprocessed?.sort()

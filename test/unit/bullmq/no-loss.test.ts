@@ -54,3 +54,13 @@ it('a run that fell due while no worker ran survives the next declaration, and s
   await sim.run(2_200)
   expect(ran).toEqual([`repeat:s:${dueAt}`, `repeat:s:${dueAt + 2_000}`])
 })
+
+it("a log row that the bound of a job's log drops is reported in a warning", async () => {
+  const warn = vi.spyOn(a.engine.logger, 'warn')
+  const job = await add(1)
+  for (const letter of 'ab') await sim.settled(job.log(letter.repeat(40_000)))
+  expect(warn).toHaveBeenCalledWith(
+    expect.objectContaining({ queue: 'bull:mails' }),
+    expect.stringContaining('keepLogs'),
+  )
+})

@@ -10,7 +10,7 @@ import {
   QUEUES_VERSION_REQUEST,
   THIRD_VERSION_REQUEST,
 } from '../../../src/cluster/state/cluster-state.js'
-import { OF_BULLMQ } from '../bullmq/golden-commands.js'
+import { OF_BULLMQ, OF_BULLMQ_4 } from '../bullmq/golden-commands.js'
 
 const STARTED = 1_700_000_000_000.5
 
@@ -115,8 +115,9 @@ describe.each([
   [2, OF_VERSION_2],
   [3, OF_RATES],
   [3, OF_BULLMQ],
+  [4, OF_BULLMQ_4],
 ])('version %i', (version, commands) => {
-  const name = version < 3 ? version : `3-${commands === OF_RATES ? 'rates' : 'bullmq'}`
+  const name = version < 3 ? version : `${version}-${commands === OF_RATES ? 'rates' : 'bullmq'}`
   const golden = new URL(`../../golden/cluster-state-${name}.txt`, import.meta.url)
   const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
     JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))

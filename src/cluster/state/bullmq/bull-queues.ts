@@ -1,12 +1,12 @@
 // The replicated state of `helios-raft/bullmq`. It routes each command to its handler and then dispatches the jobs that
 // became ready.
-import type { BudgetUsage, StateLimits } from '../budgets.js'
+import { type BudgetUsage, countUsage, type StateLimits } from '../budgets.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 import { add } from './adding.js'
 import { evictFinished } from './capacity.js'
 import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
-import type { Asked, BullAnswer, BullCommand, Outcome } from './commands.js'
+import { type Asked, type BullAnswer, type BullCommand, isRefused, type Outcome } from './commands.js'
 import { keyIn } from './deduplication.js'
 import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './dispatch.js'
 import { HEAP } from './heap.js'
@@ -41,7 +41,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   }
 
   usage({ jobs, jobBytes, doneJobBytes }: StateLimits): readonly BudgetUsage[] {
-    const { held, completed } = this.store
+    const { held, completed, tables } = this.store
     return [
       { name: 'bullmqJobs', bytes: held.size, maxBytes: jobBytes, items: held.jobs, maxItems: jobs },
       {
@@ -51,6 +51,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
         items: completed.jobs.size,
         maxItems: null,
       },
+      countUsage('bullmqQueues', { items: tables.size, maxItems: BULL_LIMITS.queues }),
+      countUsage('bullmqSchedulers', { items: this.store.open.schedulers, maxItems: BULL_LIMITS.schedulers }),
     ]
   }
 
@@ -58,11 +60,10 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     const { store } = this
     store.begin(context)
     store.now = command.now
-    const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
-    if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type))
-      return { type: 'bullmq', outcome: { refused: 'queues' } }
     const heapBefore = store.heapBytes
     const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
+    if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers'))
+      store.losses.add(command.queue, 'writes', outcome.refused)
     // Evict at least as much as the command has added, however small the completed jobs are.
     const added = Math.max(0, store.heapBytes - heapBefore)
     if (store.isFourthVersion) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
@@ -107,6 +108,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
 
   #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: Incarnation): Outcome {
     const { store } = this
+    const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
+    if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type)) return { refused: 'queues' }
     const table = store.touch(command.queue)
     switch (command.type) {
       case 'open':

@@ -3,7 +3,9 @@
 //
 // The queues share their limits by the rule of `cluster.queue`: one queue may use a whole limit, and there is a reserve
 // that a queue may use only while it holds less than what is left of it.
+import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
+import { eventBudgetOf } from './event-log.js'
 import { heapOfText } from './heap.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
@@ -19,8 +21,6 @@ export interface Growth {
   readonly heap?: number
 }
 
-const QUEUE_RESERVE = 0.25
-const MEMORY_RESERVE = 0.1
 /** A scheduler's job is postponed in a full queue if failed jobs take this part of the queue's memory. */
 const FAILED_SHARE = 1 / 16
 
@@ -103,7 +103,8 @@ export function evictFinished(store: Store, count: number): void {
     const job = limit === null ? undefined : nextToEvict(store)
     if (limit === null || job === undefined) return
     store.remove(job)
-    store.losses.add(job.queue, job.stage === 'failed' ? 'failedJobs' : 'completedJobs', limit)
+    if (job.stage === 'failed') store.losses.add(job.queue, 'failedJobs', 'jobBytes')
+    else store.losses.add(job.queue, 'completedJobs', limit)
   }
 }
 
@@ -111,7 +112,7 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   const { completed, limits } = store
   if (completed.jobs.size === 0) return null
   if (completed.size > limits.doneJobBytes) return 'doneJobBytes'
-  return store.fitsInMemory(reservedMemory(store, completed.heap)) ? null : 'memory'
+  return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
 }
 
 function nextToEvict({ isFourthVersion, byCompletedSize, completed, failed }: Store): BullJob | undefined {
@@ -138,9 +139,12 @@ function fits(
   return Math.max(own, more) <= limit + reserve - (store.held[unit] - excess)
 }
 
-/** Returns the memory that jobs which take this much must leave free for other queues and other data. */
-function reservedMemory({ limits }: Store, heap: number): number {
-  return Math.min(heap, Math.floor(limits.memoryBytes * MEMORY_RESERVE))
+/**
+ * Returns the memory that jobs which take this much must leave free: for other queues and other data, and for the events
+ * that working them off will add.
+ */
+function reservedMemory({ limits: { memoryBytes }, eventHeap }: Store, heap: number): number {
+  return Math.min(heap, Math.floor(memoryBytes * MEMORY_RESERVE) + eventBudgetOf(memoryBytes) - eventHeap)
 }
 
 function fitsInHalfOfReserve(store: Store, heap: number): boolean {

@@ -116,7 +116,7 @@ describe('sharing', () => {
   it.each([
     [{ jobs: 40 }, 'jobs', 40],
     [{ jobBytes: 41_000 }, 'jobBytes', 40],
-    [{ memoryBytes: 200_000 }, 'memory', 92],
+    [{ memoryBytes: 200_000 }, 'memory', 93],
   ])('with %j, a lone queue fills the limit and two more queues can still add jobs', (limits, limit, count) => {
     q.limits = limits
     expect(fill('q', KB)).toEqual([count, limit])

@@ -1,6 +1,7 @@
 // The BullMQ event log, which each node derives locally.
 import { beforeEach, expect, it } from 'vitest'
 import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
+import { HEAP } from '../../../../../src/cluster/state/bullmq/heap.js'
 import { BullReplica } from './bull-replica.js'
 
 let q: BullReplica
@@ -18,7 +19,7 @@ it('EventLog.after returns at most `count` events of one queue, starting after t
 
 it('EventLog evicts the oldest events beyond 32 MiB, and does not count events that were trimmed', () => {
   const log = new EventLog()
-  const fields = ['x'.repeat(2 ** 23 - 200)]
+  const fields = ['x'.repeat(2 ** 23 - HEAP.event)]
   const add = (queue: string, number: number) => log.add({ queue, number, fields }, 9) ?? log.count('a')
   for (const [number, queue] of ['gone', 'a', 'a'].entries()) add(queue, number)
   log.trim('gone', 0)
