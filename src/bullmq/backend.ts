@@ -15,6 +15,7 @@ import { checkName } from '../cluster/engine/check-name.js'
 import { type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
+import { FOURTH_VERSION } from '../cluster/state/command-schema.js'
 import type { Cluster } from '../cluster/types.js'
 import { refuse, show } from '../option-checks.js'
 import { type BackendOptions, textsOf } from './connection.js'
@@ -274,7 +275,9 @@ class Backend extends Runs implements IQueueBackend {
     await this.link.sync()
     const [{ table }, stage] = [this, stageOf(state)]
     const jobs = stage === undefined ? [] : table.stages[stage].slice(0, table.stages[stage].size)
-    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !table.isScheduled(job))
+    const cleansFinished = this.link.engine.state.versionInForce >= FOURTH_VERSION
+    const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
+    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !isSpared(job))
     const ids = await this.#drop(limit > 0 ? old.slice(0, limit) : old)
     await this.publishEvent({ event: 'cleaned', count: ids.length })
     return ids

@@ -1,7 +1,7 @@
 // The ways in which the cluster differs from Redis on purpose. src/bullmq/README.md explains each under its name. A rule
 // states exactly what may differ, so that it can't hide another difference.
 import type { Call } from './random-calls.js'
-import { STATES, type View } from './side.js'
+import { KEYS, STATES, type View } from './side.js'
 
 export interface Difference {
   readonly call: Call
@@ -11,10 +11,28 @@ export interface Difference {
   readonly cluster: View
   /** Where the two views differ. */
   readonly paths: readonly string[]
+  /** The calls before this one, each with what both sides held before it. */
+  readonly earlier: readonly Pick<Difference, 'call' | 'before'>[]
 }
 
 const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
 const readyIn = (view: View, queue: string): string[] => [...view[`${queue}.waiting`], ...view[`${queue}.prioritized`]]
+
+function isOwnAncestor(view: View, job: string): boolean {
+  const seen = new Set<string>()
+  // A parent's key is the prefix, the queue and the id.
+  const parentOf = (child: string): string | undefined => view[`${child}.parentKey`]?.replace(/^\w+:/, '')
+  for (let at = parentOf(job); at !== undefined && !seen.has(at); at = parentOf(at)) seen.add(at)
+  return seen.has(job)
+}
+
+/** Returns the index of the key that the call extends with `keepLastIfActive` after its job has ended, or -1. */
+function keyExtendedLate({ call: { queue, args }, before }: Pick<Difference, 'call' | 'before'>): number {
+  const { id, ttl, extend, keepLastIfActive } = args?.deduplication ?? {}
+  const holder = before[`${queue}.keys`][KEYS.indexOf(id)]
+  const isOver = before[`${queue}:${holder}.id`] === undefined || before[`${queue}:${holder}.finishedOn`] !== undefined
+  return ttl && extend && keepLastIfActive && holder !== undefined && isOver ? KEYS.indexOf(id) : -1
+}
 
 export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference) => boolean>> = {
   'priority is kept': ({ call: { name, queue }, before, redis, cluster, paths }) => {
@@ -43,8 +61,30 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
     )
   },
 
-  'cycles can be removed': ({ call: { name }, redis }) =>
-    (name === 'remove' || name === 'prune') && /^throws .*stack overflow/.test(redis['answer']),
+  'cycles are harmless': ({ call: { name, queue, args }, before, redis }) =>
+    (name === 'remove' || name === 'prune') &&
+    (/^throws .*stack overflow/.test(redis['answer']) || isOwnAncestor(before, `${queue}:${args.id}`)),
+
+  'returned job goes first': ({ call: { name, queue, args }, redis, cluster, paths }) => {
+    const path = `${queue}.prioritized`
+    const others = (view: View): string[] => view[path].filter((id: string) => id !== args.id)
+    const priorityOf = (id: string): number => cluster[`${queue}:${id}.priority`]
+    if (name !== 'toWait' || !isSame(paths, [path]) || !isSame(others(redis), others(cluster))) return false
+    return cluster[path].find((id: string) => priorityOf(id) === priorityOf(args.id)) === args.id
+  },
+
+  'key keeps its ttl': ({ call: { queue }, before, redis, cluster, earlier }) =>
+    earlier.some((step) => {
+      const [at, path] = [step.call.queue === queue ? keyExtendedLate(step) : -1, `${queue}.keys`]
+      return at >= 0 && cluster[path][at] === before[path][at] && redis[path][at] !== before[path][at]
+    }),
+
+  'clean looks further': ({ call: { name, args }, redis, cluster }) =>
+    name === 'clean' &&
+    args.limit > 0 &&
+    ['wait', 'delayed', 'prioritized'].includes(args.state) &&
+    redis['answer'].length < args.limit &&
+    cluster['answer'].length === args.limit,
 
   "drain spares a scheduler's job": ({ call: { name, queue }, before, redis, cluster, paths }) => {
     const id = `repeat:s:${before[`${queue}.schedulers`][0]?.next}`

@@ -58,6 +58,7 @@ async function viewAfter(call: Call, side: Side): Promise<View> {
 /** Runs until the two sides hold different jobs, after which nothing more can be compared. */
 async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side], tally: Tally): Promise<void> {
   const [random, history] = [new SeededRandom(seed), [] as string[]]
+  const earlier: Difference['earlier'][number][] = []
   let [before] = await Promise.all([onRedis.view(), onCluster.view()])
   for (let step = 0; step < CALLS_PER_SEED; step++) {
     now += random.oneIn(8) ? 1_500 : 7
@@ -68,7 +69,8 @@ async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side]
     const paths = Object.keys({ ...redis, ...cluster }).filter(
       (path) => redis[path] !== cluster[path] && JSON.stringify(redis[path]) !== JSON.stringify(cluster[path]),
     )
-    const difference: Difference = { call, before, redis, cluster, paths }
+    const difference: Difference = { call, before, redis, cluster, paths, earlier: [...earlier] }
+    earlier.push({ call, before })
     before = redis
     if (paths.length === 0) continue
     const [name] = Object.entries(KNOWN_DIFFERENCES).find(([, applies]) => applies(difference)) ?? []

@@ -4,7 +4,10 @@ import { beforeEach, expect, it, vi } from 'vitest'
 import { a, add, b, c, factoryOf, OPTIONS, produceIn, queue, sim, useCluster, work } from './bullmq-cluster.js'
 
 useCluster()
-beforeEach(() => produceIn(a))
+beforeEach(async () => {
+  await sim.runUntil(() => a.engine.upgrade.isSupported)
+  produceIn(a)
+})
 
 it('an add that failed jobs leave no space for says how to clean them, and succeeds afterwards', async () => {
   await sim.settled(queue.waitUntilReady())

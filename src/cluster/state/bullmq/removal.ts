@@ -3,7 +3,7 @@
 import { type Asked, type Outcome, STAGES } from './commands.js'
 import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
-import type { BullJob } from './job.js'
+import { type BullJob, hasEnded } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { pushWaiting } from './moves.js'
 import type { Store } from './store.js'
@@ -36,7 +36,9 @@ export function detachFromParent(store: Store, job: BullJob | undefined): Outcom
 export function dropChosen(store: Store, table: BullTable, { ids, places }: Asked<'drop'>): readonly number[] {
   return ids.flatMap((id, at) => {
     const job = table.jobs.get(id)
-    if (job === undefined || job.place !== places[at] || isLocked(job) || table.isScheduled(job)) return at
+    if (job === undefined || job.place !== places[at] || isLocked(job)) return at
+    // From version 4 a scheduler's last job can be cleaned once it has finished, as on Redis.
+    if (table.isScheduled(job) && !(store.isFourthVersion && hasEnded(job))) return at
     drop(store, job)
     return []
   })

@@ -115,3 +115,15 @@ it('a deduplication key that is extended with keepLastIfActive ends with its job
   })
   expect(keys).toEqual([1, 0])
 })
+
+it("a scheduler's last job can be cleaned once it has failed, which version 3 refused", () => {
+  const kept = [3, 4].map((version) => {
+    const q = new BullReplica(version)
+    const texts = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}' }
+    const [id] = q.do('schedule', { ...texts, everyMs: 9, dueAt: 0, offsetMs: 0, startAt: 0 })
+    q.take()
+    q.fail(id)
+    return q.do('drop', { ids: [id], places: [q.job(id)!.place] })
+  })
+  expect(kept).toEqual([[0], []])
+})
