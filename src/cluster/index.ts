@@ -1,5 +1,7 @@
 // `helios-raft/cluster`: locks, roles, jobs, maps and queues for the processes of an application.
 export { socketIoAdapter } from './adapters/socket-io.js'
+export type { ClusterLimits, ClusterUsage, Usage } from './budgets/types.js'
+export type { BudgetName } from './state/budgets.js'
 export type { Channel, Delivery, ListenOptions, SendOptions, SocketIoAdapterOptions } from './channels/types.js'
 export { type KeyvStore, keyvStore, type KeyvStoreOptions } from './adapters/keyv.js'
 export {

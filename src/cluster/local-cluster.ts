@@ -5,6 +5,8 @@ import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
 import { withDeprecatedHealth } from './deprecated.js'
+import { ClusterBudgets } from './budgets/cluster-budgets.js'
+import type { ClusterUsage } from './budgets/types.js'
 import { ClusterChannel } from './channels/channel.js'
 import type { Channel } from './channels/types.js'
 import type { Engine } from './engine/engine.js'
@@ -46,6 +48,7 @@ export class LocalCluster implements Cluster {
   readonly #maps: ClusterMaps
   readonly #jobs: OnceRunner
   readonly #queues: ClusterQueues
+  readonly #budgets: ClusterBudgets
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
   readonly #drains: (() => Promise<unknown> | null)[] = [() => this.#queues.drain()]
@@ -67,6 +70,7 @@ export class LocalCluster implements Cluster {
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new OnceRunner(engine)
     this.#queues = new ClusterQueues(engine)
+    this.#budgets = ClusterBudgets.of(engine)
     this.#members = members
     this.#onClosed = onClosed
   }
@@ -160,6 +164,10 @@ export class LocalCluster implements Cluster {
   health(): Health {
     const health = withDeprecatedHealth(this.#members.health())
     return this.#closed === null ? health : { ...health, ready: false, isClosing: true }
+  }
+
+  usage(): ClusterUsage {
+    return this.#budgets.monitor.usage()
   }
 
   async exclude(id: string, options: CallOptions = {}): Promise<void> {

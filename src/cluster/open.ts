@@ -14,6 +14,7 @@ import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { announceVersions } from './engine/announce-versions.js'
+import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withTags } from '../node/rules/member-tags.js'
@@ -23,7 +24,7 @@ import { Predecessor } from './startup/predecessor.js'
 import { replay } from './startup/replay.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './startup/resolve-options.js'
 import { closeOnSignals } from './startup/signals.js'
-import { ClusterState } from './state/cluster-state.js'
+import { type ClusterCommand, ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 import { StartupLogger } from './startup/startup-logger.js'
 
@@ -88,10 +89,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const wasRestored = watchRestore(machine)
   const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
-  const engine = new Engine({
-    ...{ node, clock, logger, state, aliveMs, maxClockDriftRatio },
-    wrap: (command) => ({ part: PART, command }),
-  })
+  const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap })
   const members = new Members(engine, resolved.tags, resolved.initialMemberCount)
   node.on('fatal', (error) => {
     engine.liveness.end(
@@ -116,6 +114,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.
   if (clock === systemClock) await replay(node).then(() => awaitLoneBootstrap(node, membership))
+  ClusterBudgets.of(engine).begin({ ...resolved.limits, isDiskless: resolved.tags.votes === 'diskless', wrap })
   engine.begin()
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
@@ -127,6 +126,10 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   return cluster
+}
+
+function wrap(command: ClusterCommand): unknown {
+  return { part: PART, command }
 }
 
 /** Returns the node options for joining or bootstrapping the cluster. */

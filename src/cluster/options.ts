@@ -4,6 +4,7 @@ import type { StateMachine } from '../interfaces/state-machine.js'
 import type { Transport } from '../interfaces/transport.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import type { TcpCredentials, TcpTlsOptions } from '../transports/tcp/index.js'
+import type { ClusterLimits } from './budgets/types.js'
 
 /** Options of `openCluster`. */
 export interface ClusterOptions {
@@ -87,6 +88,12 @@ export interface ClusterOptions {
    * @defaultValue 10,000
    */
   aliveMs?: number | undefined
+  /**
+   * Limits of what the cluster stores. The lowest values of all members with a disk apply. Once they are in force, a
+   * release without this option can't rejoin.
+   * @defaultValue limits that fit this process's memory
+   */
+  limits?: ClusterLimits | undefined
   /** Any other RaftNode options, such as `logger` or `instrumentation`. */
   node?: Partial<RaftNodeOptions> | undefined
 }

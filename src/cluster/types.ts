@@ -3,6 +3,7 @@
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
+import type { ClusterUsage } from './budgets/types.js'
 import type { Channel } from './channels/types.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
 import type { Frozen, IfPlain, Plain } from './value-types.js'
@@ -72,7 +73,7 @@ export interface Cluster extends AsyncDisposable {
    * a call may wait that long for the cluster, and would then find the key free and run the job again.
    * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the time of the call
    * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER (no majority responded within `forMs`, 5 s at least and 30 s at
-   *   most), RAFT_OVERLOADED (too many jobs are retained), RAFT_STOPPED, RAFT_INVALID_OPTION: it didn't run here.
+   *   most), RAFT_OVERLOADED (too many jobs are retained, or the memory is full), RAFT_STOPPED, RAFT_INVALID_OPTION: it didn't run here.
    *   Also rethrows the task's error
    * @example
    * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -142,6 +143,19 @@ export interface Cluster extends AsyncDisposable {
    * ready.
    */
   health(): Health
+  /**
+   * Returns how full each budget is according to the local state, and what it has evicted or refused.
+   * @example
+   * import { MemoryNetwork, memoryStorage } from 'helios-raft'
+   * import { openCluster } from 'helios-raft/cluster'
+   *
+   * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
+   * await cluster.map('settings').set('colour', 'green')
+   * const { items, maxItems, refused } = cluster.usage().maps
+   * console.log(items, maxItems, refused) // 1 1000000 0
+   * await cluster.close()
+   */
+  usage(): ClusterUsage
   /**
    * Removes the process with this id, whether it is running or down, and keeps it out across restarts. It gets no vote,
    * lock, role or job until `readmit` is called. A spare takes its vote if there is one. Resolves once it is no longer

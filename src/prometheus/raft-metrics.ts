@@ -3,6 +3,7 @@
 import { Counter, Gauge } from 'prom-client'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/driver/status.js'
+import { makeBudgetMetrics } from './budget-metrics.js'
 import { Growth } from './growth.js'
 import type { AnyRegistry, Labels, Shape } from './shape.js'
 import { EventMetrics } from './event-metrics.js'
@@ -11,6 +12,7 @@ import { NODE_READINGS, PEER_READINGS } from './gauges.js'
 const ORIGINS = ['local', 'leader'] as const
 
 interface Watched {
+  readonly node: AnyRaftNode
   /** Returns the node's status, cached so that all metrics in one scrape share a single call. */
   readonly status: () => RaftStatus
   /** Returns the current counters of the node's transport. */
@@ -61,6 +63,10 @@ export class RaftMetrics {
       ),
     ]
     this.#makeRpcErrors()
+    makeBudgetMetrics(
+      (name, help, own) => this.#shape(name, help, own),
+      () => this.#watched.values(),
+    )
     this.told = new EventMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
@@ -70,7 +76,7 @@ export class RaftMetrics {
    */
   watch(node: AnyRaftNode, labels: Labels, transportCounts: Watched['transportCounts']): () => void {
     const status = oncePerTurn(() => node.status())
-    const watched: Watched = { status, labels, transportCounts, entries: new Growth(), commits: new Growth() }
+    const watched: Watched = { node, status, labels, transportCounts, entries: new Growth(), commits: new Growth() }
     const key = JSON.stringify(['node', ...this.labelNames].map((name) => labels[name]))
     this.#watched.set(key, watched)
     // Initialize to zero, because a counter that first appears with an event shows no rate for that event.

@@ -99,7 +99,7 @@ export const library = [
       ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/member-tags.ts'],
       ...['node/rules/failure-tolerance.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
       ...['renamed-options.ts', 'node/channels/of-node.ts', 'node/channels/limits.ts'],
-      ...['node/calls/leadership-offer.ts', 'node/driver/announced-versions.ts'],
+      ...['node/calls/leadership-offer.ts', 'node/driver/announced-versions.ts', 'node/rules/budget-usage.ts'],
     ],
     types: ['core', 'interfaces', 'node'],
     packages: [],

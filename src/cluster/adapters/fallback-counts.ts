@@ -1,7 +1,8 @@
 // Local rate-limit counters for use while the cluster is unavailable. Each request is counted once per member, as if
 // all members had the same traffic. A process thus admits its share of the remaining quota without knowing the limit.
+import { ClusterBudgets } from '../budgets/cluster-budgets.js'
 import type { Engine } from '../engine/engine.js'
-import { RATE_LIMITS } from '../state/rates.js'
+import { maxCountersOf } from '../state/rates.js'
 
 export interface Count {
   readonly count: number
@@ -11,35 +12,48 @@ export interface Count {
 
 interface LocalCounter {
   used: number
+  /** Whether the key has reached its limit. */
+  isBlocked: boolean
   /** End of the window, on this process's clock. */
   readonly endsAt: number
 }
 
-/** Number of counters evicted, oldest first, when the cluster's counter limit is reached: one tenth. */
-const EVICTION_BATCH_SIZE = RATE_LIMITS.counters / 10
+/** The share of the counters that is evicted together, so that a flood doesn't sort them for every key. */
+const EVICTED_SHARE = 0.1
+/** How long to wait after an eviction found too many blocked keys, in ms. */
+const CROWDED_MS = 1_000
 /** How long the number of cluster members is cached, in ms. */
 const MEMBERS_MS = 1_000
 
 export class FallbackCounts {
   readonly #engine: Engine
+  readonly #name: string
   /**
    * Local counters, by key. They are kept after an outage ends, so that a second outage in the same rate-limit window
    * doesn't give this process its share of the quota again.
    */
   readonly #counts = new Map<string, LocalCounter>()
   #lastEnd = 0
+  #crowdedUntil = Number.NEGATIVE_INFINITY
   #members = { count: 1, until: Number.NEGATIVE_INFINITY }
 
-  constructor(engine: Engine) {
+  constructor(engine: Engine, name: string) {
     this.#engine = engine
+    this.#name = name
   }
 
   /** @param known - the cluster's counter as last seen by this process */
-  hit(key: string, windowMs: number, known: Count | null): Count {
+  hit(
+    key: string,
+    { limit, windowMs }: { readonly limit: number; readonly windowMs: number },
+    known: Count | null,
+  ): Count {
     const now = this.#engine.clock.now()
     const counter = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
-    const count = (known?.count ?? 0) + counter.used * this.#memberCount(now) + 1
+    const members = this.#memberCount(now)
+    const count = (known?.count ?? 0) + counter.used * members + 1
     counter.used += 1
+    counter.isBlocked = count + members > limit
     return { count, leftMs: counter.endsAt - now }
   }
 
@@ -71,15 +85,38 @@ export class FallbackCounts {
     return counter !== undefined && this.#engine.clock.now() < counter.endsAt ? counter : undefined
   }
 
+  /** Returns a new counter. If there is no space for it, it isn't kept, so the key's requests pass uncounted. */
   #add(key: string, endsAt: number): LocalCounter {
+    const { limits, monitor } = ClusterBudgets.of(this.#engine)
+    const maxCounters = maxCountersOf(limits)
+    const counter = { used: 0, isBlocked: false, endsAt }
     this.#counts.delete(key)
-    if (this.#counts.size >= RATE_LIMITS.counters) {
-      for (const old of [...this.#counts.keys()].slice(0, EVICTION_BATCH_SIZE)) this.#counts.delete(old)
+    if (this.#counts.size >= maxCounters && !this.#evict(Math.ceil(maxCounters * EVICTED_SHARE))) {
+      monitor.record({ budget: 'rateLimits', action: 'refused', count: 1, owner: this.#name })
+      return counter
     }
-    const counter = { used: 0, endsAt }
     this.#counts.set(key, counter)
     this.#lastEnd = Math.max(this.#lastEnd, endsAt)
     return counter
+  }
+
+  /** Removes expired counters, and then those with the lowest counts, but no blocked one. Returns whether any was removed. */
+  #evict(wanted: number): boolean {
+    const now = this.#engine.clock.now()
+    if (now < this.#crowdedUntil) return false
+    const before = this.#counts.size
+    for (const [key, { endsAt }] of this.#counts) if (endsAt <= now) this.#counts.delete(key)
+    const missing = Math.max(0, wanted - (before - this.#counts.size))
+    const open = [...this.#counts].filter(([, { isBlocked }]) => !isBlocked)
+    // Evicting the last few keys that aren't blocked would let each new key reset the previous one.
+    if (open.length < missing) this.#crowdedUntil = now + CROWDED_MS
+    else if (missing > 0) {
+      open.sort(([, one], [, other]) => one.used - other.used)
+      for (const [key] of open.slice(0, missing)) this.#counts.delete(key)
+      const pressure = { budget: 'rateLimits', action: 'evicted', count: missing, owner: this.#name } as const
+      ClusterBudgets.of(this.#engine).monitor.record(pressure)
+    }
+    return this.#counts.size < before
   }
 
   /** Returns the number of configured members. During an outage there is no way to know which of them are alive. */

@@ -28,14 +28,21 @@ export interface KeyvStoreOptions {
    * @defaultValue false
    */
   readonly fresh?: boolean | undefined
+  /**
+   * Whether the oldest entries are evicted when the cluster's `limits.cacheBytes` is reached. If false, entries count as
+   * the application's own data, and a write that doesn't fit is refused. Give such a store a map of its own.
+   * @defaultValue true
+   */
+  readonly evict?: boolean | undefined
 }
 
 /** Number of keys that `clear` deletes concurrently. */
 const CLEAR_CONCURRENCY = 256
+const CACHE = { budget: 'cache', isEvictable: true } as const
 
 /**
- * A store for Keyv 5 and 6 over a replicated map. Give each Keyv its own store; with different namespaces they may
- * share the map.
+ * A store for Keyv 5 and 6 over a replicated map. It is a cache, unless `evict` is false. Give each Keyv its own store;
+ * with different namespaces they may share the map.
  * @example
  * import { Keyv } from 'keyv'
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -48,9 +55,15 @@ const CLEAR_CONCURRENCY = 256
  * console.log(await cache.get('greeting')) // hello
  */
 export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions = {}): KeyvStore {
-  const sync = syncFor(map, options)
+  const { fresh, evict } = checkOptions(options)
+  const sync = fresh ? syncOf(map) : null
+  const store = ClusterMap.storeOf(map)
+  const cache = evict ? store : null
+  cache?.open(CACHE)
+  // Keyv sets the namespace after this function has returned.
+  queueMicrotask(() => store?.claim(prefixOf(keyv.namespace), () => (evict ? 'cache' : 'own')))
   // Leave `namespace` undefined: if a store has one, Keyv 6 expects the store to keep the namespaces' keys apart.
-  return {
+  const keyv: KeyvStore = {
     // Keyv 5 enables its iterator only for dialects that it knows. It reads nothing else from `opts`.
     opts: { dialect: 'etcd' },
     async get<Value>(key: string) {
@@ -58,7 +71,7 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
       return map.get(key) as Value | undefined
     },
     async set(key, value, ttlMs) {
-      await map.set(key, value, expiryOf(ttlMs))
+      await (cache?.set(key, value, expiryOf(ttlMs), CACHE) ?? map.set(key, value, expiryOf(ttlMs)))
       return true
     },
     async delete(key) {
@@ -81,16 +94,22 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
       return this
     },
   }
+  return keyv
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
-function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() => Promise<void>) | null {
+function checkOptions(options: KeyvStoreOptions): { readonly fresh: boolean; readonly evict: boolean } {
   // `Array.map` passes an index here when `keyvStore` is used as its callback.
-  if (typeof options === 'number') return null
-  checkGivenKeys(checkObject('the second argument', options, 'options'), ['fresh'], 'option of keyvStore')
-  const { fresh = false } = options
+  if (typeof options === 'number') return checkOptions({})
+  checkGivenKeys(checkObject('the second argument', options, 'options'), ['fresh', 'evict'], 'option of keyvStore')
+  const { fresh = false, evict = true } = options
   checkBoolean('fresh', fresh)
-  if (!fresh) return null
+  checkBoolean('evict', evict)
+  return { fresh, evict }
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+function syncOf(map: ReplicatedMap<unknown>): () => Promise<void> {
   return map instanceof ClusterMap ? () => map.sync() : refuse('fresh requires a map returned by cluster.map(name)')
 }
 
@@ -103,6 +122,10 @@ function expiryOf(ttlMs: number | undefined): SetOptions {
 }
 
 function keysOf(map: ReplicatedMap<unknown>, namespace: string | undefined): readonly string[] {
-  const prefix = namespace === undefined ? '' : `${namespace}:`
+  const prefix = prefixOf(namespace)
   return [...map].flatMap(([key]) => (key.startsWith(prefix) ? [key] : []))
+}
+
+function prefixOf(namespace: string | undefined): string {
+  return namespace === undefined ? '' : `${namespace}:`
 }

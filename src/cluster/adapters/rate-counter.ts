@@ -8,7 +8,7 @@ import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { THIRD_VERSION_REQUEST } from '../state/cluster-state.js'
 import { THIRD_VERSION } from '../state/command-schema.js'
-import { type Counter, type Drawn, RATE_LIMITS, type RateAnswer, type RateCommand } from '../state/rates.js'
+import { type Counter, RATE_LIMITS, type RateAnswer, type RateCommand } from '../state/rates.js'
 import { VersionGate } from '../engine/version-gate.js'
 import { type Count, FallbackCounts } from './fallback-counts.js'
 import { CircuitBreaker, type OutageOptions } from './circuit-breaker.js'
@@ -64,6 +64,7 @@ export class RateCounter {
   readonly #gate: VersionGate
   readonly #breaker: CircuitBreaker
   readonly #fallback: FallbackCounts
+  readonly #failOpen: boolean
   /**
    * This process's reserved blocks of request numbers, weakly keyed by the replicated counter that they came from. A
    * block is dropped when its counter expires, is reset or is evicted, so the limit on replicated counters bounds this
@@ -96,7 +97,8 @@ export class RateCounter {
     this.#engine = engine
     this.#gate = gate
     this.#name = name
-    this.#fallback = new FallbackCounts(engine)
+    this.#fallback = new FallbackCounts(engine, name)
+    this.#failOpen = options.failOpen ?? true
     const probe = async (): Promise<void> => {
       await this.#gate.opened(() => FOREVER)
       await engine.propose('rates', { type: 'refund', name, key: '', window: 0 })
@@ -177,7 +179,7 @@ export class RateCounter {
       }
       if (counter.drawn >= rule.limit) return { count: counter.drawn + ++block.beyond, leftMs }
     }
-    return this.#breaker.isTripped ? this.#fallback.hit(key, rule.windowMs, this.#known(key, now)) : null
+    return this.#breaker.isTripped ? this.#fallback.hit(key, rule, this.#known(key, now)) : null
   }
 
   /** Returns the key's count as last seen by this process. */
@@ -203,7 +205,7 @@ export class RateCounter {
         const count = await this.#draw(key, served[0].rule, served.length)
         if (count === null) {
           const known = this.#known(key, this.#engine.clock.now())
-          for (const { rule, resolve } of served) resolve(this.#fallback.hit(key, rule.windowMs, known))
+          for (const { rule, resolve } of served) resolve(this.#fallback.hit(key, rule, known))
         } else for (const [at, { resolve }] of served.entries()) resolve({ ...count, count: count.count + at })
       } catch (error) {
         const failure = withCallContext(`the rate limit '${this.#name}'`, error)
@@ -220,20 +222,27 @@ export class RateCounter {
 
   /**
    * Reserves a block of sequence numbers from the cluster's counter. The first `needed` numbers go to the caller, which
-   * gets the lowest as the count; the rest are kept for later requests. Returns null if the cluster doesn't respond.
+   * gets the lowest as the count; the rest are kept for later requests. Returns null if the request must be
+   * counted locally, because the cluster doesn't respond or has no space for the key.
    */
   async #draw(key: string, rule: Rule, needed: number): Promise<Count | null> {
     const { clock } = this.#engine
     const want = Math.max(needed, this.#blockSize(key, rule))
     const sentAt = clock.now()
-    const command = { type: 'draw', name: this.#name, key, want, windowMs: rule.windowMs } as const
+    const limit = rule.limit <= Number.MAX_SAFE_INTEGER ? { limit: Math.max(0, Math.floor(rule.limit)) } : {}
+    const command = { type: 'draw', name: this.#name, key, want, windowMs: rule.windowMs, ...limit } as const
     const answer = await this.#breaker.attempt(() => this.#propose(command))
-    if (answer === null) return null
+    if (answer === null || (answer.type === 'crowded' && this.#failOpen)) return null
+    if (answer.type === 'crowded') {
+      const text =
+        'it has no space for another key, because nearly all of its keys are blocked: use shorter windows, or limit requests by address first'
+      throw new RaftError('RAFT_OVERLOADED', text)
+    }
     if (answer.type !== 'drawn') {
       const text = `${RATE_LIMITS.names} other limiters have counters: give a limiter a fixed name, and tell clients apart by the key`
       throw new RaftError('RAFT_OVERLOADED', text, { retryable: false })
     }
-    this.#handleDrawn(answer)
+    this.#fallback.clearIfExpired()
     const { first, window } = answer
     const endsAt = sentAt + answer.leftMs
     const counter = this.#counterOf(key)
@@ -262,13 +271,6 @@ export class RateCounter {
     const left = this.#engine.deadline({ timeoutMs: this.#breaker.waitMs })
     if (!this.#gate.isOpen) await this.#gate.opened(left)
     return this.#engine.propose('rates', command, left())
-  }
-
-  #handleDrawn({ crowded }: Drawn): void {
-    this.#fallback.clearIfExpired()
-    if (crowded === undefined) return
-    const fields = { limiter: crowded, counters: RATE_LIMITS.counters }
-    this.#warn(fields, 'Rate limits have too many keys: windows are ended early. Use shorter windows, or fewer keys')
   }
 
   /** Logs a warning at most once a minute, because under a flood every request would trigger it. */

@@ -17,7 +17,8 @@ import { RateCounter, type Rule } from './rate-counter.js'
 export interface RateLimitStore {
   /**
    * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
-   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER and RAFT_VERSION
+   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_VERSION
+   *   and RAFT_OVERLOADED (nearly all keys are blocked, and there is no space for another)
    */
   take(
     key: string,

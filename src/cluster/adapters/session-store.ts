@@ -5,7 +5,10 @@ import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse } from '
 import { currentOptions } from '../deprecated.js'
 import { withoutKey } from '../engine/call-errors.js'
 import { checkCluster } from '../engine/check-cluster.js'
+import { ClusterMap } from '../maps/map.js'
+import type { StoreMap } from '../maps/store-map.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
+import { storedValue } from '../state/stored-value.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
 import { CircuitBreaker } from './circuit-breaker.js'
 import type { SessionStore, SessionStoreOptions } from './session-types.js'
@@ -83,6 +86,8 @@ class DefaultStoreBase {
 
 class Sessions {
   readonly #map: ReplicatedMap<Stored>
+  /** Null if the application passed its own implementation of `map`, which has no budget. */
+  readonly #store: StoreMap | null
   readonly #sync: () => Promise<void>
   readonly #breaker: CircuitBreaker
   readonly #ttlMs: number
@@ -97,13 +102,21 @@ class Sessions {
     this.#sync = () => cluster.sync({ timeoutMs: this.#breaker.waitMs })
     this.#ttlMs = ttlMs
     this.#maxSessions = maxSessions
+    this.#store = ClusterMap.storeOf(this.#map)
+    this.#store?.open({ budget: 'sessions', maxKeys: maxSessions })
+    // Releases without `isNew` don't record whether a session was used again, so theirs all count as used.
+    this.#store?.claim('', ({ bytes }) =>
+      (storedValue(bytes).value as Stored | null)?.isNew ? 'newSession' : 'session',
+    )
   }
 
   async get(id: string): Promise<object | null> {
     // Sync even if the session is present locally: the middleware would write a stale session back.
     await this.#breaker.attempt(this.#sync)
     const stored = this.#map.get(id)
-    return stored !== undefined && isCurrent(stored) ? sessionOf(stored) : null
+    if (stored === undefined || !isCurrent(stored)) return null
+    await this.#markUsed(id, stored)
+    return sessionOf(stored)
   }
 
   async set(id: string, session: object): Promise<void> {
@@ -114,14 +127,17 @@ class Sessions {
     if (this.#map.get(id)?.data === next.data) await this.#breaker.attempt(this.#sync)
     const stored = this.#map.get(id)
     if (stored?.data === next.data && isRenewal(stored, next)) return this.#renew(id, stored, next)
-    if (stored === undefined && this.#map.size >= this.#maxSessions) {
+    if (this.#store === null && stored === undefined && this.#map.size >= this.#maxSessions) {
       const text = `there are ${this.#maxSessions} sessions already: use saveUninitialized: false and a shorter maxAge, or raise maxSessions`
       throw new RaftError('RAFT_OVERLOADED', text, { retryable: false })
     }
-    await this.#write(id, next)
+    const isNew = this.#store?.isReplicated === false && (stored === undefined || stored.isNew === true)
+    await this.#write(id, isNew ? { ...next, isNew } : next)
   }
 
   async touch(id: string, session: object): Promise<void> {
+    const found = this.#map.get(id)
+    if (found !== undefined && isCurrent(found)) await this.#markUsed(id, found)
     const stored = this.#map.get(id)
     if (stored === undefined) return
     const next = this.#storedOf(session)
@@ -148,6 +164,13 @@ class Sessions {
     while (ids.length > 0) await Promise.all(ids.splice(-CLEAR_CONCURRENCY).map((id) => this.#map.delete(id)))
   }
 
+  /** Records that a request came with this session's cookie, so that new sessions don't evict it. It never fails. */
+  async #markUsed(id: string, { isNew, ...used }: Stored): Promise<void> {
+    if (this.#breaker.isTripped) return
+    if (this.#store?.isReplicated) this.#store.markUsed(id)
+    else if (isNew) await this.#write(id, used, this.#map.entryOf(id)?.version).catch(() => {})
+  }
+
   /**
    * Extends only the expiry. Errors are ignored, because a read-only request must not fail over a renewal; the next
    * request retries.
@@ -160,7 +183,11 @@ class Sessions {
 
   async #write(id: string, stored: Stored, ifVersion?: number): Promise<void> {
     const ttlMs = Math.min(Math.max(1, stored.until - Date.now()), MAX_SPAN_MS)
-    await this.#map.set(id, stored, { ttlMs, ifVersion })
+    if (this.#store === null) await this.#map.set(id, stored, { ttlMs, ifVersion })
+    else {
+      const use = { budget: 'sessions', maxKeys: this.#maxSessions, isEvictable: stored.isNew === true } as const
+      await this.#store.set(id, stored, { ttlMs, ifVersion }, use)
+    }
   }
 
   #storedOf(session: object): Stored {

@@ -11,8 +11,8 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
   /** How long a session is kept after its last request if its cookie has no expiry, in ms. @defaultValue a day */
   readonly ttlMs?: number | undefined
   /**
-   * Maximum number of sessions. Beyond it, new ones are refused with RAFT_OVERLOADED, so that visitors can't fill the
-   * space that all maps share.
+   * Maximum number of sessions. Beyond it, or beyond the cluster's `limits.sessionBytes`, sessions are evicted: first
+   * those that were never used again, oldest first.
    * @defaultValue 250_000
    */
   readonly maxSessions?: number | undefined

@@ -6,6 +6,8 @@ export interface Stored {
   readonly cookie: string
   /** Expiry time on the wall clock, in ms since the epoch. */
   readonly until: number
+  /** Set until the session is used again, if it was created before state version 4. Later, the state records that. */
+  readonly isNew?: true
 }
 
 /** The time fields of a cookie stored as JSON. */

@@ -6,6 +6,7 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
+import { fullError } from '../maps/checks.js'
 import { checkName } from '../engine/check-name.js'
 import type { Incarnation } from '../state/part.js'
 import type { Grant, JobRun } from '../types.js'
@@ -80,6 +81,7 @@ export class OnceRunner {
         const command = { type: 'claim', key, ticket, by: node.id, forMs } as const
         const answer = await this.#engine.proposeIn(process, 'orders', command, left())
         if (answer?.type === 'taken') return null
+        if (answer?.type === 'full' && answer.limit === 'memory') throw fullError('memory')
         if (answer?.type === 'full')
           throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
         // A null result means that this process's registration ended before the claim was applied, so nothing was

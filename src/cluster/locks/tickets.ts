@@ -3,6 +3,7 @@
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { fullError } from '../maps/checks.js'
 import type { Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
 import type { Grant } from '../types.js'
@@ -58,7 +59,10 @@ export class Tickets {
         const answer = await this.#engine.proposeIn(process, this.#part, ask, left())
         onAsked?.(answer?.type === 'held')
         if (answer?.type === 'taken') return null
-        if (answer?.type === 'full') throw new RaftError('RAFT_OVERLOADED', 'too many calls wait for locks already')
+        if (answer?.type === 'full')
+          throw answer.limit === 'memory'
+            ? fullError('memory')
+            : new RaftError('RAFT_OVERLOADED', 'too many calls wait for locks already')
         const held = answer === null ? null : await this.#granted(mine, left())
         if (held !== null && !held.signal.aborted) return held
         await held?.release()

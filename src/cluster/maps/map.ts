@@ -1,10 +1,12 @@
 // The replicated maps of one process. Reads are served from the local node's state; writes go through the log.
 import type { RaftError } from '../../errors.js'
 import { checkFunction, checkGivenKeys, checkMethods } from '../../option-checks.js'
+import { ClusterBudgets } from '../budgets/cluster-budgets.js'
 import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { checkValueBytes, checkVersion, deleteCommandOf, fullError, setCommandOf } from './checks.js'
 import { MapResets } from './reset.js'
+import { StoreMap } from './store-map.js'
 import { MapUpdates, ThrownByChange } from './updates.js'
 import { MapWatcher, type Waiting, type WatchContext } from './watcher.js'
 import { checkName } from '../engine/check-name.js'
@@ -22,6 +24,7 @@ export class ClusterMaps implements WatchContext {
   readonly updates: MapUpdates = new MapUpdates()
   readonly resets: MapResets
   readonly #waiting = new Map<string, Set<Waiting>>()
+  readonly #stores = new Map<string, StoreMap>()
   #hasWarned = false
 
   constructor(engine: Engine) {
@@ -50,6 +53,13 @@ export class ClusterMaps implements WatchContext {
   map<V>(name: string): ReplicatedMap<V> {
     checkName('the name of a map', name)
     return new ClusterMap<V>(this, name)
+  }
+
+  /** Returns the map's writer for session stores and caches. They share it, because it never removes its listeners. */
+  store(name: string): StoreMap {
+    const store = this.#stores.get(name) ?? new StoreMap(this.engine, ClusterBudgets.of(this.engine), name)
+    this.#stores.set(name, store)
+    return store
   }
 
   /**
@@ -101,6 +111,11 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
     this.#maps = maps
     this.#name = name
     this.#state = maps.engine.state
+  }
+
+  /** Returns the writer for a store on this map, or null if the map doesn't come from `cluster.map`. */
+  static storeOf(map: unknown): StoreMap | null {
+    return map instanceof ClusterMap ? map.#maps.store(map.#name) : null
   }
 
   /** Same as `Cluster.sync`, for a store that only has the map. */
@@ -191,8 +206,10 @@ export class ClusterMap<V> implements ReplicatedMap<V> {
   }
 
   async #write(command: MapCommand): Promise<MapAnswer> {
-    const answer = await this.#maps.engine.propose('maps', command)
-    if (answer.type === 'full') throw fullError(answer.limit)
+    const { engine } = this.#maps
+    const budgets = ClusterBudgets.of(engine)
+    const answer = await budgets.guard(command, () => engine.propose('maps', command))
+    if (answer.type === 'full') throw fullError(answer.limit, budgets.limits)
     return answer
   }
 }

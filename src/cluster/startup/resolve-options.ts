@@ -14,6 +14,7 @@ import { memoryStorage } from '../../index.js'
 import { walStorage } from '../../stores/wal/index.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import { relocationOf } from '../../node/platform/relocation.js'
+import { type OwnLimits, resolveLimits } from '../budgets/own-limits.js'
 import type { ClusterOptions } from '../options.js'
 import { currentOptions } from '../deprecated.js'
 import { LoopbackRelocation } from './relocation.js'
@@ -46,13 +47,14 @@ export interface ResolvedClusterOptions {
   readonly hasFreePort: boolean
   readonly states: NonNullable<ClusterOptions['states']>
   readonly aliveMs: number
+  readonly limits: OwnLimits
   readonly signals: NonNullable<ClusterOptions['signals']>
   readonly node: Partial<RaftNodeOptions>
 }
 
 const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['voters', 'votes', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'node'],
+  ...['voters', 'votes', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'limits', 'node'],
 ]
 /** Node options that this layer sets itself, and their equivalents here. */
 const OWN: ReadonlyMap<string, string> = new Map([
@@ -110,6 +112,7 @@ export async function resolveClusterOptions(
   if (Object.hasOwn(checkObject('states', states, 'state machines by name'), 'cluster')) {
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
+  const limits = resolveLimits(options.limits)
   const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
   const tags = tagsIn(options, { isDiskless, isInitialMember: typeof entrance !== 'object' || 'members' in entrance })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
@@ -130,6 +133,7 @@ export async function resolveClusterOptions(
     hasFreePort: options.transport === undefined && members === null && (options.listen ?? ':0').endsWith(':0'),
     states,
     aliveMs,
+    limits,
     signals,
     node,
   }

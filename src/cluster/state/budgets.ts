@@ -41,6 +41,7 @@ export const DEFAULT_LIMITS: StateLimits = {
 
 export const LIMIT_NAMES: readonly (keyof StateLimits)[] = Object.keys(DEFAULT_LIMITS) as (keyof StateLimits)[]
 
+/** The budgets and fixed bounds that `cluster.usage` reports. docs/reference/limits.md describes them. */
 export type BudgetName =
   | 'maps'
   | 'sessions'

@@ -18,7 +18,7 @@ import type { PartContext, Incarnation, StatePart } from '../part.js'
 export type { MapAnswer, MapCommand, MapLimit } from './commands.js'
 
 /** What the limits of a write depend on. */
-export type LimitContext = Pick<PartContext, 'version' | 'limits' | 'fitsInMemory'>
+type LimitContext = Pick<PartContext, 'version' | 'limits' | 'fitsInMemory'>
 
 /** How much some commands add to the application's own entries. Space that some of them free isn't credited. */
 export interface MapGrowth {
@@ -69,6 +69,11 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
 
   get digest(): string {
     return `${this.#tables.size}/${this.#keys}/${this.#versions}/${this.#fingerprint.text}`
+  }
+
+  /** The total size of the application's own keys and values. */
+  get bytes(): number {
+    return this.#own.bytes
   }
 
   get heapBytes(): number {
@@ -125,7 +130,7 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
       if (!this.#tables.has(command.map)) newMaps.add(command.map)
     }
     if (ephemeral > MAP_LIMITS.keysOfProcess) return 'keysOfProcess'
-    const limit = this.limitOf(this.growthOf(own), hasBudgets ? context : undefined)
+    const limit = this.#limitOf(this.growthOf(own), hasBudgets ? context : undefined)
     return limit ?? (newMaps.size + this.#tables.size > MAP_LIMITS.maps ? 'maps' : null)
   }
 
@@ -145,7 +150,7 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
   }
 
   /** Returns the limit that this growth exceeds. A write that adds nothing passes, even above a lowered limit. */
-  limitOf({ keys, bytes, heapBytes }: MapGrowth, context?: Omit<LimitContext, 'version'>): MapLimit | null {
+  #limitOf({ keys, bytes, heapBytes }: MapGrowth, context?: LimitContext): MapLimit | null {
     const maxBytes = Math.min(MAP_LIMITS.bytes, context?.limits.mapBytes ?? MAP_LIMITS.bytes)
     if (bytes > 0 && bytes + this.#own.bytes > maxBytes) return 'bytes'
     if (keys > 0 && keys + this.#own.keys > MAP_LIMITS.keys) return 'keys'
@@ -334,6 +339,8 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
     const { key, valueBytes, size, kind } = entry
     const table = entry.map as MapTable
     this.#keys += sign
+    table.bytes += sign * size
+    table.ownBytes += sign * ownBytesOf(key, valueBytes)
     table.storeBytes += sign * storeBytesOf(key, valueBytes)
     const budget = storeBudgetOf(kind)
     if (budget === null) {

@@ -9,8 +9,11 @@ export class MapTable implements MapName {
   readonly history: MapHistory = new MapHistory()
   /** Incremented on every change, without gaps. */
   version = 0
-  /** What all entries would take of a store's budget. */
+  /** The total size of the keys and values. */
+  bytes = 0
+  /** The memory of all entries if they were a store's, and if they were the application's own. */
   storeBytes = 0
+  ownBytes = 0
 
   constructor(name: string, number: number) {
     this.name = name

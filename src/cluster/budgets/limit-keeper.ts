@@ -1,0 +1,107 @@
+// Keeps the replicated limits at the lowest that the members ask for. Each announces its own with its heartbeats, and
+// an announcement outlives the process, so restarts change nothing. Processes without a disk don't count: any script
+// may join that way, and its small heap must not evict everybody's sessions.
+import { tagsOf } from '../../node/rules/member-tags.js'
+import type { Engine } from '../engine/engine.js'
+import type { LivenessOptions, Registration } from '../engine/liveness.js'
+import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
+import { FOURTH_VERSION } from '../state/command-schema.js'
+import type { OwnLimits } from './own-limits.js'
+
+export interface KeeperOptions extends OwnLimits, Pick<LivenessOptions, 'wrap'> {
+  readonly isDiskless: boolean
+}
+
+/** Version 4 is requested once the data takes this share of `memoryBytes`. Until then, a rollback stays possible. */
+const UPGRADE_RATIO = 0.5
+
+export class LimitKeeper {
+  readonly #engine: Engine
+  readonly #options: KeeperOptions
+  /** The lowest limits that the members asked for at the last heartbeat. */
+  #wanted: StateLimits
+  #isProposing = false
+  #hasWarned = false
+
+  /** Create it right before the engine begins, so that its command precedes the application's first write. */
+  constructor(engine: Engine, options: KeeperOptions) {
+    const { limits, isDiskless, isGiven } = options
+    const { state, liveness } = engine
+    this.#engine = engine
+    this.#options = options
+    this.#wanted = isDiskless ? DEFAULT_LIMITS : limits
+    const differing = LIMIT_NAMES.filter((name) => limits[name] !== DEFAULT_LIMITS[name])
+    if (!isDiskless) state.ownLimits = Object.fromEntries(differing.map((name) => [name, limits[name]]))
+    // Wait for the registration, because until then this process may be replaying outdated announcements.
+    liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY }).then(
+      (registration) => {
+        this.#update(registration)
+        state.events.on('raised', () => this.#updateSoon())
+        state.events.on('heard', () => this.#updateSoon())
+        if (isGiven && !isDiskless) engine.upgrade.want()
+      },
+      () => {},
+    )
+  }
+
+  /** The limits in force. Before version 4, those that each process enforces on its own calls. */
+  get limits(): StateLimits {
+    const { state } = this.#engine
+    return state.versionInForce >= FOURTH_VERSION ? state.limits : this.#wanted
+  }
+
+  /** Requests version 4 if the data has grown so much that the replicated limit on memory will be needed. */
+  upgradeIfLarge(): void {
+    const { state, upgrade } = this.#engine
+    if (state.heapBytes >= this.#wanted.memoryBytes * UPGRADE_RATIO) upgrade.want()
+  }
+
+  #updateSoon(): void {
+    this.#engine.liveness.registered({ timeoutMs: 0 }).then(
+      (registration) => this.#update(registration),
+      () => {},
+    )
+  }
+
+  #update({ session, process }: Registration): void {
+    const { state } = this.#engine
+    const limits = this.#lowest()
+    this.#wanted = limits
+    this.#warnIfIgnored()
+    if (state.versionInForce < FOURTH_VERSION) return this.upgradeIfLarge()
+    if (this.#isProposing || LIMIT_NAMES.every((name) => limits[name] === state.limits[name])) return
+    // Every process proposes the change, so that it is in the log before that process's next write. A proposal that
+    // fails, or is outdated when it is applied, is corrected at the next heartbeat.
+    this.#isProposing = true
+    const done = (): void => void (this.#isProposing = false)
+    session.propose(this.#options.wrap(['limits', process, { type: 'set', limits }])).then(done, done)
+  }
+
+  #lowest(): StateLimits {
+    const { node, state } = this.#engine
+    const members = node.status().configuration.members.filter((member) => tagsOf(member)?.votes !== 'diskless')
+    const all = members.map((member): StateLimits => {
+      if (member.id === node.id && !this.#options.isDiskless) return this.#options.limits
+      const announced = state.processes.announcements.ofMember(member)?.limits
+      // A member that hasn't announced its limits may be the one that the current limits come from.
+      return announced === undefined ? state.limits : { ...DEFAULT_LIMITS, ...announced }
+    })
+    if (all.length === 0) return this.limits
+    const lowest = { ...DEFAULT_LIMITS }
+    for (const name of LIMIT_NAMES) lowest[name] = Math.min(...all.map((limits) => limits[name]))
+    return lowest
+  }
+
+  #warnIfIgnored(): void {
+    const { node, logger, state } = this.#engine
+    const { isDiskless, isGiven, limits } = this.#options
+    if (!isDiskless || this.#hasWarned) return
+    const isTooSmall = state.heapBytes > limits.memoryBytes
+    if (!isTooSmall && !(isGiven && LIMIT_NAMES.some((name) => limits[name] < this.#wanted[name]))) return
+    this.#hasWarned = true
+    logger.warn(
+      { node: node.id, bytes: state.heapBytes, memoryBytes: limits.memoryBytes },
+      'The cluster allows more data than this process asks for, because processes without a disk set no limits: give it more memory, or set limits on the members with a disk',
+    )
+  }
+}

@@ -1,0 +1,72 @@
+// The limits that this process asks for: the option `limits`, and defaults that fit the memory that it has.
+import { totalmem } from 'node:os'
+import { getHeapStatistics } from 'node:v8'
+import { checkCount, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
+import type { ClusterLimits } from './types.js'
+
+const MIB = 1024 * 1024
+/** The part of V8's heap limit that is for short-lived objects. */
+const YOUNG_BYTES = 48 * MIB
+/** What a process needs besides its heap: code, stacks, the log cache and buffers. */
+const NATIVE_BYTES = 128 * MIB
+/** Heap for the application's code, and for entries and calls in flight. */
+const RESERVED_BYTES = 64 * MIB
+/**
+ * The share of the remaining memory for the application's data. With the three stores it makes half, because a process
+ * that receives a snapshot holds the state twice. At other times, that half is left to the application.
+ */
+const DATA_SHARE = 0.4
+const MIN_MEMORY_BYTES = 8 * MIB
+/** The defaults that shrink with `memoryBytes`, as shares of it. */
+const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rateLimitBytes: 0.04, doneJobBytes: 0.1 }
+/** The limits that may exceed their default. The others are bounds of the state's format. */
+const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes']
+/** A smaller number of bytes was probably meant as MiB, and would evict every session. */
+const MIN_BYTES = 1_024
+
+export interface OwnLimits {
+  readonly limits: StateLimits
+  /** Whether the application has set any of them. */
+  readonly isGiven: boolean
+}
+
+export interface Memory {
+  /** V8's `heap_size_limit`. */
+  readonly heapBytes: number
+  /** The limit of the container, or the memory of the machine. */
+  readonly totalBytes: number
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function resolveLimits(given: ClusterLimits = {}, memory: Memory = memoryOfProcess()): OwnLimits {
+  checkObject('limits', given, 'an object such as { sessionBytes: 32 * 1024 * 1024 }')
+  checkGivenKeys(given, LIMIT_NAMES, 'limit of openCluster')
+  for (const name of LIMIT_NAMES) checkLimit(name, given[name])
+  const memoryBytes = given.memoryBytes ?? memoryBytesFor(memory)
+  const limits = { ...DEFAULT_LIMITS, memoryBytes }
+  for (const name of LIMIT_NAMES) {
+    const share = SHARES[name] ?? Number.POSITIVE_INFINITY
+    limits[name] = given[name] ?? Math.min(limits[name], Math.floor(memoryBytes * share))
+  }
+  return { limits, isGiven: LIMIT_NAMES.some((name) => given[name] !== undefined) }
+}
+
+function checkLimit(name: keyof StateLimits, value: number | undefined): void {
+  if (value === undefined) return
+  checkCount(`limits.${name}`, value, name === 'jobs' ? 1 : MIN_BYTES)
+  if (value > DEFAULT_LIMITS[name] && !RAISABLE.includes(name))
+    refuse(`limits.${name} is ${value}: this limit can only be lowered, so use at most ${DEFAULT_LIMITS[name]}`)
+}
+
+/** The estimates include values that are kept outside the heap, so the smaller of both kinds of memory decides. */
+function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
+  const usable = Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
+  return Math.max(MIN_MEMORY_BYTES, Math.floor((usable * DATA_SHARE) / MIB) * MIB)
+}
+
+function memoryOfProcess(): Memory {
+  // Without a limit, this is 0, undefined or huge, depending on the release of Node.
+  const constrained = process.constrainedMemory?.() || Number.POSITIVE_INFINITY
+  return { heapBytes: getHeapStatistics().heap_size_limit, totalBytes: Math.min(constrained, totalmem()) }
+}

@@ -1,0 +1,126 @@
+// Reports how full the budgets are, counts what they evict and refuse, and logs both.
+import type { Engine } from '../engine/engine.js'
+import type { BudgetName, BudgetPressure, BudgetUsage } from '../state/budgets.js'
+import type { ClusterUsage, Usage } from './types.js'
+
+/** A warning is logged when a budget reaches the first ratio, and again only after it has fallen below the second. */
+const WARNING_RATIO = 0.8
+const RECOVERED_RATIO = 0.7
+/** Evictions and refusals are logged at most this often for each budget, in ms. */
+const LOG_INTERVAL_MS = 60_000
+/** Number of changes after which the budgets are checked without waiting for a heartbeat, which a burst can outrun. */
+const CHANGES_PER_CHECK = 256
+/** Evicting is what these budgets normally do, so only their first eviction is a warning. */
+const ROUTINE: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs', 'memory']
+
+const TEXTS = {
+  evicted: 'A budget of the cluster is full, and items were evicted: store less, or raise its limit',
+  refused: 'A budget of the cluster is full, and writes were refused: remove data, or raise its limit',
+} as const
+
+/** `ratio` is a lower bound, for a limit that the other fields don't show. */
+export type Reading = BudgetUsage & { readonly ratio?: number }
+
+interface Tally {
+  readonly budget: BudgetName
+  readonly action: BudgetPressure['action']
+  total: number
+  logged: number
+  loggedAt: number
+  owner: string
+}
+
+export class UsageMonitor {
+  readonly #engine: Engine
+  readonly #read: () => readonly Reading[]
+  readonly #tallies = new Map<string, Tally>()
+  readonly #nearlyFull = new Set<BudgetName>()
+  #hasJoined = false
+  #changes = 0
+
+  constructor(engine: Engine, read: () => readonly Reading[]) {
+    this.#engine = engine
+    this.#read = read
+    const { events } = engine.state
+    const onChange = (): void => {
+      if (++this.#changes % CHANGES_PER_CHECK === 0) this.#check()
+    }
+    for (const name of ['changed', 'job', 'bullmq'] as const) events.on(name, onChange)
+    events.on('heard', () => this.#check())
+    events.on('pressure', (pressure) => {
+      if (this.#isLive) this.record(pressure)
+    })
+  }
+
+  usage(): ClusterUsage {
+    const all = this.#read().map(({ name, ratio = 0, bytes, maxBytes, items, maxItems }): [BudgetName, Usage] => [
+      name,
+      {
+        ratio: Math.max(ratio, ratioOf(bytes, maxBytes), ratioOf(items, maxItems)),
+        ...{ bytes, maxBytes, items, maxItems },
+        evicted: this.#tallies.get(`${name} evicted`)?.total ?? 0,
+        refused: this.#tallies.get(`${name} refused`)?.total ?? 0,
+      },
+    ])
+    return Object.fromEntries(all) as ClusterUsage
+  }
+
+  /** Counts and logs an eviction or a refusal, by the cluster or by this process alone. */
+  record(pressure: BudgetPressure): void {
+    const { budget, action, count, owner } = pressure
+    const name = `${budget} ${action}`
+    const tally = this.#tallies.get(name) ?? { ...pressure, total: 0, logged: 0, loggedAt: Number.NEGATIVE_INFINITY }
+    this.#tallies.set(name, tally)
+    tally.total += count
+    tally.owner = owner
+    // No budget was full if items only reached their age limit. Their queue logs that.
+    if ('isExpired' in pressure) tally.logged += count
+    else if (this.#isDue(tally)) this.#check()
+  }
+
+  /** Whether the entry being applied is new. Those before this process's registration may be replayed. */
+  get #isLive(): boolean {
+    this.#hasJoined ||= this.#engine.liveness.lease.isValid
+    return this.#hasJoined
+  }
+
+  #isDue({ total, logged, loggedAt }: Tally): boolean {
+    return total > logged && this.#engine.clock.now() >= loggedAt + LOG_INTERVAL_MS
+  }
+
+  #check(): void {
+    if (this.#isLive) this.#checkRatios()
+    const { node, logger, clock } = this.#engine
+    for (const tally of this.#tallies.values()) {
+      if (!this.#isDue(tally)) continue
+      const { budget, action, total, logged, owner } = tally
+      const level = action === 'evicted' && logged > 0 && ROUTINE.includes(budget) ? 'info' : 'warn'
+      tally.logged = total
+      tally.loggedAt = clock.now()
+      logger[level](
+        { node: node.id, budget, count: total - logged, ...(owner !== '' && { name: owner }) },
+        TEXTS[action],
+      )
+    }
+  }
+
+  #checkRatios(): void {
+    const { node, logger } = this.#engine
+    for (const [name, { ratio, bytes, maxBytes, items, maxItems }] of Object.entries(this.usage())) {
+      const budget = name as BudgetName
+      const fields = { node: node.id, budget, percent: Math.floor(ratio * 100) }
+      if (ratio >= WARNING_RATIO && !this.#nearlyFull.has(budget)) {
+        this.#nearlyFull.add(budget)
+        logger.warn(
+          { ...fields, ...(maxBytes !== null && { bytes, maxBytes }), ...(maxItems !== null && { items, maxItems }) },
+          'A budget of the cluster is at least 80% full. When it is full, it evicts items or refuses writes',
+        )
+      } else if (ratio < RECOVERED_RATIO && this.#nearlyFull.delete(budget))
+        logger.info(fields, 'A budget of the cluster is below 70% again')
+    }
+  }
+}
+
+function ratioOf(used: number, limit: number | null): number {
+  return limit === null ? 0 : used / Math.max(1, limit)
+}

@@ -1,0 +1,178 @@
+// Writes the entries of a session store or a cache, which have a budget of their own and may be evicted.
+//
+// From state version 4 the replicated rules evict. Before that, this process deletes the oldest entries that it wrote
+// itself. Entries from that time count as the application's until a store claims them.
+import type { ClusterBudgets, StoreUse } from '../budgets/cluster-budgets.js'
+import { withCallContext } from '../engine/call-errors.js'
+import { checkName } from '../engine/check-name.js'
+import type { Engine } from '../engine/engine.js'
+import type { SetCommand } from '../state/maps/commands.js'
+import { type EntryKind, type MapEntry, storeBytesOf } from '../state/maps/entry.js'
+import { maxBytesOf, mayBecome } from '../state/maps/maps.js'
+import { NEW_SESSION_SHARE } from '../state/maps/stores.js'
+import type { MapTable } from '../state/maps/table.js'
+import type { SetOptions } from '../types.js'
+import { fullError, setCommandOf } from './checks.js'
+
+/** Number of keys in one `mark` command. With the longest keys it still fits the default `limits.commandBytes`. */
+const KEYS_PER_MARK = 256
+
+/** Returns the kind that an entry should have. */
+type Classifier = (entry: MapEntry) => EntryKind
+
+interface StoreWrite extends StoreUse {
+  /** Whether this process may evict the entry before version 4. */
+  readonly isEvictable: boolean
+}
+
+interface Written {
+  readonly version: number
+  readonly bytes: number
+}
+
+export class StoreMap {
+  readonly #engine: Engine
+  readonly #budgets: ClusterBudgets
+  readonly #name: string
+  /** The key prefixes whose entries are claimed. The value is null once that is done. */
+  readonly #claims = new Map<string, Classifier | null>()
+  #isClaiming = false
+  /** The sessions for which a `mark` command is in flight. */
+  readonly #marking = new Set<string>()
+  /** What this process may evict before version 4, oldest first. It holds at most twice the budget. */
+  readonly #evictable = new Map<string, Written>()
+  #evictableBytes = 0
+  /** What the deletions in flight will free. */
+  readonly #freeing = { keys: 0, bytes: 0 }
+
+  constructor(engine: Engine, budgets: ClusterBudgets, name: string) {
+    this.#engine = engine
+    this.#budgets = budgets
+    this.#name = name
+    for (const event of ['raised', 'heard'] as const) engine.state.events.on(event, () => void this.#claimAll())
+  }
+
+  /** Whether the replicated rules evict, and know which sessions were used again. */
+  get isReplicated(): boolean {
+    return this.#budgets.areReplicated
+  }
+
+  /** Declares that a store uses this map, and requests the state version that has budgets. */
+  open(use: StoreUse): void {
+    this.#budgets.stores.set(this.#name, use)
+    this.#engine.upgrade.want()
+  }
+
+  /** Gives the existing entries with this prefix their kind, once version 4 is in force. Repeated calls do nothing. */
+  claim(prefix: string, classify: Classifier): void {
+    if (this.#claims.has(prefix)) return
+    this.#claims.set(prefix, classify)
+    void this.#claimAll()
+  }
+
+  /** Like `ReplicatedMap.set`, but evicts to make space. */
+  async set(key: string, value: unknown, options: SetOptions, use: StoreWrite): Promise<void> {
+    checkName('the key', key)
+    try {
+      const { budget, maxKeys, isEvictable } = use
+      const plain = setCommandOf({ map: this.#name, key }, value, options) as SetCommand
+      // Older versions ignore these fields. They are always sent, because the version may rise before the entry.
+      const answer = await this.#engine.propose('maps', { ...plain, budget, ...(maxKeys !== undefined && { maxKeys }) })
+      if (answer.type === 'full') throw fullError(answer.limit, this.#budgets.limits)
+      if (answer.type !== 'changed' || this.isReplicated) return
+      this.#drop(key)
+      this.#evictLocally(use)
+      if (isEvictable)
+        this.#remember(key, { version: answer.version, bytes: storeBytesOf(key, plain.value.length) }, use)
+    } catch (error) {
+      throw withCallContext(`map '${this.#name}': set of '${key}'`, error)
+    }
+  }
+
+  /** Protects a session from floods of new ones. It costs one write per session, which no request waits for. */
+  markUsed(key: string): void {
+    const entry = this.#table?.entries.get(key)
+    if (!this.isReplicated || entry === undefined || !mayBecome(entry.kind, 'session') || this.#marking.has(key)) return
+    this.#marking.add(key)
+    // After a failure, the session's next request tries again.
+    const done = (): void => void this.#marking.delete(key)
+    this.#engine.propose('maps', { type: 'mark', map: this.#name, keys: [key], kind: 'session' }).then(done, done)
+  }
+
+  get #table(): MapTable | undefined {
+    return this.#engine.state.parts.maps.table(this.#name)
+  }
+
+  async #claimAll(): Promise<void> {
+    if (this.#isClaiming || !this.isReplicated) return
+    this.#isClaiming = true
+    this.#evictable.clear()
+    try {
+      for (const [prefix, classify] of this.#claims) {
+        if (classify !== null) await this.#claimEntries(prefix, classify)
+        this.#claims.set(prefix, null)
+      }
+    } catch {
+      // The cluster didn't respond, and the next heartbeat starts another attempt.
+    }
+    this.#isClaiming = false
+  }
+
+  async #claimEntries(prefix: string, classify: Classifier): Promise<void> {
+    // Catch up first, because a snapshot may still replace the table.
+    await this.#engine.liveness.registered({ timeoutMs: this.#engine.aliveMs })
+    const batches = new Map<EntryKind, string[]>()
+    const mark = (kind: EntryKind, keys: readonly string[]): Promise<unknown> =>
+      this.#engine.propose('maps', { type: 'mark', map: this.#name, keys, kind })
+    for (const entry of this.#table?.entries.values() ?? []) {
+      if ((entry.kind !== undefined && entry.kind !== 'cache') || !entry.key.startsWith(prefix)) continue
+      const kind = classify(entry)
+      if (!mayBecome(entry.kind, kind)) continue
+      const keys = batches.get(kind) ?? []
+      batches.set(kind, keys)
+      if (keys.push(entry.key) === KEYS_PER_MARK) await mark(kind, keys.splice(0))
+    }
+    for (const [kind, keys] of batches) if (keys.length > 0) await mark(kind, keys)
+  }
+
+  /** Deletes this process's oldest entries while the store is over its budget, but leaves new sessions their share. */
+  #evictLocally({ budget, maxKeys = Number.POSITIVE_INFINITY }: StoreUse): void {
+    const maxBytes = maxBytesOf(budget, this.#budgets.limits)
+    const table = this.#table
+    if (table === undefined) return
+    for (const [key, { version, bytes }] of this.#evictable) {
+      const hasTooManyKeys = table.entries.size - this.#freeing.keys > maxKeys
+      const isTooLarge = table.storeBytes - this.#freeing.bytes > maxBytes
+      const mayFreeKey = hasTooManyKeys && this.#evictable.size >= maxKeys * NEW_SESSION_SHARE
+      if (!mayFreeKey && !(isTooLarge && this.#evictableBytes >= maxBytes * NEW_SESSION_SHARE)) return
+      this.#drop(key)
+      if (table.entries.get(key)?.version === version) void this.#delete(key, { version, bytes }, budget)
+    }
+  }
+
+  async #delete(key: string, { version, bytes }: Written, budget: StoreUse['budget']): Promise<void> {
+    this.#freeing.keys += 1
+    this.#freeing.bytes += bytes
+    const command = { type: 'delete', map: this.#name, key, ifVersion: version } as const
+    const answer = await this.#engine.propose('maps', command).catch(() => null)
+    this.#freeing.keys -= 1
+    this.#freeing.bytes -= bytes
+    if (answer?.type !== 'changed') return
+    this.#budgets.monitor.record({ budget, action: 'evicted', count: 1, owner: this.#name })
+  }
+
+  #remember(key: string, written: Written, { budget }: StoreUse): void {
+    this.#evictable.set(key, written)
+    this.#evictableBytes += written.bytes
+    const maxBytes = maxBytesOf(budget, this.#budgets.limits)
+    // Entries that expired or were deleted would otherwise be remembered forever.
+    if (this.#evictableBytes <= 2 * maxBytes) return
+    for (const [old, { version }] of this.#evictable)
+      if (this.#table?.entries.get(old)?.version !== version) this.#drop(old)
+  }
+
+  #drop(key: string): void {
+    this.#evictableBytes -= this.#evictable.get(key)?.bytes ?? 0
+    this.#evictable.delete(key)
+  }
+}

@@ -1,0 +1,42 @@
+// The metrics of a cluster's budgets. A node that wasn't started by `openCluster` has no samples. Their only label is
+// the name of the budget, so no text of the application or its users reaches Prometheus.
+import { Counter, Gauge } from 'prom-client'
+import { type BudgetReading, usageOfNode } from '../node/rules/budget-usage.js'
+import type { Labels, Shape } from './shape.js'
+
+interface Source {
+  readonly node: object
+  readonly labels: Labels
+}
+
+const METRICS: readonly (readonly [name: string, field: keyof BudgetReading, help: string])[] = [
+  ['raft_budget_used_ratio', 'ratio', 'The used share of the closest limit of a budget'],
+  ['raft_budget_used_bytes', 'bytes', 'Bytes that a budget holds'],
+  ['raft_budget_limit_bytes', 'maxBytes', 'Bytes that a budget may hold'],
+  ['raft_budget_used_items', 'items', 'Keys, counters, jobs or names that a budget holds'],
+  ['raft_budget_limit_items', 'maxItems', 'Items that a budget may hold'],
+  ['raft_budget_evicted_total', 'evicted', 'Items that a budget has evicted since this process joined'],
+  ['raft_budget_refused_total', 'refused', 'Items that a budget has refused since this process joined'],
+]
+
+/** @param shapeOf - returns the configuration of a metric with these labels besides the common ones */
+export function makeBudgetMetrics(
+  shapeOf: (name: string, help: string, own: readonly string[]) => Shape,
+  sources: () => Iterable<Source>,
+): void {
+  // `budget` isn't a reserved label, so an application may already use it for its own purposes.
+  const label = shapeOf('', '', []).labelNames.includes('budget') ? 'raft_budget' : 'budget'
+  for (const [name, field, help] of METRICS) {
+    function collect(this: Counter | Gauge): void {
+      this.reset()
+      for (const { node, labels } of sources()) {
+        for (const [budget, { [field]: value }] of Object.entries(usageOfNode.get(node)?.() ?? {})) {
+          if (value !== null) this.inc({ ...labels, [label]: budget }, value)
+        }
+      }
+    }
+    const shape = { ...shapeOf(name, help, [label]), collect }
+    if (name.endsWith('_total')) new Counter(shape)
+    else new Gauge(shape)
+  }
+}
