@@ -18,6 +18,11 @@ const RESERVED_BYTES = 64 * MIB
  */
 const DATA_SHARE = 0.4
 const MIN_MEMORY_BYTES = 8 * MIB
+/**
+ * A heap of 2 GiB, Node's default on most servers, gets enough for the million jobs that a queue may hold. They still
+ * fit twice, because a waiting job takes a third less than its estimate.
+ */
+const LARGE = { usableBytes: 1_792 * MIB, memoryBytes: 1_280 * MIB }
 /** The defaults that shrink with `memoryBytes`, as shares of it. */
 const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rateLimitBytes: 0.04, doneJobBytes: 0.1 }
 /** The limits that may exceed their default. The others are bounds of the state's format. */
@@ -62,7 +67,8 @@ function checkLimit(name: keyof StateLimits, value: number | undefined): void {
 /** The estimates include values that are kept outside the heap, so the smaller of both kinds of memory decides. */
 function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
   const usable = Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
-  return Math.max(MIN_MEMORY_BYTES, Math.floor((usable * DATA_SHARE) / MIB) * MIB)
+  const least = usable >= LARGE.usableBytes ? LARGE.memoryBytes : MIN_MEMORY_BYTES
+  return Math.max(least, Math.floor((usable * DATA_SHARE) / MIB) * MIB)
 }
 
 function memoryOfProcess(): Memory {

@@ -9,7 +9,7 @@ export interface ClusterLimits {
   /**
    * Estimated memory of the application's own data in each process: maps, jobs, locks and `once` keys. Beyond it,
    * writes that add data are refused with RAFT_OVERLOADED.
-   * @defaultValue two fifths of what the heap limit and the container leave after 64 MiB
+   * @defaultValue two fifths of what the heap limit and the container leave after 64 MiB; at least 1,280 MiB with a heap of 2 GiB
    */
   readonly memoryBytes?: number | undefined
   /** Total size of the keys and values of the application's maps, up to the default. @defaultValue 256 MiB */

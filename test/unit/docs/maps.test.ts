@@ -13,11 +13,11 @@ it('share-settings.md lists the actual limits of replicated maps', () => {
   const expected = {
     'one value': `${count(valueBytes)} bytes as MessagePack`,
     keys: count(keys),
-    'total size': mebibytes(bytes),
+    'total size': `${mebibytes(bytes)}, or less with \`limits.mapBytes\` or \`limits.memoryBytes\``,
     maps: `${count(maps)}, including empty ones`,
     '`ephemeral` keys per process': count(keysOfProcess),
     expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
-    'history for watchers': `${mebibytes(HISTORY_BYTES)}, split evenly among maps`,
+    'history for watchers': `${mebibytes(HISTORY_BYTES)}, or an eighth of \`limits.memoryBytes\` if that is less, split evenly among maps`,
   }
   for (const [what, bound] of Object.entries(expected)) expect(page).toContain(`\n| ${what} | ${bound} |`)
 })

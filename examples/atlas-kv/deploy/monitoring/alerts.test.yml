@@ -291,3 +291,57 @@ tests:
       - eval_time: 12m
         alertname: AtlasMemoryFull
         exp_alerts: []
+  # RaftBudgetNearlyFull: one alert for the whole cluster, and none for cache.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_budget_used_ratio{job="shop",node="a",budget="sessions"}', values: "0.85x8 0.5x16" }
+      - { series: 'raft_budget_used_ratio{job="shop",node="b",budget="sessions"}', values: "0.85x8 0.5x16" }
+      - { series: 'raft_budget_used_ratio{job="shop",node="a",budget="cache"}', values: "1x24" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RaftBudgetNearlyFull
+        exp_alerts:
+          - exp_labels: { budget: sessions, job: shop, severity: warning }
+            exp_annotations:
+              summary: "The budget sessions of shop is 85% full: at 100 % it evicts items or refuses writes."
+              fix: "Remove data, start more workers, or raise the limit on every member."
+              page: docs/reference/limits.md#budgets
+      - eval_time: 20m
+        alertname: RaftBudgetNearlyFull
+        exp_alerts: []
+  # RaftBudgetEvicts: one alert for the whole cluster, and none for cache.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_budget_evicted_total{job="shop",node="a",budget="sessions"}', values: "0x2 7x22" }
+      - { series: 'raft_budget_evicted_total{job="shop",node="b",budget="sessions"}', values: "0x2 7x22" }
+      - { series: 'raft_budget_evicted_total{job="shop",node="a",budget="cache"}', values: "0+100x24" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RaftBudgetEvicts
+        exp_alerts:
+          - exp_labels: { budget: sessions, job: shop, severity: warning }
+            exp_annotations:
+              summary: "The budget sessions of shop evicts items: sessions or rate limits end early, or failed jobs are removed."
+              fix: "The log names the store or queue. Look for a flood of visitors, or raise the limit on every member."
+              page: docs/reference/limits.md#budgets
+      - eval_time: 20m
+        alertname: RaftBudgetEvicts
+        exp_alerts: []
+  # RaftBudgetRefuses: one alert for the whole cluster, and none for maps.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_budget_refused_total{job="shop",node="a",budget="memory"}', values: "0x2 7x22" }
+      - { series: 'raft_budget_refused_total{job="shop",node="b",budget="memory"}', values: "0x2 7x22" }
+      - { series: 'raft_budget_refused_total{job="shop",node="a",budget="maps"}', values: "0x24" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RaftBudgetRefuses
+        exp_alerts:
+          - exp_labels: { budget: memory, job: shop, severity: critical }
+            exp_annotations:
+              summary: "The budget memory of shop is full, and has refused writes."
+              fix: "The log names the map, limiter or queue. Remove data, start more workers, or raise the limit on every member."
+              page: docs/reference/limits.md#budgets
+      - eval_time: 20m
+        alertname: RaftBudgetRefuses
+        exp_alerts: []

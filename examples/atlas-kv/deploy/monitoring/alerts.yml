@@ -106,6 +106,33 @@ groups:
           fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
           page: docs/how-to/deploy-a-new-version.md#notice-rules-that-differ
 
+      - alert: RaftBudgetNearlyFull
+        # Caches and done jobs are meant to be full.
+        expr: max by (job, budget) (raft_budget_used_ratio{budget!~"cache|doneJobs|bullmqDoneJobs"}) >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The budget {{ $labels.budget }} of {{ $labels.job }} is {{ humanizePercentage $value }} full: at 100 % it evicts items or refuses writes."
+          fix: "Remove data, start more workers, or raise the limit on every member."
+          page: docs/reference/limits.md#budgets
+
+      - alert: RaftBudgetEvicts
+        # Caches and done jobs are meant to be evicted, and only done jobs give way for memory.
+        expr: max by (job, budget) (increase(raft_budget_evicted_total{budget!~"cache|doneJobs|bullmqDoneJobs|memory"}[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The budget {{ $labels.budget }} of {{ $labels.job }} evicts items: sessions or rate limits end early, or failed jobs are removed."
+          fix: "The log names the store or queue. Look for a flood of visitors, or raise the limit on every member."
+          page: docs/reference/limits.md#budgets
+
+      - alert: RaftBudgetRefuses
+        expr: max by (job, budget) (increase(raft_budget_refused_total[10m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The budget {{ $labels.budget }} of {{ $labels.job }} is full, and has refused writes."
+          fix: "The log names the map, limiter or queue. Remove data, start more workers, or raise the limit on every member."
+          page: docs/reference/limits.md#budgets
+
   - name: atlas
     rules:
       - alert: AtlasNodeAway

@@ -24,7 +24,7 @@ const ENTRY_BYTES = 320
 const ARRAY_BYTES = 200
 const LONGEST_TEXT_BYTES = 256
 
-/** Returns the estimated memory of a session or cache entry. The index of expiries has a second copy of the key. */
+/** Returns the estimated memory of a session or cache entry. A character of a key takes up to two bytes. */
 export function storeBytesOf(key: string, valueBytes: number): number {
   return ENTRY_BYTES + 2 * key.length + valueBytes + (valueBytes > LONGEST_TEXT_BYTES ? ARRAY_BYTES : 0)
 }

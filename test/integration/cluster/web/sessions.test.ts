@@ -297,13 +297,11 @@ describe('sessionStore', () => {
     expect(await versionsIn(`sessions ${sites}`)).toEqual([])
   })
 
-  it('sessionStore rejects new sessions beyond maxSessions, but still updates existing ones', async () => {
+  it('beyond maxSessions, a new session evicts the oldest one, and an update evicts none', async () => {
     const [a] = storesOf({ maxSessions: 2 })
     for (const id of ['one', 'two']) await a!.set(id, {})
-    await expect(a!.set('three', {})).rejects.toThrow(/2 sessions already.*raise maxSessions/)
-    await a!.set('two', { user: 'ada' })
-    await a!.destroy('one')
     await a!.set('three', {})
+    await a!.set('two', { user: 'ada' })
     expect(await a!.ids()).toEqual(['two', 'three'])
   })
 

@@ -1,0 +1,198 @@
+// The replicated budgets of maps, sessions, caches, rate limits and memory.
+import fc from 'fast-check'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { BudgetReplica } from './budget-replica.js'
+
+/** What an entry with a key of three characters takes of a store's budget, and what a rate-limit counter takes. */
+const [ENTRY, COUNTER] = [400, 335]
+const [SESSION, CACHE] = [{ budget: 'sessions' }, { budget: 'cache' }]
+const keysOf = (letter: string, count: number): string[] =>
+  Array.from({ length: count }, (_, at) => letter + String(at).padStart(2, '0'))
+
+let replica: BudgetReplica
+beforeEach(() => {
+  replica = new BudgetReplica()
+})
+
+describe.each([
+  ['sessionBytes', { sessionBytes: 20 * ENTRY }, SESSION],
+  ['maxSessions', {}, { ...SESSION, maxKeys: 20 }],
+])('a session store at %s', (_, limits, options) => {
+  const save = (keys: string[]): void => keys.forEach((key) => replica.set('s', key, options))
+  const logIn = (keys: string[]): void =>
+    keys.forEach((key) => {
+      save([key])
+      replica.mark('s', 'session', key)
+    })
+  beforeEach(() => replica.limit(limits))
+
+  it('evicts nothing up to the limit, and then the oldest session that was never used again', () => {
+    logIn(['ada'])
+    save(keysOf('v', 19))
+    expect(replica.keys('s')).toHaveLength(20)
+    save(['new'])
+    expect(replica.keys('s')).toEqual(['ada', ...keysOf('v', 19).slice(1), 'new'])
+  })
+
+  it('keeps every returning user through a flood, even of visitors that are saved twice', () => {
+    logIn(keysOf('u', 18))
+    save(keysOf('v', 99).flatMap((key) => [key, key]))
+    save(['u00'])
+    expect(replica.keys('s')).toEqual([...keysOf('u', 18), 'v97', 'v98'])
+  })
+
+  it('leaves a tenth to new sessions when it is full of returning users', () => {
+    logIn(keysOf('u', 20))
+    save(['ada', 'bob'])
+    expect(replica.keys('s')).toEqual([...keysOf('u', 20).slice(2), 'ada', 'bob'])
+  })
+})
+
+describe('stores', () => {
+  it("full stores take nothing from the application's maps, its memory, or each other", () => {
+    replica.limit({ sessionBytes: 5 * ENTRY, cacheBytes: 5 * ENTRY, mapBytes: 77, memoryBytes: 474 })
+    for (const key of keysOf('k', 30)) {
+      replica.set('s', key, SESSION)
+      replica.set('c', key, CACHE)
+      replica.draw('api', key)
+    }
+    expect([replica.keys('s').length, replica.keys('c').length, replica.state.heapBytes]).toEqual([5, 5, 0])
+    expect(replica.set('m', 'one').type).toBe('changed')
+    expect(replica.set('m', 'two')).toEqual({ type: 'full', limit: 'bytes' })
+  })
+
+  it("a cache evicts from its largest map, and never the application's own keys", () => {
+    replica.limit({ cacheBytes: 4 * ENTRY })
+    replica.set('small', 'one', CACHE)
+    replica.set('large', 'own')
+    replica.mark('large', 'cache', 'own')
+    for (const key of keysOf('k', 9)) replica.set('large', key, CACHE)
+    expect([replica.keys('small'), replica.keys('large')]).toEqual([['one'], ['own', 'k06', 'k07', 'k08']])
+  })
+
+  it('an entry that is larger than its whole budget is refused, and evicts nothing', () => {
+    replica.limit({ cacheBytes: ENTRY })
+    replica.set('c', 'one', CACHE)
+    expect(replica.set('c', 'four', CACHE)).toEqual({ type: 'full', limit: 'cache' })
+    expect(replica.keys('c')).toEqual(['one'])
+  })
+
+  it('a lowered limit evicts a thousand entries per log entry, and asks for more entries until it is met', () => {
+    for (let key = 1_000; key < 2_200; key++) replica.set('c', String(key), CACHE)
+    replica.limit({ cacheBytes: 10 * ENTRY })
+    replica.apply(['tick'])
+    expect([replica.keys('c').length, replica.state.nextDue() === null]).toEqual([200, false])
+    replica.apply(['tick'])
+    expect([replica.keys('c').length, replica.state.nextDue()]).toEqual([9, null])
+  })
+
+  it('version 3 ignores the budget of a write, and its entries move to their budget when they are marked', () => {
+    const plain = new BudgetReplica(3)
+    replica = new BudgetReplica(3)
+    for (const key of keysOf('k', 5)) {
+      replica.set('s', key, { ...SESSION, maxKeys: 1 })
+      plain.set('s', key)
+    }
+    expect(replica.state.digest()).toBe(plain.state.digest())
+    expect(() => replica.mark('s', 'session', 'k00')).toThrow('not a command')
+    expect(() => replica.limit({})).toThrow('not a command')
+    replica.version = 4
+    replica.apply(['tick'])
+    replica.limit({ sessionBytes: 3 * ENTRY })
+    replica.mark('s', 'session', ...keysOf('k', 5))
+    expect([replica.keys('s'), replica.usage('maps').items]).toEqual([['k02', 'k03', 'k04'], 0])
+  })
+})
+
+describe('memory', () => {
+  const ask = (ticket: number): unknown => replica.apply(['locks', 1, { type: 'ask', lock: 'l', ticket, waits: true }])
+  const claim = (ticket: number): unknown =>
+    replica.apply(['orders', 1, { type: 'claim', key: `k${ticket}`, ticket, by: 'a', forMs: 9_000 }])
+
+  it('above a lowered limit, maps refuse growth but accept deletes and writes that add nothing', () => {
+    for (const key of keysOf('k', 9)) replica.set('m', key)
+    replica.limit({ memoryBytes: 1_024 })
+    expect(replica.set('m', 'new')).toEqual({ type: 'full', limit: 'memory' })
+    expect(replica.set('m', 'k00').type).toBe('changed')
+    expect(replica.apply(['maps', 1, { type: 'delete', map: 'm', key: 'k01' }]).type).toBe('changed')
+  })
+
+  it('locks and once keys keep a small share when maps have filled the memory', () => {
+    replica.limit({ memoryBytes: 32 * 500 })
+    for (const key of keysOf('k', 40)) replica.set('m', key)
+    const full = { type: 'full', limit: 'memory' }
+    expect([ask(1), ask(2), claim(1), claim(2)]).toMatchObject([{ type: 'held' }, full, { type: 'claimed' }, full])
+  })
+
+  it('a write whose map changes exceed a lowered limit changes nothing', () => {
+    replica.limit({ mapBytes: 100 })
+    const changes = ['one', 'two'].map((key) => ({ type: 'set', map: 'm', key, value: new Uint8Array(74) }))
+    expect(replica.apply(['writes', 1, { type: 'write', changes, jobs: [] }]).type).toBe('mapsFull')
+    expect(replica.keys('m')).toEqual([])
+  })
+})
+
+describe('a full rate limiter', () => {
+  const has = (key: string, name = 'logins'): boolean => replica.state.parts.rates.get(name, key) !== undefined
+  beforeEach(() => replica.limit({ rateLimitBytes: 20 * COUNTER }))
+
+  it.each([
+    ['single requests', { limit: 5 }],
+    ['keys just below their limit', { limit: 5, want: 4 }],
+    ['keys with higher counts and limits', { limit: 500, want: 100 }],
+    ['blocked keys', { limit: 5, want: 9 }],
+  ])('keeps a blocked key through a flood of %s', (_, flood) => {
+    replica.draw('logins', 'ada', { limit: 5, want: 5 })
+    for (const key of keysOf('k', 99)) replica.draw('logins', key, flood)
+    expect([has('ada'), replica.usage('rateLimits').items]).toEqual([true, 18])
+  })
+
+  it('evicts low counts first if the limit is unknown', () => {
+    replica.draw('logins', 'ada', { want: 6 })
+    for (const key of keysOf('k', 99)) replica.draw('logins', key, { want: 5 })
+    expect(has('ada')).toBe(true)
+  })
+
+  it('keeps counting a new key when all others have higher counts', () => {
+    for (const key of keysOf('k', 30)) replica.draw('logins', key, { limit: 5, want: 2 })
+    replica.draw('logins', 'ada', { limit: 5 })
+    replica.draw('logins', 'next', { limit: 5 })
+    expect(has('ada')).toBe(true)
+  })
+
+  it('refuses new keys while all are blocked, and leaves space to other limiters, also below a lowered limit', () => {
+    replica.limit({})
+    for (const key of keysOf('k', 30)) replica.draw('logins', key, { limit: 1 })
+    replica.limit({ rateLimitBytes: 20 * COUNTER })
+    expect([replica.draw('logins', 'ada').type, replica.draw('api', 'ada').type]).toEqual(['crowded', 'drawn'])
+  })
+})
+
+it('a replica that is restored from a snapshot evicts and refuses like the original, and both stay within the budgets', async () => {
+  const [map, key] = [fc.constantFrom('a', 'b', 'c'), fc.constantFrom(...keysOf('k', 12))]
+  const budget = fc.constantFrom({}, SESSION, { ...SESSION, maxKeys: 3 }, CACHE)
+  const kind = fc.constantFrom('own', 'session')
+  const step = fc.oneof(
+    fc.tuple(map, key, budget, fc.nat(600)).map(([map, key, budget, size]) => {
+      return (each: BudgetReplica) => each.set(map, key, { ...budget, value: new Uint8Array(size) })
+    }),
+    fc.tuple(map, kind, key).map((given) => (each: BudgetReplica) => each.mark(...given)),
+    fc.tuple(map, key, fc.nat(3)).map(
+      ([map, key, limit]) =>
+        (each: BudgetReplica) =>
+          each.draw(map, key, { limit }),
+    ),
+  )
+  const steps = fc.array(step, { minLength: 40, maxLength: 60 })
+  const property = fc.asyncProperty(steps, steps, async (before, after) => {
+    replica = new BudgetReplica()
+    replica.limit({ sessionBytes: 2_500, cacheBytes: 1_000, rateLimitBytes: 6 * COUNTER, memoryBytes: 5_000 })
+    for (const run of before) run(replica)
+    const twin = await replica.twin()
+    expect(after.map((run) => run(twin))).toEqual(after.map((run) => run(replica)))
+    expect([twin.state.digest(), twin.state.usage()]).toEqual([replica.state.digest(), replica.state.usage()])
+    for (const name of ['sessions', 'cache', 'rateLimits'] as const)
+      expect(replica.usage(name).bytes).toBeLessThanOrEqual(replica.usage(name).maxBytes!)
+  })
+  await fc.assert(property, { numRuns: 30 })
+})
