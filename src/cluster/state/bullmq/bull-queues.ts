@@ -1,6 +1,6 @@
 // The replicated state of `helios-raft/bullmq`. It routes each command to its handler and then dispatches the jobs that
 // became ready.
-import { type BudgetUsage, countUsage, type StateLimits } from '../budgets.js'
+import type { BudgetUsage, StateLimits } from '../budgets.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 import { add } from './adding.js'
@@ -41,7 +41,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   }
 
   usage({ jobs, jobBytes, doneJobBytes }: StateLimits): readonly BudgetUsage[] {
-    const { held, completed, tables } = this.store
+    const { held, completed } = this.store
     return [
       { name: 'bullmqJobs', bytes: held.size, maxBytes: jobBytes, items: held.jobs, maxItems: jobs },
       {
@@ -51,8 +51,6 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
         items: completed.jobs.size,
         maxItems: null,
       },
-      countUsage('bullmqQueues', { items: tables.size, maxItems: BULL_LIMITS.queues }),
-      countUsage('bullmqSchedulers', { items: this.store.open.schedulers, maxItems: BULL_LIMITS.schedulers }),
     ]
   }
 

@@ -56,6 +56,8 @@ export function passKeyOn(store: Store, job: BullJob): void {
   const { next } = key
   if (next !== null && !table.jobs.has(next.id)) {
     store.setKey(table, key.key, { ...key, jobId: next.id, until: 0, next: null })
+    // Redis spends a sequence number here, although the job already has its id.
+    if (store.isFourthVersion) store.setHead(table, { lastId: table.head.lastId + 1 })
     enqueue(store, { ...next, timestamp: store.now })
   } else if (key.until === 0) store.setKey(table, key.key, null)
 }

@@ -127,3 +127,15 @@ it("a scheduler's last job can be cleaned once it has failed, which version 3 re
   })
   expect(kept).toEqual([[0], []])
 })
+
+it('adding a held-back duplicate spends a sequence number, as on Redis', () => {
+  const ids = [3, 4].map((version) => {
+    const q = new BullReplica(version)
+    const deduplication = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: true }
+    q.begin('a', { deduplication })
+    q.put('b', { deduplication })
+    q.complete('a')
+    return q.put(undefined)
+  })
+  expect(ids).toEqual(['3', '4'])
+})
