@@ -61,6 +61,12 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
     )
   },
 
+  'promoted job is not overwritten': ({ call: { name, queue }, before, redis, cluster }) =>
+    name === 'schedule' &&
+    before[`${queue}:${redis['answer']}.id`] !== undefined &&
+    cluster[`${queue}:${redis['answer']}.timestamp`] === before[`${queue}:${redis['answer']}.timestamp`] &&
+    String(cluster['answer']).startsWith(`${redis['answer']}-`),
+
   'cycles are harmless': ({ call: { name, queue, args }, before, redis }) =>
     (name === 'remove' || name === 'prune') &&
     (/^throws .*stack overflow/.test(redis['answer']) || isOwnAncestor(before, `${queue}:${args.id}`)),

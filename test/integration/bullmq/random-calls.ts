@@ -75,7 +75,7 @@ class Draw {
 
   options(): Record<string, unknown> {
     const { random } = this
-    const keep = () => random.of(true, 1, { count: 2 }, { age: 1 }, { age: 1, count: 3 }, { age: 1, limit: 1 })
+    const keep = () => random.of<unknown>(true, 1, { count: 2 }, { age: 1 }, { age: 1, count: 3 }, { age: 1, limit: 1 })
     return {
       ...this.maybe(4, { delay: random.of(50, 5_000, HOUR_MS) }),
       ...this.maybe(4, { priority: random.of(1, 2) }),
