@@ -267,8 +267,9 @@ class Backend extends Runs implements IQueueBackend {
   async drain(withDelayed: boolean): Promise<void> {
     await this.link.sync()
     const { wait, prioritized, delayed } = this.table.stages
-    const stages = withDelayed ? [wait, prioritized, delayed] : [wait, prioritized]
-    await this.#drop(stages.flatMap((jobs) => jobs.slice(0, jobs.size)))
+    // Redis's order, which decides in which order parents in other queues start.
+    const others = (withDelayed ? [delayed, prioritized] : [prioritized]).flatMap((jobs) => jobs.slice(0, jobs.size))
+    await this.#drop([...wait.slice(0, wait.size).reverse(), ...others])
   }
 
   async cleanJobsByState(state: string, until: number, limit = 0): Promise<string[]> {
