@@ -15,6 +15,7 @@ import { checkName } from '../cluster/engine/check-name.js'
 import { type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
+import { FOURTH_VERSION } from '../cluster/state/command-schema.js'
 import type { Cluster } from '../cluster/types.js'
 import { refuse, show } from '../option-checks.js'
 import { type BackendOptions, textsOf } from './connection.js'
@@ -39,7 +40,7 @@ const links = new WeakMap<object, Link>()
  * the first Queue, Worker, QueueEvents or FlowProducer is created. Their `connection` option is then ignored. Closing
  * them leaves the cluster open, and closing the cluster gives the jobs running here five seconds to finish.
  *
- * The first use activates version 3 of the cluster's state, after which no older release of helios-raft can be a
+ * The first use activates a newer version of the cluster's state, after which no release that lacks it can be a
  * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
  * RAFT_TOO_LARGE for a job or a flow that doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority,
  * and RAFT_VERSION while a member is too old or if BullMQ is too new.
@@ -114,7 +115,7 @@ class Backend extends Runs implements IQueueBackend {
         ids.push(id)
       }
     }
-    return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey }))
+    return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey, link: this.link }))
   }
 
   /** Adds the whole flow atomically, in one log entry. */
@@ -125,7 +126,7 @@ class Backend extends Runs implements IQueueBackend {
     })
     return (await this.#add(jobs)).map((id) => {
       if (!isRefused(id)) return [null, id]
-      const error = errorOf(id.refused, { call: 'addJob' })
+      const error = errorOf(id.refused, { call: 'addJob', link: this.link })
       return typeof error.code === 'number' ? [null, error.code] : [error, 0]
     })
   }
@@ -190,7 +191,11 @@ class Backend extends Runs implements IQueueBackend {
 
   addLog(id: string, row: string, keep?: number): Promise<number> {
     const request = { type: 'log', id: String(id), row: textOf(row, BULL_LIMITS.logSize) } as const
-    return this.ask({ ...request, keep: clampInteger(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
+    if (String(row).length > BULL_LIMITS.logSize) {
+      const text = `A row of a job's log was truncated to ${BULL_LIMITS.logSize} characters`
+      this.link.warn({ queue: this.qualifiedName, id: request.id }, text)
+    }
+    return this.ask({ ...request, keep: clampInteger(keep) || Number.MAX_SAFE_INTEGER }, { call: 'addLog' })
   }
 
   async clearLogs(id: string, keep?: number): Promise<void> {
@@ -262,15 +267,18 @@ class Backend extends Runs implements IQueueBackend {
   async drain(withDelayed: boolean): Promise<void> {
     await this.link.sync()
     const { wait, prioritized, delayed } = this.table.stages
-    const stages = withDelayed ? [wait, prioritized, delayed] : [wait, prioritized]
-    await this.#drop(stages.flatMap((jobs) => jobs.slice(0, jobs.size)))
+    // Redis's order, which decides in which order parents in other queues start.
+    const others = (withDelayed ? [delayed, prioritized] : [prioritized]).flatMap((jobs) => jobs.slice(0, jobs.size))
+    await this.#drop([...wait.slice(0, wait.size).reverse(), ...others])
   }
 
   async cleanJobsByState(state: string, until: number, limit = 0): Promise<string[]> {
     await this.link.sync()
     const [{ table }, stage] = [this, stageOf(state)]
     const jobs = stage === undefined ? [] : table.stages[stage].slice(0, table.stages[stage].size)
-    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !table.isScheduled(job))
+    const cleansFinished = this.link.engine.state.versionInForce >= FOURTH_VERSION
+    const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
+    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !isSpared(job))
     const ids = await this.#drop(limit > 0 ? old.slice(0, limit) : old)
     await this.publishEvent({ event: 'cleaned', count: ids.length })
     return ids

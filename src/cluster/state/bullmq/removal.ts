@@ -3,9 +3,9 @@
 import { type Asked, type Outcome, STAGES } from './commands.js'
 import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
-import type { BullJob } from './job.js'
+import { type BullJob, hasEnded } from './job.js'
 import { BULL_LIMITS } from './limits.js'
-import { pushWaiting, toWaiting } from './moves.js'
+import { pushWaiting } from './moves.js'
 import type { Store } from './store.js'
 import { type BullTable, type Kind, KINDS, NEW_HEAD } from './table.js'
 
@@ -36,7 +36,9 @@ export function detachFromParent(store: Store, job: BullJob | undefined): Outcom
 export function dropChosen(store: Store, table: BullTable, { ids, places }: Asked<'drop'>): readonly number[] {
   return ids.flatMap((id, at) => {
     const job = table.jobs.get(id)
-    if (job === undefined || job.place !== places[at] || isLocked(job) || table.isScheduled(job)) return at
+    if (job === undefined || job.place !== places[at] || isLocked(job)) return at
+    // From version 4 a scheduler's last job can be cleaned once it has finished, as on Redis.
+    if (table.isScheduled(job) && !(store.isFourthVersion && hasEnded(job))) return at
     drop(store, job)
     return []
   })
@@ -75,7 +77,7 @@ export function drop(store: Store, first: BullJob, { keepsKey = false }: { reado
     if (job !== first || !keepsKey) freeKey(store, job)
     store.remove(job)
     const parent: BullJob | undefined = wasOpen ? freeParent(store, job.parent) : undefined
-    if (parent !== undefined && parent.queue !== first.queue) return pushWaiting(store, parent, true)
+    if (parent !== undefined && parent.queue !== first.queue) return release(store, parent)
     job = parent
   }
 }
@@ -92,8 +94,16 @@ export function removeFinished(store: Store, job: BullJob): void {
 function leaveParent(store: Store, job: BullJob): boolean {
   if (!detach(store, job)) return false
   const parent = freeParent(store, job.parent)
-  if (parent !== undefined) toWaiting(store, parent, { isFirst: true, from: 'waiting-children' })
+  if (parent === undefined) return true
+  release(store, parent)
+  store.emitOf(parent, 'waiting', 'prev', 'waiting-children')
   return true
+}
+
+/** Lets a parent whose last child was removed run next. From version 4 it ignores its priority, as on Redis. */
+function release(store: Store, parent: BullJob): void {
+  if (store.isFourthVersion) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })
+  else pushWaiting(store, parent, true)
 }
 
 function isLocked({ run }: BullJob): boolean {

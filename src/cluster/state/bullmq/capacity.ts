@@ -1,0 +1,157 @@
+// Decides what the BullMQ queues may still store, and evicts finished jobs. From version 4, failed jobs count as
+// unfinished, and only completed jobs are evicted.
+//
+// The queues share their limits by the rule of `cluster.queue`: one queue may use a whole limit, and there is a reserve
+// that a queue may use only while it holds less than what is left of it.
+import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
+import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
+import { eventBudgetOf } from './event-log.js'
+import { heapOfText } from './heap.js'
+import type { BullJob } from './job.js'
+import { BULL_LIMITS } from './limits.js'
+import type { Store } from './store.js'
+
+/** What a command would add to one queue. */
+export interface Growth {
+  readonly queue: string
+  readonly jobs?: number
+  /** In characters. */
+  readonly size: number
+  /** In bytes of heap. The default is two for each character. */
+  readonly heap?: number
+}
+
+/** A scheduler's job is postponed in a full queue if failed jobs take this part of the queue's memory. */
+const FAILED_SHARE = 1 / 16
+
+/** Returns the limit that this growth of one or more queues would exceed, or null. */
+export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit | null {
+  const sum = { jobs: 0, size: 0, heap: 0 }
+  for (const { jobs = 0, size, heap = 2 * size } of growths) {
+    sum.jobs += jobs
+    sum.size += size
+    sum.heap += heap
+  }
+  if (!store.isFourthVersion) {
+    if (sum.jobs > 0 && store.open.jobs + sum.jobs > BULL_LIMITS.openJobs) return 'openJobs'
+    return sum.size > 0 && store.open.size + sum.size > BULL_LIMITS.openSize ? 'openSize' : null
+  }
+  const { limits } = store
+  for (const { queue, jobs = 0, size, heap = 2 * size } of growths) {
+    const held = store.tables.get(queue)?.held ?? { jobs: 0, size: 0, heap: 0 }
+    if (jobs > 0 && !fits(store, 'jobs', { own: held.jobs + jobs, more: sum.jobs }, limits.jobs)) return 'jobs'
+    if (size > 0 && !fits(store, 'size', { own: held.size + size, more: sum.size }, limits.jobBytes)) return 'jobBytes'
+    if (heap > 0 && !fitsInMemory(store, sum.heap + reservedMemory(store, held.heap))) return 'memory'
+  }
+  return null
+}
+
+/** Like `limitOf`, and reports a refusal. */
+export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | null {
+  const limit = limitOf(store, ...growths)
+  if (limit !== null) for (const { queue, jobs } of growths) store.losses.add(queue, 'writes', limit, jobs || 1)
+  return limit
+}
+
+/**
+ * Returns the limit that a running job would exceed by storing this much. It gets half of the reserve, because the
+ * queues can only be worked off if their jobs can run.
+ */
+export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
+  const limit = limitOf(store, growth)
+  if (limit === null || !store.isFourthVersion) return limit
+  const { size, heap = 2 * size } = growth
+  if (limit !== 'memory' && store.held.size + size > store.limits.jobBytes * (1 + QUEUE_RESERVE / 2)) return limit
+  return fitsInHalfOfReserve(store, heap) ? null : 'memory'
+}
+
+/** Returns the limit that a parent would exceed by storing this result or failure reason of a child, or null. */
+export function limitOfResult(store: Store, value: string): BullLimit | null {
+  if (!store.isFourthVersion)
+    return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
+  // The shortest results take no more space than their placeholder.
+  if (value.length <= RESULT_NOT_STORED.length) return null
+  if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
+  return fitsInHalfOfReserve(store, 2 * value.length) ? null : 'memory'
+}
+
+/** Returns the growth of a queue in which one text replaces another. */
+export function growthOf(
+  queue: string,
+  { before, after }: { readonly before: string; readonly after: string },
+): Growth {
+  return { queue, size: after.length - before.length, heap: heapOfText(after) - heapOfText(before) }
+}
+
+/**
+ * Returns the limit because of which a scheduler's job must not start, or null. Schedulers add their jobs even to full
+ * queues, so one whose jobs fail would otherwise fill the memory.
+ */
+export function limitOfSchedulers(store: Store, queue: string): BullLimit | null {
+  const table = store.tables.get(queue)
+  if (!store.isFourthVersion || table === undefined || table.failedHeap <= table.held.heap * FAILED_SHARE) return null
+  return limitOf(store, { queue, jobs: 1, size: 1 })
+}
+
+/**
+ * Evicts up to `count` finished jobs while they exceed their budget. The application didn't request it, so no parent is
+ * affected.
+ */
+export function evictFinished(store: Store, count: number): void {
+  for (let left = count; left > 0; left--) {
+    const limit = store.isFourthVersion ? limitOfCompleted(store) : 'doneJobBytes'
+    const job = limit === null ? undefined : nextToEvict(store)
+    if (limit === null || job === undefined) return
+    store.remove(job)
+    if (job.stage === 'failed') store.losses.add(job.queue, 'failedJobs', 'jobBytes')
+    else store.losses.add(job.queue, 'completedJobs', limit)
+  }
+}
+
+function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
+  const { completed, limits } = store
+  if (completed.jobs.size === 0) return null
+  if (completed.size > limits.doneJobBytes) return 'doneJobBytes'
+  return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
+}
+
+function nextToEvict({ isFourthVersion, byCompletedSize, completed, failed }: Store): BullJob | undefined {
+  if (isFourthVersion) return byCompletedSize.first?.stages.completed.first
+  if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
+  // Take from the kind that is larger, so that a flood of one kind doesn't push out the other.
+  return (completed.size >= failed.size ? completed : failed).jobs.first
+}
+
+/** @param growth - what the queue would hold (`own`), and what the command adds to all queues (`more`) */
+function fits(
+  store: Store,
+  unit: 'jobs' | 'size',
+  { own, more }: { own: number; more: number },
+  limit: number,
+): boolean {
+  if (store.held[unit] + more <= limit) return true
+  const reserve = Math.ceil(limit * QUEUE_RESERVE)
+  if (own > reserve) return false
+  // One queue may be far above the limit, because it was lowered or through children's results. That excess doesn't use
+  // up the reserve of the others.
+  let excess = 0
+  for (const { held } of store.tables.values()) excess = Math.max(excess, held[unit] - limit)
+  return Math.max(own, more) <= limit + reserve - (store.held[unit] - excess)
+}
+
+/**
+ * Returns the memory that jobs which take this much must leave free: for other queues and other data, and for the events
+ * that working them off will add.
+ */
+function reservedMemory({ limits: { memoryBytes }, eventHeap }: Store, heap: number): number {
+  return Math.min(heap, Math.floor(memoryBytes * MEMORY_RESERVE) + eventBudgetOf(memoryBytes) - eventHeap)
+}
+
+function fitsInHalfOfReserve(store: Store, heap: number): boolean {
+  return fitsInMemory(store, heap + Math.floor(reservedMemory(store, store.held.heap) / 2))
+}
+
+/** Completed jobs count as free memory. They are evicted at the end of the entry, when no rule is using them. */
+function fitsInMemory(store: Store, bytes: number): boolean {
+  return store.fitsInMemory(bytes - store.completed.heap)
+}

@@ -1,0 +1,103 @@
+// The ways in which the cluster differs from Redis on purpose. src/bullmq/README.md explains each under its name. A rule
+// states exactly what may differ, so that it can't hide another difference.
+import type { Call } from './random-calls.js'
+import { KEYS, STATES, type View } from './side.js'
+
+export interface Difference {
+  readonly call: Call
+  /** What both sides held before the call. */
+  readonly before: View
+  readonly redis: View
+  readonly cluster: View
+  /** Where the two views differ. */
+  readonly paths: readonly string[]
+  /** The calls before this one, each with what both sides held before it. */
+  readonly earlier: readonly Pick<Difference, 'call' | 'before'>[]
+}
+
+const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
+const readyIn = (view: View, queue: string): string[] => [...view[`${queue}.waiting`], ...view[`${queue}.prioritized`]]
+
+function isOwnAncestor(view: View, job: string): boolean {
+  const seen = new Set<string>()
+  // A parent's key is the prefix, the queue and the id.
+  const parentOf = (child: string): string | undefined => view[`${child}.parentKey`]?.replace(/^\w+:/, '')
+  for (let at = parentOf(job); at !== undefined && !seen.has(at); at = parentOf(at)) seen.add(at)
+  return seen.has(job)
+}
+
+/** Returns the index of the key that the call extends with `keepLastIfActive` after its job has ended, or -1. */
+function keyExtendedLate({ call: { queue, args }, before }: Pick<Difference, 'call' | 'before'>): number {
+  const { id, ttl, extend, keepLastIfActive } = args?.deduplication ?? {}
+  const holder = before[`${queue}.keys`][KEYS.indexOf(id)]
+  const isOver = before[`${queue}:${holder}.id`] === undefined || before[`${queue}:${holder}.finishedOn`] !== undefined
+  return ttl && extend && keepLastIfActive && holder !== undefined && isOver ? KEYS.indexOf(id) : -1
+}
+
+export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference) => boolean>> = {
+  'priority is kept': ({ call: { name, queue }, before, redis, cluster, paths }) => {
+    if (name !== 'retryJobs' && name !== 'promoteJobs') return false
+    const hasMoved = (id: string): boolean => !readyIn(before, queue).includes(id)
+    const moved = redis[`${queue}.waiting`].filter((id: string) => hasMoved(id) && redis[`${queue}:${id}.priority`] > 0)
+    const others = (ids: string[]): string[] => ids.filter((id) => !moved.includes(id))
+    return (
+      isSame(paths, [`${queue}.waiting`, `${queue}.prioritized`]) &&
+      isSame(others(redis[`${queue}.waiting`]), cluster[`${queue}.waiting`]) &&
+      isSame(redis[`${queue}.prioritized`], others(cluster[`${queue}.prioritized`])) &&
+      isSame(readyIn(redis, queue).sort(), readyIn(cluster, queue).sort())
+    )
+  },
+
+  'overdue run is kept': ({ call: { name, queue, args }, before, cluster, paths }) => {
+    const [scheduler] = before[`${queue}.schedulers`]
+    if (name !== 'schedule' || !args.rule.pattern || scheduler?.pattern !== args.rule.pattern) return false
+    const id = `repeat:s:${scheduler.next}`
+    const own = ['answer', ...['schedulers', 'events', ...STATES].map((key) => `${queue}.${key}`)]
+    return (
+      scheduler.next <= Date.now() &&
+      cluster['answer'] === id &&
+      readyIn(cluster, queue).includes(id) &&
+      paths.every((path) => own.includes(path) || path.startsWith(`${queue}:repeat:s:`))
+    )
+  },
+
+  'promoted job is not overwritten': ({ call: { name, queue }, before, redis, cluster }) =>
+    name === 'schedule' &&
+    before[`${queue}:${redis['answer']}.id`] !== undefined &&
+    cluster[`${queue}:${redis['answer']}.timestamp`] === before[`${queue}:${redis['answer']}.timestamp`] &&
+    String(cluster['answer']).startsWith(`${redis['answer']}-`),
+
+  'cycles are harmless': ({ call: { name, queue, args }, before, redis }) =>
+    (name === 'remove' || name === 'prune') &&
+    (/^throws .*stack overflow/.test(redis['answer']) || isOwnAncestor(before, `${queue}:${args.id}`)),
+
+  'returned job goes first': ({ call: { name, queue, args }, redis, cluster, paths }) => {
+    const path = `${queue}.prioritized`
+    const others = (view: View): string[] => view[path].filter((id: string) => id !== args.id)
+    const priorityOf = (id: string): number => cluster[`${queue}:${id}.priority`]
+    if (name !== 'toWait' || !isSame(paths, [path]) || !isSame(others(redis), others(cluster))) return false
+    return cluster[path].find((id: string) => priorityOf(id) === priorityOf(args.id)) === args.id
+  },
+
+  'key keeps its ttl': ({ call: { queue }, before, redis, cluster, earlier }) =>
+    earlier.some((step) => {
+      const [at, path] = [step.call.queue === queue ? keyExtendedLate(step) : -1, `${queue}.keys`]
+      return at >= 0 && cluster[path][at] === before[path][at] && redis[path][at] !== before[path][at]
+    }),
+
+  'clean looks further': ({ call: { name, args }, redis, cluster }) =>
+    name === 'clean' &&
+    args.limit > 0 &&
+    ['wait', 'delayed', 'prioritized'].includes(args.state) &&
+    redis['answer'].length < args.limit &&
+    cluster['answer'].length === args.limit,
+
+  "drain spares a scheduler's job": ({ call: { name, queue }, before, redis, cluster, paths }) => {
+    const id = `repeat:s:${before[`${queue}.schedulers`][0]?.next}`
+    if (name !== 'drain' || !isSame(cluster[`${queue}.waiting`], [id]) || redis[`${queue}.waiting`].length !== 1)
+      return false
+    const [dangling] = redis[`${queue}.waiting`]
+    const own = [`${queue}.waiting`, `${queue}:${dangling}.isMissing`]
+    return paths.every((path) => own.includes(path) || path.startsWith(`${queue}:${id}.`))
+  },
+}
