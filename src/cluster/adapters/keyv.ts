@@ -60,8 +60,9 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
   const store = ClusterMap.storeOf(map)
   const cache = evict ? store : null
   cache?.open(CACHE)
+  const claim = (prefix: string): void => store?.claim(prefix, () => (evict ? 'cache' : 'own'))
   // Keyv sets the namespace after this function has returned.
-  queueMicrotask(() => store?.claim(prefixOf(keyv.namespace), () => (evict ? 'cache' : 'own')))
+  queueMicrotask(() => claim(prefixOf(keyv.namespace)))
   // Leave `namespace` undefined: if a store has one, Keyv 6 expects the store to keep the namespaces' keys apart.
   const keyv: KeyvStore = {
     // Keyv 5 enables its iterator only for dialects that it knows. It reads nothing else from `opts`.
@@ -72,6 +73,8 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
     },
     async set(key, value, ttlMs) {
       await (cache?.set(key, value, expiryOf(ttlMs), CACHE) ?? map.set(key, value, expiryOf(ttlMs)))
+      // Keyv can be told not to prefix its keys, and then any key of the map may be its own.
+      if (!key.startsWith(prefixOf(keyv.namespace))) claim('')
       return true
     },
     async delete(key) {

@@ -21,18 +21,21 @@ const TEXTS = {
 /** `ratio` is a lower bound, for a limit that the other fields don't show. */
 export type Reading = BudgetUsage & { readonly ratio?: number }
 
+/** The usual log line would mislead for an event with one of these fields, so its queue logs it in its own words. */
+type Pressure = BudgetPressure & { readonly detail?: string; readonly isExpired?: true }
+
+/** What one kind of log line has yet to report. */
 interface Tally {
-  readonly budget: BudgetName
-  readonly action: BudgetPressure['action']
-  total: number
-  logged: number
-  loggedAt: number
-  owner: string
+  last: Pressure
+  count: number
+  loggedAt: number | null
 }
 
 export class UsageMonitor {
   readonly #engine: Engine
   readonly #read: () => readonly Reading[]
+  /** The counts by budget and action. */
+  readonly #totals = new Map<string, number>()
   readonly #tallies = new Map<string, Tally>()
   readonly #nearlyFull = new Set<BudgetName>()
   #hasJoined = false
@@ -58,24 +61,24 @@ export class UsageMonitor {
       {
         ratio: Math.max(ratio, ratioOf(bytes, maxBytes), ratioOf(items, maxItems)),
         ...{ bytes, maxBytes, items, maxItems },
-        evicted: this.#tallies.get(`${name} evicted`)?.total ?? 0,
-        refused: this.#tallies.get(`${name} refused`)?.total ?? 0,
+        evicted: this.#totals.get(`${name} evicted`) ?? 0,
+        refused: this.#totals.get(`${name} refused`) ?? 0,
       },
     ])
     return Object.fromEntries(all) as ClusterUsage
   }
 
   /** Counts and logs an eviction or a refusal, by the cluster or by this process alone. */
-  record(pressure: BudgetPressure): void {
-    const { budget, action, count, owner } = pressure
+  record(pressure: Pressure): void {
+    const { budget, action, count, detail, isExpired } = pressure
     const name = `${budget} ${action}`
-    const tally = this.#tallies.get(name) ?? { ...pressure, total: 0, logged: 0, loggedAt: Number.NEGATIVE_INFINITY }
+    this.#totals.set(name, (this.#totals.get(name) ?? 0) + count)
+    if (isExpired || detail !== undefined) return
+    const tally = this.#tallies.get(name) ?? { last: pressure, count: 0, loggedAt: null }
     this.#tallies.set(name, tally)
-    tally.total += count
-    tally.owner = owner
-    // No budget was full if items only reached their age limit. Their queue logs that.
-    if ('isExpired' in pressure) tally.logged += count
-    else if (this.#isDue(tally)) this.#check()
+    tally.last = pressure
+    tally.count += count
+    if (this.#isDue(tally)) this.#check()
   }
 
   /** Whether the entry being applied is new. Those before this process's registration may be replayed. */
@@ -84,8 +87,8 @@ export class UsageMonitor {
     return this.#hasJoined
   }
 
-  #isDue({ total, logged, loggedAt }: Tally): boolean {
-    return total > logged && this.#engine.clock.now() >= loggedAt + LOG_INTERVAL_MS
+  #isDue({ count, loggedAt }: Tally): boolean {
+    return count > 0 && (loggedAt === null || this.#engine.clock.now() >= loggedAt + LOG_INTERVAL_MS)
   }
 
   #check(): void {
@@ -93,14 +96,13 @@ export class UsageMonitor {
     const { node, logger, clock } = this.#engine
     for (const tally of this.#tallies.values()) {
       if (!this.#isDue(tally)) continue
-      const { budget, action, total, logged, owner } = tally
-      const level = action === 'evicted' && logged > 0 && ROUTINE.includes(budget) ? 'info' : 'warn'
-      tally.logged = total
+      const { budget, action, owner } = tally.last
+      const isRoutine = action === 'evicted' && ROUTINE.includes(budget)
+      const level = isRoutine && tally.loggedAt !== null ? 'info' : 'warn'
+      const fields = { node: node.id, budget, count: tally.count, ...(owner !== '' && { name: owner }) }
+      tally.count = 0
       tally.loggedAt = clock.now()
-      logger[level](
-        { node: node.id, budget, count: total - logged, ...(owner !== '' && { name: owner }) },
-        TEXTS[action],
-      )
+      logger[level](fields, TEXTS[action])
     }
   }
 

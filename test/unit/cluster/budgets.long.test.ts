@@ -191,6 +191,7 @@ describe('a flood of rate-limit keys', () => {
     await inTurn(['ada', 'ada'], (key) => store.take(key, RULE))
     await inTurn(flood, (key) => store.take(key, isCutOff ? { ...RULE, limit: 50 } : RULE))
     expect((await all.settled(store.take('ada', RULE))).allowed).toBe(false)
+    expect(logged('a: A budget of the cluster is full')).not.toEqual([])
   })
 
   it('with failOpen: false, fails a new key while all others are blocked', async () => {

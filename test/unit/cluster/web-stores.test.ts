@@ -154,28 +154,21 @@ describe('rateLimitStore', () => {
     expect(allowed).toEqual([true, true, false])
   })
 
-  it('a rate limiter logs one warning when the cluster tracks too many client keys, and throws when the cluster has too many named limiters', async () => {
+  it('a rate limiter throws when the cluster has too many named limiters', async () => {
     const [store] = await storesOf([all[0]!])
     const apply = vi.spyOn(all[0]!.state.parts.rates, 'apply')
-    apply.mockReturnValue({ type: 'drawn', window: 1, first: 1, leftMs: 1, crowded: 'pages' })
-    await passed([store!], 3, 5)
-    expect(warnings).toEqual([expect.stringMatching(/too many keys.*"limiter":"pages"/)])
     apply.mockReturnValue({ type: 'full' })
     await expect(passed([store!], 1, 5)).rejects.toThrow('give a limiter a fixed name')
   })
 
-  it('a rate limiter that counts locally evicts its oldest keys beyond 100,000', async () => {
+  it('a rate limiter that counts locally keeps 100,000 blocked keys, and lets further ones pass', async () => {
     const [store] = await storesOf([all[0]!])
     sim.cutOff(all[0]!)
     const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed
     await sim.settled(allows(1))
     for (let key = 2; key <= 100_000; key++) await allows(key)
-    expect([await allows(1), await allows(100_001), await allows(10_001), await allows(1)]).toEqual([
-      false,
-      true,
-      false,
-      true,
-    ])
+    const keys = [1, 100_001, 100_001, 10_001, 1]
+    expect(await Promise.all(keys.map(allows))).toEqual([false, true, true, false, false])
   })
 
   it('a rate limit is still enforced during an outage, and no event listeners leak, if the application creates a new store for every request', async () => {

@@ -321,7 +321,7 @@ tests:
         exp_alerts:
           - exp_labels: { budget: sessions, job: shop, severity: warning }
             exp_annotations:
-              summary: "The budget sessions of shop evicts items: sessions or rate limits end early, or failed jobs are removed."
+              summary: "The budget sessions of shop evicts items, such as sessions, rate-limit keys, or old failed jobs."
               fix: "The log names the store or queue. Look for a flood of visitors, or raise the limit on every member."
               page: docs/reference/limits.md#budgets
       - eval_time: 20m

@@ -121,7 +121,7 @@ groups:
         expr: max by (job, budget) (increase(raft_budget_evicted_total{budget!~"cache|doneJobs|bullmqDoneJobs|memory"}[10m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The budget {{ $labels.budget }} of {{ $labels.job }} evicts items: sessions or rate limits end early, or failed jobs are removed."
+          summary: "The budget {{ $labels.budget }} of {{ $labels.job }} evicts items, such as sessions, rate-limit keys, or old failed jobs."
           fix: "The log names the store or queue. Look for a flood of visitors, or raise the limit on every member."
           page: docs/reference/limits.md#budgets
 

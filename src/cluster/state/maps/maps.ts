@@ -96,18 +96,23 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
   apply(command: MapCommand | MarkCommand, process: Incarnation, context: PartContext): MapAnswer {
     if (command.type === 'mark') return this.#mark(command, context)
     const isValid = command.type !== 'set' || isValidSet(command)
-    const refusal = isValid ? this.refusalOf([command], process, context) : 'other'
-    if (refusal === 'other') return { type: 'other' }
-    if (refusal !== null) {
-      this.#queueEvent('pressure', { budget: budgetOf(refusal), action: 'refused', count: 1, owner: command.map })
-      return { type: 'full', limit: refusal }
-    }
+    const refusal = isValid ? this.admit([command], process, context) : 'other'
+    if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
     const table = this.#tables.get(command.map)
     const before = table?.entries.get(command.key)
     if (command.type === 'set') return this.#set(command, { process, context, before })
     if (table === undefined || before === undefined) return { type: 'other' }
     this.#end(before, 'delete')
     return { type: 'changed', version: table.version }
+  }
+
+  /** Like `refusalOf`, but also reports a limit that refuses the commands. */
+  admit(commands: readonly MapCommand[], process: Incarnation, context: LimitContext): MapLimit | 'other' | null {
+    const refusal = this.refusalOf(commands, process, context)
+    if (refusal === null || refusal === 'other') return refusal
+    const [count, owner] = [commands.length, commands[0]?.map ?? '']
+    this.#queueEvent('pressure', { budget: budgetOf(refusal), action: 'refused', count, owner })
+    return refusal
   }
 
   /**

@@ -127,8 +127,10 @@ describe('memory', () => {
   it('a write whose map changes exceed a lowered limit changes nothing', () => {
     replica.limit({ mapBytes: 100 })
     const changes = ['one', 'two'].map((key) => ({ type: 'set', map: 'm', key, value: new Uint8Array(74) }))
+    const refused: unknown[] = []
+    replica.state.events.on('pressure', ({ budget, count }) => void refused.push([budget, count]))
     expect(replica.apply(['writes', 1, { type: 'write', changes, jobs: [] }]).type).toBe('mapsFull')
-    expect(replica.keys('m')).toEqual([])
+    expect([replica.keys('m'), refused]).toEqual([[], [['maps', 2]]])
   })
 })
 
