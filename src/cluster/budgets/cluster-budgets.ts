@@ -136,6 +136,8 @@ export class ClusterBudgets {
   #withStores(usage: Reading): Reading {
     let { bytes, items, maxItems } = usage
     let ratio = 0
+    if (!this.areReplicated && usage.name === 'maps') bytes -= this.#storedByStores().bytes
+    if (!this.areReplicated && usage.name === 'memory') bytes -= this.#storedByStores().heapBytes
     for (const [name, { budget, maxKeys }] of this.stores) {
       if (budget !== usage.name) continue
       const table = this.#tableOf(name)

@@ -127,6 +127,7 @@ describe.each([
     expect(found).toEqual([true, true, true, false])
     const { ratio, evicted, items } = cluster.usage().sessions
     expect([ratio > 0.9 && ratio <= 1, evicted + items]).toEqual([true, 104])
+    expect([cluster.usage().maps.ratio < 0.5, cluster.usage().memory.ratio < 0.5]).toEqual([true, true])
     expect(logged('items were evicted')).toHaveLength(1)
   })
 

@@ -52,7 +52,8 @@ if (step === 'fill') {
   const isFlooded = ({ evicted, items }) => evicted > items
   for (let first = 0; result.code === undefined && !isFlooded(cluster.usage().sessions); first += BATCH)
     await add(batchAt(first)).catch((error) => (result.code = error.code ?? error.message))
-  await cluster.map('settings').set('banner', 'still writable')
+  // Other kinds of data can still be written.
+  await (kind === 'maps' ? cluster.queue('mails').add('one') : cluster.map('settings').set('banner', 'one'))
 } else await drain(result.stored)
 await cluster.sync()
 result.left = await count()
