@@ -1,6 +1,7 @@
 // Lock behaviour that the model test in ../cluster-state.test.ts doesn't cover: events, `tokenOf`, and the ticket
 // limit.
 import { beforeEach, expect, it } from 'vitest'
+import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import { Locks } from '../../../../src/cluster/state/locks.js'
 import { STARTED, StateReplica } from './state-replica.js'
 
@@ -49,7 +50,15 @@ it('a released cluster.lead() role goes to the waiting process that holds the fe
 
 it('a lock request is rejected once 100,000 requests are already holding or waiting for locks', () => {
   const locks = new Locks(() => {}, 'first')
-  const context = { index: 1, term: 1, timestamp: 1, nextToken: () => 1 }
+  const context = {
+    index: 1,
+    term: 1,
+    timestamp: 1,
+    nextToken: () => 1,
+    version: 1,
+    limits: DEFAULT_LIMITS,
+    fitsInMemory: () => true,
+  }
   const answerTo = (ticket: number) => locks.apply({ type: 'ask', lock: 'x', ticket, waits: true }, 1, context).type
   for (let ticket = 1; ticket < 100_000; ticket++) answerTo(ticket)
   expect([answerTo(100_000), answerTo(100_001)]).toEqual(['waiting', 'full'])

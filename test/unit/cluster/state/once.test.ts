@@ -1,5 +1,6 @@
 // The state behind `once`: claiming a key, recording the outcome, and evicting the key.
 import { beforeEach, expect, it } from 'vitest'
+import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { STARTED, StateReplica } from './state-replica.js'
 
@@ -65,7 +66,15 @@ it('at the limit of 100,000 once() keys, a claim scans more keys for an expired 
   const orders = new OnceJobs(() => {})
   const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
   for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })
-  const context = { index: 1, term: 1, timestamp: 5, nextToken: () => 2 }
+  const context = {
+    index: 1,
+    term: 1,
+    timestamp: 5,
+    nextToken: () => 2,
+    version: 1,
+    limits: DEFAULT_LIMITS,
+    fitsInMemory: () => true,
+  }
   const answerTo = (key: string) => orders.apply({ type: 'claim', key, ticket: 2, by: 'a', forMs: 9 }, 1, context).type
   expect([answerTo('fits'), answerTo('more')]).toEqual(['claimed', 'full'])
 })
