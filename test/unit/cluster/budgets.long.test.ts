@@ -183,7 +183,7 @@ describe('a flood of rate-limit keys', () => {
   it.each([
     ['in the cluster', 1, false],
     ['in the cluster, when all its keys are blocked', 3, false],
-    ['during an outage', 1, true],
+    ['during an outage', 3, true],
   ])('frees no blocked key %s', async (_, hits, isCutOff) => {
     const store = rateLimitStore(all.of('a'), 'logins')
     await all.run(3 * ALIVE_MS)
