@@ -3,6 +3,8 @@
 import { isBytes } from '../../values.js'
 import { ON_FAILURE } from './bullmq/commands.js'
 import { BULL_LIMITS } from './bullmq/limits.js'
+import { LIMIT_NAMES } from './budgets.js'
+import { ENTRY_KINDS } from './maps/entry.js'
 import { QUEUES_VERSION } from './queues/limits.js'
 import { RATE_LIMITS } from './rates.js'
 
@@ -129,8 +131,12 @@ const SCHEMAS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<s
   locks: TICKETS,
   roles: TICKETS,
   maps: {
-    set: { ...IN_MAP, value: isBytes, ttlMs: optional(count), whileAlive: optional(flag), keepsEnd: optional(flag) },
+    set: {
+      ...{ ...IN_MAP, value: isBytes, ttlMs: optional(count), whileAlive: optional(flag), keepsEnd: optional(flag) },
+      ...{ budget: optional(oneOf('sessions', 'cache')), maxKeys: optional(count) },
+    },
     delete: IN_MAP,
+    mark: { map: text, keys: all(text, 1_000), kind: oneOf(...ENTRY_KINDS) },
   },
   orders: {
     claim: { key: text, ticket: count, by: text, forMs: ms },
@@ -160,15 +166,21 @@ const SCHEMAS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<s
   ),
   writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
   rates: {
-    draw: { ...OF_RATE, want: (want) => count(want) && (want as number) <= RATE_LIMITS.want, windowMs: span },
+    draw: {
+      ...{ ...OF_RATE, want: (want) => count(want) && (want as number) <= RATE_LIMITS.want },
+      ...{ windowMs: span, limit: optional(count) },
+    },
     refund: { ...OF_RATE, window: count },
     reset: OF_RATE,
   },
+  limits: { set: { limits: record(Object.fromEntries(LIMIT_NAMES.map((name) => [name, count]))) } },
 }
 
 /** The commands that version 4 adds, by part. */
 const OF_FOURTH_VERSION: Readonly<Record<string, readonly string[]>> = {
   queues: ['retryFailed', 'deleteFailed'],
+  maps: ['mark'],
+  limits: ['set'],
 }
 
 /** @param version - the active state version */

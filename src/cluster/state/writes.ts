@@ -23,9 +23,6 @@ export type WriteAnswer =
   | { readonly type: 'mapsFull'; readonly limit: MapLimit }
   | { readonly type: 'queuesFull'; readonly limit: QueueLimit }
 
-/** A generous estimate of the memory that a map's entry takes besides its key and value. */
-const ENTRY_HEAP_BYTES = 500
-
 export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   readonly digest: string = ''
   readonly #maps: Maps
@@ -37,9 +34,9 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   }
 
   apply({ changes, jobs }: WriteCommand, process: Incarnation, context: PartContext): WriteAnswer {
-    const refusal = this.#maps.refusalOf(changes, process)
+    const refusal = this.#maps.admit(changes, process, context)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
-    const limit = this.#queues.admit(jobs, context, heapOfChanges(changes))
+    const limit = this.#queues.admit(jobs, context, this.#maps.growthOf(changes).heapBytes)
     if (limit !== null) return { type: 'queuesFull', limit }
     for (const change of changes) this.#maps.apply(change, process, context)
     const added = jobs.map((job) => this.#queues.addAdmitted(job, context))
@@ -59,13 +56,4 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   }
 
   load(): void {}
-}
-
-/** Returns the memory that the jobs of a write must leave for its map changes. */
-function heapOfChanges(changes: readonly MapCommand[]): number {
-  let bytes = 0
-  for (const change of changes) {
-    if (change.type === 'set') bytes += ENTRY_HEAP_BYTES + 2 * change.key.length + change.value.length
-  }
-  return bytes
 }

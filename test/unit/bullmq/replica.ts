@@ -57,6 +57,9 @@ export class Replica {
   }
 
   #newState(): ClusterState {
-    return Object.defineProperty(new ClusterState(), 'limits', { get: () => ({ ...DEFAULT_LIMITS, ...this.limits }) })
+    return Object.defineProperty(new ClusterState(), 'limits', {
+      get: () => ({ ...DEFAULT_LIMITS, ...this.limits }),
+      configurable: true,
+    })
   }
 }

@@ -216,7 +216,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   #reportRefusal(limit: QueueLimit, refused: Pick<QueuePressure, 'owner' | 'count' | 'schedule'>): void {
-    this.#queueEvent('pressure', { budget: limit === 'memory' ? 'memory' : 'jobs', action: 'refused', ...refused })
+    const budget = limit === 'memory' || limit === 'queues' || limit === 'schedules' ? limit : 'jobs'
+    this.#queueEvent('pressure', { budget, action: 'refused', ...refused })
   }
 
   #answer(table: QueueTable, command: QueueCommand, process: Incarnation, context: PartContext): QueueAnswer {
