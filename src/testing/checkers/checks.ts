@@ -123,6 +123,16 @@ export type Check =
   | 'job-handed-out'
   /** The events delivered to a watcher do not match the changes to the map. */
   | 'watch-complete'
+  /** An accepted job is gone, although no caller removed it and no eviction of it was allowed and reported. */
+  | 'job-accounted-for'
+  /** A rate limiter admitted more requests than its limit in one window. */
+  | 'rate-limit-held'
+  /** A flood of other keys ended the window of a key that had reached its rate limit. */
+  | 'blocked-stays-blocked'
+  /** A kind of data grew beyond its budget. */
+  | 'budget-held'
+  /** An application's write was refused, although its own data left capacity for it. */
+  | 'no-starvation'
   // Checks on cluster membership while processes keep starting and stopping
   /** A majority of the voters is down, although the failures were within the cluster's reported fault tolerance. */
   | 'majority-alive'

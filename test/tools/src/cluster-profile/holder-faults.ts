@@ -9,7 +9,7 @@ import type { LayerCluster } from './recovery.js'
 
 interface HolderFaultsOptions {
   readonly cluster: LayerCluster
-  readonly held: ExclusionChecker
+  readonly held: Pick<ExclusionChecker, 'holders'>
   readonly random: SimulationRandom
   readonly aliveMs: number
 }

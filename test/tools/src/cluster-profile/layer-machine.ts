@@ -1,5 +1,6 @@
-// The nodes' state machine in the `cluster` profile: the production ClusterState, with each applied entry reported to
+// The nodes' state machine in the cluster layer's profiles: the production ClusterState, with each applied entry reported to
 // the checkers.
+import type { BudgetPressure } from '../../../../dist/cluster/state/budgets.js'
 import { type ClusterAnswer, type ClusterCommand, ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
@@ -9,17 +10,21 @@ export interface AppliedEntry {
   readonly command: ClusterCommand
   readonly answer: ClusterAnswer
   readonly state: ClusterState
+  /** The evictions and refusals that the entry reported. */
+  readonly pressure: readonly BudgetPressure[]
 }
 
 export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer> {
   readonly state: ClusterState = new ClusterState()
   readonly version: number
   readonly #onApplied: (entry: AppliedEntry) => void
+  readonly #pressure: BudgetPressure[] = []
 
   /** @param version - the newest state version supported, to simulate an older release */
   constructor(onApplied: (entry: AppliedEntry) => void, version?: number) {
     this.version = version ?? this.state.version
     this.#onApplied = onApplied
+    this.state.events.on('pressure', (pressure) => this.#pressure.push(pressure))
   }
 
   get wantedVersion(): number {
@@ -28,7 +33,7 @@ export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer>
 
   apply(command: ClusterCommand, context: ApplyContext): ClusterAnswer {
     const answer = this.state.apply(command, context)
-    this.#onApplied({ index: context.index, command, answer, state: this.state })
+    this.#onApplied({ index: context.index, command, answer, state: this.state, pressure: this.#pressure.splice(0) })
     return answer
   }
 

@@ -1,12 +1,8 @@
 // One run of the `cluster` profile: processes that use the production locks, roles, jobs, maps and queues, a fault
 // phase, and then a recovery check.
 import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
-import { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
-import { clusterRules } from '../../../../dist/cluster/rules.js'
 import type { NodeId } from '../../../../dist/core/types.js'
-import { consoleLogger } from '../../../../dist/node/platform/console-logger.js'
-import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
 import type { Internals } from '../../../../dist/node/rules/internals.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -14,12 +10,11 @@ import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.j
 import type { ProcessWrappers } from '../../../../dist/testing/cluster/process-wrappers.js'
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
 import { healAll } from '../../../../dist/testing/liveness/liveness.js'
-import { Nemesis } from '../swarm/nemesis.js'
-import { RollbackFaults } from '../swarm/rollback-faults.js'
 import type { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
 import { Application } from './application.js'
 import { checkFirstUse, type Program } from './first-use.js'
-import { HolderFaults } from './holder-faults.js'
+import { createEngine } from './create-engine.js'
+import { runFaultPhase } from './fault-phase.js'
 import type { ClusterLayerBug } from '../../../../dist/testing/bugs/cluster-layer-bug.js'
 import { LayerMachine } from './layer-machine.js'
 import { drawLayer, type LayerSettings } from './layer-settings.js'
@@ -86,22 +81,8 @@ class LayerRun {
   }
 
   async injectFaults(): Promise<void> {
-    const { cluster } = this
-    const { shape, nemesis, durationMs, maxEvents } = this.#settings
-    cluster.startAll()
-    await cluster.untilBootstrapped()
-    const faultInjector = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
     const { held } = this.#application.world
-    const { aliveMs } = this.#settings
-    const toHolders = new HolderFaults({ cluster, held, aliveMs, random: this.#random.fork('holders') })
-    const rollbacks = new RollbackFaults(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
-    faultInjector.begin()
-    rollbacks.begin()
-    if (this.#settings.hitsHolders) toHolders.begin()
-    await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
-    faultInjector.end()
-    rollbacks.end()
-    toHolders.end()
+    await runFaultPhase(this.cluster, { settings: this.#settings, random: this.#random, held })
     this.#application.end()
   }
 
@@ -135,18 +116,8 @@ class LayerRun {
   }
 
   #onIncarnation(incarnation: LayerIncarnation): () => void {
-    const { node, clock, stateMachine } = incarnation
-    const { fastest, slowest } = this.cluster.clockRates
-    const bug = this.#bug
-    bug?.breakState?.(stateMachine.state)
-    const engine = new Engine({
-      ...{ clock, node: node as unknown as AnyRaftNode, state: stateMachine.state, aliveMs: this.#settings.aliveMs },
-      logger: consoleLogger('silent'),
-      rules: { ...clusterRules, ...bug?.rules },
-      maxClockDriftRatio: fastest / slowest - 1,
-      wrap: (command) => command,
-    })
-    bug?.breakEngine?.(engine)
+    const { node, stateMachine } = incarnation
+    const engine = createEngine(this.cluster, incarnation, { aliveMs: this.#settings.aliveMs, bug: this.#bug })
     const member = this.#application.add(incarnation, new LocalCluster(engine))
     this.#apis.set(node.id, member.cluster)
     return () => {

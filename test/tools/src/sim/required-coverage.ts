@@ -3,6 +3,7 @@
 
 import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../cluster-profile/layer-settings.js'
+import { DATA_BUCKETS } from '../data-profile/data-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -370,6 +371,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
     'point.liveWithoutDials',
   ],
   cluster: LAYER_BUCKETS,
+  data: DATA_BUCKETS,
   deployments: DEPLOYMENT_BUCKETS,
   churn: CHURN_BUCKETS,
   descriptors: ['hit.failedOpenAtStart', 'hit.failedOpenWhileRunning', 'hit.writeAfterFailedOpen'],

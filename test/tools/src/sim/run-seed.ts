@@ -24,6 +24,7 @@ import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.j
 import { runChurn, runDeployments } from '../deployments/run-deployments.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import { runLayer } from '../cluster-profile/run-layer.js'
+import { runData } from '../data-profile/run-data.js'
 import type { Internals } from '../../../../dist/node/rules/internals.js'
 import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
@@ -93,6 +94,8 @@ interface Actor {
   end(): void
 }
 
+const LAYER_RUNS = { cluster: runLayer, data: runData, deployments: runDeployments, churn: runChurn }
+
 const queryState = (machine: ChainMachine): ChainState => machine.state
 
 /** Fraction of runs that also check liveness with every disk slower than an election timeout. */
@@ -108,7 +111,7 @@ function slowerThan(electionTimeoutMs: number): DiskSpeed {
 /** Runs one seed. A library bug is reported in `violation` rather than as a rejection. */
 export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
   const { plan, recorder, profile, like = seed } = options
-  if (isLayerProfile(profile)) return runLayerSeed(seed, options)
+  if (isLayerProfile(profile)) return runLayerSeed(seed, LAYER_RUNS[profile], options)
   const random = new SimulationRandom(seed)
   const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
   const { cluster, checker } = createCluster(settings, random, options, writerOf(seed, settings, options))
@@ -178,15 +181,11 @@ function drawFaultInjectors(
   ]
 }
 
-/**
- * Runs a seed of a cluster layer profile: processes that use locks, roles, jobs and maps, processes that join and
- * leave, or both.
- */
-async function runLayerSeed(seed: bigint, options: SeedOptions): Promise<SeedResult> {
+/** Runs a seed of a cluster layer profile. */
+async function runLayerSeed(seed: bigint, run: typeof runLayer, options: SeedOptions): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
   const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
-  const run = options.profile === 'cluster' ? runLayer : options.profile === 'churn' ? runChurn : runDeployments
   return resultOf(
     seed,
     await run(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),

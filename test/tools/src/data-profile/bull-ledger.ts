@@ -1,0 +1,128 @@
+// Accounts for every job that BullMQ's queues have accepted. It compares the jobs before and after each entry: a job
+// that is gone must have been removed on request, or be a finished job whose eviction is allowed and was reported.
+import type { BullCommand, Finish, JobName } from '../../../../dist/cluster/state/bullmq/commands.js'
+import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
+import { type CheckerWorld, evictedOf } from './checker-world.js'
+
+export class BullLedger {
+  readonly #world: CheckerWorld
+  #jobs: ReadonlyMap<string, BullJob> = new Map()
+  /** The keys of all jobs that the state has ever held. */
+  readonly #stored = new Set<string>()
+
+  constructor(world: CheckerWorld) {
+    this.#world = world
+  }
+
+  /** Called when a producer's call has resolved with this job's id. */
+  acknowledged(job: JobName): void {
+    if (this.#stored.has(keyOf(job))) return
+    this.#world.invariants.fail('job-accounted-for', `the BullMQ job ${keyOf(job)} was accepted, but never stored`)
+  }
+
+  /** Called once for each entry, in log order. */
+  applied(entry: AppliedEntry): void {
+    const { command, answer, state } = entry
+    const before = this.#jobs
+    const after = new Map<string, BullJob>()
+    for (const { jobs } of state.parts.bullmq.store.tables.values()) for (const job of jobs.values()) after.set(keyOf(job), job)
+    for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
+    this.#jobs = after
+    const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
+    let evictions = evictedOf(entry, 'bullmqDoneJobs')
+    for (const [key, job] of before) {
+      if (after.has(key)) continue
+      const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, entry })
+      const isEvictable = state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && evictions-- > 0
+      if (request !== null || isEvictable) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
+      else this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and is gone`)
+    }
+  }
+
+  #entered(key: string, { stage }: BullJob): void {
+    this.#stored.add(key)
+    this.#world.coverage.count(`data.bullmq.stage.${stage}`)
+  }
+
+  #fail({ index }: AppliedEntry, problem: string): void {
+    this.#world.invariants.fail('job-accounted-for', `at entry ${index} ${problem}`)
+  }
+}
+
+interface Change {
+  readonly asked: BullCommand
+  readonly before: ReadonlyMap<string, BullJob>
+  readonly after: ReadonlyMap<string, BullJob>
+  readonly entry: AppliedEntry
+}
+
+function isCompleted(job: BullJob, asked: BullCommand | null): boolean {
+  return job.stage === 'completed' || (asked?.type === 'finish' && asked.stage === 'completed' && isNamed(job, asked))
+}
+
+function isNamed(job: JobName, { queue, id }: JobName): boolean {
+  return job.queue === queue && job.id === id
+}
+
+/** Returns the kind of request that removed the job, or null if the command didn't ask for that. */
+function requestThatRemoved(job: BullJob, change: Change): string | null {
+  if (isRemovedOnRequest(job, change)) return change.asked.type === 'finish' ? 'trimmed' : change.asked.type
+  if (job.stage !== 'waiting-children') return null
+  // As on Redis, `clean` and `drain` also remove a parent with its last child. Before version 4, trimming did too.
+  const { asked, before, after, entry } = change
+  const cascades = asked.type === 'finish' ? entry.state.versionInForce < FOURTH_VERSION : asked.type !== 'remove'
+  const hasLostChild = [...before].some(
+    ([key, child]) => !after.has(key) && isRemovedOnRequest(child, change) && descendsFrom(child, job, before),
+  )
+  return cascades && hasLostChild ? 'withLastChild' : null
+}
+
+function isRemovedOnRequest(job: BullJob, change: Change): boolean {
+  const { asked, before } = change
+  const isInQueue = job.queue === asked.queue
+  switch (asked.type) {
+    case 'remove':
+      return isNamed(job, asked) || (asked.withChildren && descendsFrom(job, asked, before))
+    case 'prune':
+      return descendsFrom(job, asked, before)
+    case 'drop':
+      return isInQueue && asked.places[asked.ids.indexOf(job.id)] === job.place
+    case 'obliterate':
+      return isInQueue
+    case 'schedule':
+    case 'unschedule':
+      return isInQueue && job.scheduler?.[0] === asked.id && job.run === null && !hasEnded(job)
+    case 'add':
+      return (
+        job.stage === 'delayed' &&
+        asked.jobs.some(({ queue, deduplication: rule }) => queue === job.queue && rule?.replaces && rule.id === job.key)
+      )
+    case 'finish':
+      return isInQueue && isTrimmed(job, asked, change)
+    default:
+      return false
+  }
+}
+
+/** Returns whether `removeOnComplete` or `removeOnFail` asks for the job's removal. */
+function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after }: Change): boolean {
+  const { stage, keepCount, keepMs, now, id } = finish
+  if (job.stage !== stage && job.id !== id) return false
+  if (keepMs !== undefined && (job.id === id ? now : job.rank) <= now - keepMs) return true
+  if (keepCount === undefined) return false
+  if (keepCount === 0) return job.id === id
+  return [...after.values()].filter((kept) => kept.queue === job.queue && kept.stage === stage).length >= keepCount
+}
+
+function descendsFrom(job: BullJob, ancestor: JobName, jobs: ReadonlyMap<string, BullJob>): boolean {
+  // A set, because parents can form a cycle.
+  const line = new Set([job])
+  for (const { parent } of line) {
+    if (parent === null) return false
+    if (isNamed(parent, ancestor)) return true
+    line.add(jobs.get(keyOf(parent)) ?? job)
+  }
+  return false
+}

@@ -1,0 +1,34 @@
+// The checkers of the `data` profile.
+import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
+import { BullLedger } from './bull-ledger.js'
+import type { CheckerWorld } from './checker-world.js'
+import { QueueLedger } from './queue-ledger.js'
+import { RateChecker } from './rate-checker.js'
+
+export class DataCheckers {
+  readonly queues: QueueLedger
+  readonly bullmq: BullLedger
+  readonly rates: RateChecker
+  readonly #world: CheckerWorld
+  #lastIndex = 0
+  #version = 1
+
+  constructor(world: CheckerWorld) {
+    this.#world = world
+    this.queues = new QueueLedger(world)
+    this.bullmq = new BullLedger(world)
+    this.rates = new RateChecker(world)
+  }
+
+  /** Checks each entry once, when the first node applies it. The other nodes must get the same result. */
+  applied(entry: AppliedEntry): void {
+    if (entry.index <= this.#lastIndex) return
+    this.#lastIndex = entry.index
+    const { coverage } = this.#world
+    const { versionInForce } = entry.state
+    if (versionInForce > this.#version) coverage.count(`data.upgrade.${this.#version}to${versionInForce}`)
+    this.#version = versionInForce
+    for (const { budget, action } of entry.pressure) coverage.count(`data.${action}.${budget}`)
+    for (const checker of [this.queues, this.bullmq, this.rates]) checker.applied(entry)
+  }
+}

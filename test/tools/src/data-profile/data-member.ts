@@ -1,0 +1,45 @@
+// The application of one process incarnation in the `data` profile: the workloads that its release supports.
+import { bullmqBackend } from '../../../../dist/bullmq/backend.js'
+import { THIRD_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { BULL_QUEUES, BullProducer } from './bull-producer.js'
+import { BullWorker } from './bull-worker.js'
+import type { DataSettings } from './data-settings.js'
+import { QueueClient } from './queue-client.js'
+import { RateClient } from './rate-client.js'
+import type { DataProcess } from './tasks.js'
+
+interface Workload {
+  /** Whether it is running a job. */
+  readonly isBusy?: boolean
+  begin(): void
+  /** Removes whatever keeps the queues from draining. */
+  end?(): Promise<void>
+}
+
+export class DataMember {
+  readonly #workloads: Workload[] = []
+
+  /**
+   * Starts the workloads. Call it after the node has started.
+   * @param version - the newest state version that the process supports
+   */
+  constructor(process: DataProcess, { workloads }: DataSettings, version: number) {
+    const own = (label: string): DataProcess => ({ ...process, random: process.random.fork(label) })
+    if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
+    if (workloads.includes('rates') && version >= THIRD_VERSION) this.#workloads.push(new RateClient(own('rates')))
+    if (workloads.includes('bullmq') && version >= THIRD_VERSION) {
+      const factory = bullmqBackend(process.cluster)
+      this.#workloads.push(new BullProducer(own('bullmq'), factory))
+      for (const queue of BULL_QUEUES) this.#workloads.push(new BullWorker(own(queue), factory, queue))
+    }
+    for (const workload of this.#workloads) workload.begin()
+  }
+
+  get isBusy(): boolean {
+    return this.#workloads.some(({ isBusy }) => isBusy === true)
+  }
+
+  async end(): Promise<void> {
+    for (const workload of this.#workloads) await workload.end?.()
+  }
+}

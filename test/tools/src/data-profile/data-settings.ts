@@ -1,0 +1,32 @@
+// The settings of one run of the `data` profile, drawn from its seed. The faults are those of the `cluster` profile.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
+
+type WorkloadName = 'bullmq' | 'queues' | 'rates' | 'visitors'
+
+export interface DataSettings extends LayerSettings {
+  readonly workloads: readonly WorkloadName[]
+  /** The state version of the release that runs until a rolling upgrade; undefined if this release runs throughout. */
+  readonly oldVersion: number | undefined
+}
+
+/** Most runs have only some workloads, so that each gets far within the run's events. */
+const MIXES: readonly (readonly WorkloadName[])[] = [
+  ['bullmq'],
+  ['bullmq'],
+  ['queues'],
+  ['queues', 'visitors'],
+  ['rates', 'visitors'],
+  ['rates', 'bullmq'],
+  ['bullmq', 'queues', 'rates', 'visitors'],
+]
+
+export function drawData(random: SimulationRandom): DataSettings {
+  const layer = drawLayer(random.fork('layer'))
+  const workloads = random.pick(MIXES)
+  const oldVersion = random.pick([undefined, undefined, workloads.includes('queues') ? 2 : 3, 3])
+  return { ...layer, workloads, oldVersion }
+}
+
+/** Coverage buckets that a batch of runs of this profile must hit at least once. */
+export const DATA_BUCKETS: readonly string[] = []

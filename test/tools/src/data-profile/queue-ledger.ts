@@ -1,0 +1,76 @@
+// Accounts for every job that `cluster.queue` has accepted. It compares the jobs before and after each entry: a job that
+// is gone must have been removed on request, have outlived its retention, or be a finished job whose eviction is allowed
+// and was reported.
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import type { QueueCommand } from '../../../../dist/cluster/state/queues/commands.js'
+import type { Job } from '../../../../dist/cluster/state/queues/job.js'
+import { RETENTION_MS } from '../../../../dist/cluster/state/queues/limits.js'
+import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
+import { type CheckerWorld, evictedOf } from './checker-world.js'
+
+export class QueueLedger {
+  readonly #world: CheckerWorld
+  /** The jobs by their number, which unlike an id is never used again. */
+  #jobs: ReadonlyMap<number, Job> = new Map()
+  /** The queue and id of all jobs that the state has ever held. */
+  readonly #stored = new Set<string>()
+
+  constructor(world: CheckerWorld) {
+    this.#world = world
+  }
+
+  /** Called when `add` has resolved with this job's id. */
+  acknowledged(queue: string, id: string): void {
+    if (this.#stored.has(`${queue} ${id}`)) return
+    this.#world.invariants.fail('job-accounted-for', `the job ${id} of ${queue} was accepted, but never stored`)
+  }
+
+  /** Called once for each entry, in log order. */
+  applied(entry: AppliedEntry): void {
+    const { coverage, invariants } = this.#world
+    const { state, index } = entry
+    const before = this.#jobs
+    const after = new Map<number, Job>()
+    for (const { jobs } of state.parts.queues.tables()) for (const job of jobs.values()) after.set(job.number, job)
+    for (const [number, job] of after) {
+      if (before.get(number)?.state === job.state) continue
+      this.#stored.add(`${job.queue} ${job.id}`)
+      coverage.count(`data.queue.state.${job.state}`)
+    }
+    this.#jobs = after
+    const commands = commandsOf(entry)
+    let evictions = evictedOf(entry, 'doneJobs')
+    for (const [number, job] of before) {
+      if (after.has(number)) continue
+      const cause = causeOf(job, commands, state.logTime)
+      const isEvictable = state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isDone(job, commands) && evictions-- > 0
+      if (cause !== null || isEvictable) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
+      else invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} was ${job.state}, and is gone`)
+    }
+  }
+}
+
+function commandsOf({ command, answer }: AppliedEntry): readonly QueueCommand[] {
+  if (command[0] === 'writes') return answer.type === 'written' ? command[2].jobs : []
+  return command[0] === 'queues' && answer.type !== 'ended' && answer.type !== 'full' ? [command[2]] : []
+}
+
+function hasEnded(job: Job): job is Job & { readonly state: 'done' | 'failed' } {
+  return job.state === 'done' || job.state === 'failed'
+}
+
+function isDone(job: Job, [command]: readonly QueueCommand[]): boolean {
+  return job.state === 'done' || (command?.type === 'finish' && command.how === 'done' && command.token === job.run?.token)
+}
+
+/** Returns why the job may be gone, other than by eviction, or null if it may not. */
+function causeOf(job: Job, commands: readonly QueueCommand[], logTime: number): string | null {
+  if (job.run?.recall === 'cancelled') return 'cancel'
+  if (hasEnded(job) && job.at + RETENTION_MS[job.state] <= logTime) return 'expired'
+  return commands.find((command) => command.queue === job.queue && removes(command, job))?.type ?? null
+}
+
+function removes(command: QueueCommand, job: Job): boolean {
+  if (command.type === 'cancel') return command.id === job.id
+  return command.type === 'add' && command.id === job.id && job.state === 'failed'
+}
