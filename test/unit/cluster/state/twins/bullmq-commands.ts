@@ -1,0 +1,122 @@
+// Random BullMQ commands. Most name a job, run or scheduler that exists, so that they have an effect.
+import {
+  type BullCommand,
+  type BullRequest,
+  type NewJob,
+  ON_FAILURE,
+} from '../../../../../src/cluster/state/bullmq/commands.js'
+import type { BullTable } from '../../../../../src/cluster/state/bullmq/table.js'
+import type { Draw } from './draw.js'
+
+const QUEUES = ['p', 'q', 'r', 's']
+
+interface Target {
+  readonly queue: string
+  readonly table: BullTable | undefined
+  readonly now: number
+}
+
+export function bullmqCommand(draw: Draw): BullCommand {
+  const queue = draw.name('p', 'p', 'p', ...QUEUES)
+  const now = draw.chance(0.003) ? draw.of(0, 1e14) : Math.floor(draw.time) + draw.of(0, 0, -300, 300)
+  const target = { queue, now, table: draw.state.parts.bullmq.store.tables.get(queue) }
+  const kind = draw.of(add, add, add, fetch, fetch, fetch, endRun, endRun, endRun, endRun, ofJob, ofJob, ofQueue)
+  return { ...kind(draw, target), queue, now }
+}
+
+function add(draw: Draw, target: Target): BullRequest {
+  if (draw.chance(0.6)) return { type: 'add', jobs: draw.list(3, () => newJob(draw, target)) }
+  const root = { ...newJob(draw, target), id: draw.name(...'uvwxyz'), hasChildren: true, parent: undefined }
+  const parent = () => ({ queue: root.queue, id: root.id, onFailure: draw.of('waits', 'waits', ...ON_FAILURE) })
+  return { type: 'add', jobs: [root, ...draw.list(2, () => ({ ...newJob(draw, target), parent: parent() }))] }
+}
+
+function newJob(draw: Draw, { queue, now }: Target): NewJob {
+  const name = () => ({ queue: draw.of(queue, queue, 'p', 'q'), id: draw.name(...'abcdef') })
+  const rule = { extends: draw.flag(), replaces: draw.flag(), reschedules: draw.flag(), keepsLast: draw.flag() }
+  return {
+    ...name(),
+    ...(draw.flag() && { id: undefined }),
+    ...{ name: 'n', data: draw.text(), opts: '{}', timestamp: now, delay: draw.of(0, 0, 40) },
+    ...{ priority: draw.of(0, 0, 1, -1), isLifo: draw.flag(), hasChildren: draw.chance(0.05) },
+    ...(draw.chance(0.15) && { parent: { ...name(), onFailure: draw.of(...ON_FAILURE) } }),
+    ...(draw.chance(0.2) && { deduplication: { id: draw.name('k', 'l'), ttlMs: draw.of(0, 50), ...rule } }),
+  }
+}
+
+/** Client numbers are unique within a process, so each queue has its own. */
+function clientOf(draw: Draw, { queue }: Target): number {
+  return 2 * (QUEUES.indexOf(queue) + 1) + draw.of(0, 0, 0, 1)
+}
+
+function fetch(draw: Draw, target: Target): BullRequest {
+  const client = clientOf(draw, target)
+  const limiter = { max: draw.of(0, 0, 2), durationMs: draw.of(0, 60) }
+  const open = { type: 'open', client, name: 'w', workerName: draw.of('', 'w'), maxStalls: draw.of(0, 1) } as const
+  const runs = [target.table?.stages.active.first?.run?.number ?? 0]
+  return draw.of<BullRequest>(
+    { ...open, ...limiter },
+    { ...open, ...limiter },
+    { type: 'take', client, room: draw.maybe(draw.of(0, 1, 4)) },
+    { type: 'take', client, room: 2 },
+    { type: 'take', client, room: 3 },
+    { type: 'rest', client, runs, closes: draw.chance(0.2) },
+  )
+}
+
+function endRun(draw: Draw, target: Target): BullRequest {
+  const job = draw.among(target.table?.stages.active.slice(0, 9))
+  const [id, number] = [job?.id ?? 'none', job?.run?.number ?? 0]
+  const run = {
+    ...{ id, run: draw.maybe(number), next: draw.maybe(clientOf(draw, target)), rests: draw.chance(0.2) },
+    ...{ failedReason: draw.maybe(draw.text()), stacktrace: draw.maybe('[]') },
+  }
+  if (draw.chance(0.7)) {
+    const keep = { keepCount: draw.of(undefined, undefined, 0, 1, 2), keepMs: draw.of(undefined, undefined, 50) }
+    const end = { stage: draw.of('completed', 'failed'), value: draw.text(), attempts: 1, points: draw.maybe(3) }
+    return { type: 'finish', ...run, ...end, ...keep, keepLimit: draw.maybe(1) }
+  }
+  return draw.of<BullRequest>(
+    { type: 'delay', ...run, delay: 20, isAttempt: draw.flag() },
+    { type: 'retry', ...run, isLifo: draw.flag() },
+    { type: draw.of('return', 'await'), ...run },
+    { type: 'unlock', id, run: number },
+    { type: 'recover', maxStalls: 1 },
+  )
+}
+
+function ofJob(draw: Draw, { table, now }: Target): BullRequest {
+  const { id = 'none', place = 0 } = draw.among(table?.jobs.values()) ?? {}
+  const stage = draw.of('failed', 'completed', 'delayed')
+  return draw.of<BullRequest>(
+    { type: draw.of('data', 'progress'), id, value: draw.text() },
+    { type: 'log', id, row: draw.maybe(draw.text()), keep: draw.of(0, 2, 5) },
+    { type: 'postpone', id, delay: 9 },
+    { type: 'prioritize', id, priority: draw.of(0, 1), isLifo: draw.flag() },
+    { type: 'revive', id, stage, resetsMade: draw.flag(), resetsStarted: draw.flag() },
+    { type: 'reviveAll', stage, until: now },
+    { type: 'remove', id, withChildren: draw.flag() },
+    { type: draw.of('prune', 'detach'), id },
+    { type: 'drop', ids: [id], places: [place] },
+  )
+}
+
+function ofQueue(draw: Draw, { table, now }: Target): BullRequest {
+  const { id = 's', jobId = '' } = draw.among(table?.schedulers.values()) ?? {}
+  const dueAt = Math.min(1e14, now + 30)
+  const rule = { everyMs: draw.of(0, 25), dueAt, offsetMs: draw.of(0, 5), startAt: 0 }
+  const setting = draw.of('concurrency', 'max', 'duration', 'opts.maxLenEvents')
+  return draw.of<BullRequest>(
+    { type: 'schedule', id: draw.name('s', 't'), name: 'n', data: draw.text(), opts: '{}', shown: '{}', ...rule },
+    { type: 'repeat', id, after: jobId, dueAt, opts: '{}' },
+    draw.of<BullRequest>({ type: 'unschedule', id }, { type: 'free', key: 'k' }),
+    draw.of<BullRequest>({ type: 'pause', isPaused: draw.chance(0.3) }, { type: 'obliterate', isForced: draw.flag() }),
+    draw.of<BullRequest>({ type: 'limit', forMs: draw.of(0, 30) }, { type: 'trim', keep: draw.of(0, 2) }),
+    { type: 'publish', fields: [['event', draw.text()]] },
+    {
+      type: 'meta',
+      set: [[setting, draw.of('3', '3', 'NaN', '-1', '1e999', '0.5', '')]],
+      unset: draw.of([], ['concurrency', 'max']),
+    },
+  )
+}

@@ -1,0 +1,92 @@
+// Random commands for every part of the cluster's state, as a process may propose them under the version in force.
+import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
+import { isCommand } from '../../../../../src/cluster/state/command-schema.js'
+import type { Incarnation } from '../../../../../src/cluster/state/part.js'
+import type { AddCommand, QueueCommand } from '../../../../../src/cluster/state/queues/commands.js'
+import { bullmqCommand } from './bullmq-commands.js'
+import type { Draw } from './draw.js'
+
+type Maker = (draw: Draw, process: Incarnation, index: number) => ClusterCommand
+
+const bullmq: Maker = (draw, process) => ['bullmq', process, bullmqCommand(draw)]
+const queues: Maker = (draw, process) => ['queues', process, queueCommand(draw)]
+const maps: Maker = (draw, process) => ['maps', process, mapCommand(draw, draw.name(...'abcdefghij'))]
+const rates: Maker = (draw, process) => ['rates', process, rateCommand(draw)]
+const writes: Maker = (draw, process) => {
+  const changes = draw.list(2, (at) => mapCommand(draw, `k${at}`))
+  return ['writes', process, { type: 'write', changes, jobs: draw.list(2, () => addCommand(draw, draw.name('p', 'q'))) }]
+}
+const locks: Maker = (draw, process, ticket) => {
+  const [part, key, earlier] = [draw.of('locks', 'roles'), draw.name('l', 'm'), Math.max(0, ticket - draw.of(1, 5, 20))]
+  return draw.of<ClusterCommand>(
+    [part, process, { type: 'ask', lock: key, ticket, waits: draw.flag() }],
+    [part, process, { type: 'leave', ticket: earlier }],
+    ['orders', process, { type: 'claim', key, ticket, by: 'a', forMs: 50 }],
+    ['orders', process, { type: 'finish', key, ticket: draw.state.parts.orders.get(key)?.ticket ?? 0, isDone: true }],
+  )
+}
+const MAKERS = [bullmq, bullmq, bullmq, bullmq, bullmq, bullmq, queues, queues, queues, maps, maps, rates, rates, writes, locks]
+
+export function nextCommand(draw: Draw, index: number): ClusterCommand {
+  const id = draw.of('a', 'a', 'a', 'b', 'c')
+  const own = draw.state.processes.of(id)
+  if (own === undefined || draw.chance(0.003)) {
+    const foundingId = draw.chance(0.05) ? 'g' : 'f'
+    return ['processes', { type: 'hello', id, after: own?.process ?? 0, aliveMs: 9, foundingId }]
+  }
+  const { process, beats } = own
+  if (draw.chance(0.005)) return ['processes', draw.of({ type: 'bye', process }, { type: 'silent', process, beats })]
+  for (;;) {
+    const command = draw.of(...MAKERS)(draw, process, index)
+    if (isCommand(command, draw.state.versionInForce)) return command
+  }
+}
+
+function mapCommand(draw: Draw, key: string): CommandOf<'maps'> {
+  const map = draw.name('m', 'n', 'o', 'p')
+  if (draw.chance(0.2)) return { type: 'delete', map, key }
+  const end = draw.of({}, {}, { ttlMs: draw.of(1, 50, 900) }, { whileAlive: true }, { keepsEnd: true })
+  return { type: 'set', map, key, value: draw.bytes(), ...end }
+}
+
+function rateCommand(draw: Draw): CommandOf<'rates'> {
+  const [name, key] = [draw.name('w', 'w', 'x', 'y', 'z'), draw.name(...'abcdefgh')]
+  if (draw.chance(0.8)) return { type: 'draw', name, key, want: draw.of(0, 1, 1, 3), windowMs: draw.of(1, 60, 5_000) }
+  const { window = 0 } = draw.state.parts.rates.get(name, key) ?? {}
+  return draw.of({ type: 'refund', name, key, window }, { type: 'reset', name, key })
+}
+
+function templateOf(draw: Draw, queue: string) {
+  const options = { attempts: draw.of(undefined, 1, 1, 2), retryMs: draw.maybe(draw.of(0, 20)) }
+  return { queue, data: draw.bytes(), ...options, priority: draw.of(-1, 0, 3), group: draw.maybe(draw.name('g', 'h')) }
+}
+
+function addCommand(draw: Draw, queue: string): AddCommand {
+  return { type: 'add', ...templateOf(draw, queue), id: draw.maybe(draw.name(...'abcde')), inMs: draw.of(0, 0, 30) }
+}
+
+function queueCommand(draw: Draw): QueueCommand {
+  const queue = draw.name('p', 'p', 'p', 'q', 'r', 's')
+  const table = draw.state.parts.queues.table(queue)
+  const jobs = [...(table?.jobs.values() ?? [])]
+  const running = draw.among(jobs.filter(({ run }) => run !== null))
+  const run = { queue, id: running?.id ?? 'none', token: running?.run?.token ?? 0 }
+  if (draw.chance(0.25)) return addCommand(draw, queue)
+  if (running !== undefined && draw.chance(0.6)) {
+    const done = { how: 'done', result: draw.bytes(), ...(draw.chance(0.1) && { error: draw.text() }) } as const
+    const failed = { how: 'failed', error: draw.text(), stack: draw.text(), isFinal: draw.flag() } as const
+    return { type: 'finish', ...run, ...draw.of(done, done, failed, failed, { how: draw.of('returned', 'stalled') }) }
+  }
+  const { name = 's', question = 0 } = draw.among(table?.schedules.values()) ?? {}
+  const limits = { atOnceInAll: draw.maybe(2), atOncePerGroup: draw.maybe(draw.of(1, 2)) }
+  const room = { type: 'room', queue, worker: queue.charCodeAt(0), room: draw.of(0, 1, 3, 9), ...limits } as const
+  return draw.of<QueueCommand>(
+    ...[room, room, room],
+    { type: 'progress', ...run, progress: draw.bytes() },
+    { type: draw.of('cancel', 'retry'), queue, id: draw.among(jobs)?.id ?? 'none' },
+    { type: 'pause', queue, isPaused: draw.chance(0.2) },
+    { type: 'schedule', ...templateOf(draw, queue), name: draw.name('s', 't'), everyMs: draw.maybe(draw.of(7, 40)) },
+    { type: draw.of('unschedule', 'knows'), queue, name },
+    { type: 'date', queue, name, question, dueAt: draw.maybe(Math.floor(draw.time) + 20) },
+  )
+}
