@@ -31,7 +31,7 @@ export class BullLedger {
     for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
     this.#jobs = after
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
-    let evictions = evictedOf(entry, 'bullmqDoneJobs')
+    let evictions = evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory')
     for (const [key, job] of before) {
       if (after.has(key)) continue
       const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, entry })

@@ -1,5 +1,6 @@
 // What the checkers of the `data` profile share.
 import type { BudgetName } from '../../../../dist/cluster/state/budgets.js'
+import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
@@ -9,8 +10,21 @@ export interface CheckerWorld {
   readonly coverage: Pick<Coverage, 'count'>
 }
 
-/** Returns how many items the entry reported as evicted from this budget. */
+/** Returns how many items the entry reported as evicted from this budget. A report with a `detail` is of something else. */
 export function evictedOf({ pressure }: AppliedEntry, name: BudgetName): number {
-  const reports = pressure.filter(({ budget, action }) => budget === name && action === 'evicted')
+  const reports = pressure.filter(({ budget, action, detail }) => budget === name && action === 'evicted' && detail === undefined)
   return reports.reduce((sum, { count }) => sum + count, 0)
+}
+
+/** Counts the unfinished and failed jobs of each queue of one kind, without relying on the state's own totals. */
+export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs'): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  const count = (queue: string): unknown => counts.set(queue, (counts.get(queue) ?? 0) + 1)
+  if (kind === 'jobs') {
+    for (const { name, jobs } of parts.queues.tables()) for (const { state } of jobs.values()) if (state !== 'done') count(name)
+  } else {
+    for (const { name, jobs } of parts.bullmq.store.tables.values())
+      for (const { stage } of jobs.values()) if (stage !== 'completed') count(name)
+  }
+  return counts
 }

@@ -1,15 +1,18 @@
 // The checkers of the `data` profile.
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
+import { BudgetChecker } from './budget-checker.js'
 import { BullLedger } from './bull-ledger.js'
 import type { CheckerWorld } from './checker-world.js'
 import { QueueLedger } from './queue-ledger.js'
 import { RateChecker } from './rate-checker.js'
+import { StarvationChecker } from './starvation-checker.js'
 
 export class DataCheckers {
   readonly queues: QueueLedger
   readonly bullmq: BullLedger
   readonly rates: RateChecker
   readonly #world: CheckerWorld
+  readonly #all: readonly { applied(entry: AppliedEntry): void }[]
   #lastIndex = 0
   #version = 1
 
@@ -18,6 +21,7 @@ export class DataCheckers {
     this.queues = new QueueLedger(world)
     this.bullmq = new BullLedger(world)
     this.rates = new RateChecker(world)
+    this.#all = [this.queues, this.bullmq, this.rates, new BudgetChecker(world), new StarvationChecker(world)]
   }
 
   /** Checks each entry once, when the first node applies it. The other nodes must get the same result. */
@@ -29,6 +33,6 @@ export class DataCheckers {
     if (versionInForce > this.#version) coverage.count(`data.upgrade.${this.#version}to${versionInForce}`)
     this.#version = versionInForce
     for (const { budget, action } of entry.pressure) coverage.count(`data.${action}.${budget}`)
-    for (const checker of [this.queues, this.bullmq, this.rates]) checker.applied(entry)
+    for (const checker of this.#all) checker.applied(entry)
   }
 }

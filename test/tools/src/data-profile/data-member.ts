@@ -7,6 +7,7 @@ import type { DataSettings } from './data-settings.js'
 import { QueueClient } from './queue-client.js'
 import { RateClient } from './rate-client.js'
 import type { DataProcess } from './tasks.js'
+import { Visitors } from './visitors.js'
 
 interface Workload {
   /** Whether it is running a job. */
@@ -26,6 +27,7 @@ export class DataMember {
   constructor(process: DataProcess, { workloads }: DataSettings, version: number) {
     const own = (label: string): DataProcess => ({ ...process, random: process.random.fork(label) })
     if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
+    if (workloads.includes('visitors')) this.#workloads.push(new Visitors(own('visitors')))
     if (workloads.includes('rates') && version >= THIRD_VERSION) this.#workloads.push(new RateClient(own('rates')))
     if (workloads.includes('bullmq') && version >= THIRD_VERSION) {
       const factory = bullmqBackend(process.cluster)

@@ -56,6 +56,8 @@ export class QueueClient {
     return random.pick<() => Promise<unknown>>([
       () => queue.cancel(id),
       () => queue.retry(id),
+      () => queue.retryFailed(),
+      () => queue.deleteFailed(),
       () => queue.schedule('digest', { everyMs: engine.aliveMs }, this.#newData(), { attempts: 1 }),
     ])()
   }

@@ -39,7 +39,7 @@ export class QueueLedger {
     }
     this.#jobs = after
     const commands = commandsOf(entry)
-    let evictions = evictedOf(entry, 'doneJobs')
+    let evictions = evictedOf(entry, 'doneJobs') + evictedOf(entry, 'memory')
     for (const [number, job] of before) {
       if (after.has(number)) continue
       const cause = causeOf(job, commands, state.logTime)
@@ -72,5 +72,6 @@ function causeOf(job: Job, commands: readonly QueueCommand[], logTime: number): 
 
 function removes(command: QueueCommand, job: Job): boolean {
   if (command.type === 'cancel') return command.id === job.id
+  if (command.type === 'deleteFailed') return job.state === 'failed'
   return command.type === 'add' && command.id === job.id && job.state === 'failed'
 }

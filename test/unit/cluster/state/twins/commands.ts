@@ -1,8 +1,12 @@
 // Random commands for every part of the cluster's state, as a process may propose them under the version in force.
+import { DEFAULT_LIMITS, type StateLimits } from '../../../../../src/cluster/state/budgets.js'
 import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
-import { isCommand } from '../../../../../src/cluster/state/command-schema.js'
+import { FOURTH_VERSION, isCommand } from '../../../../../src/cluster/state/command-schema.js'
+import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.js'
+import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
 import type { AddCommand, QueueCommand } from '../../../../../src/cluster/state/queues/commands.js'
+import { TINY_LIMITS } from '../../../../tools/src/data-profile/tiny-limits.js'
 import { bullmqCommand } from './bullmq-commands.js'
 import type { Draw } from './draw.js'
 
@@ -11,6 +15,7 @@ type Maker = (draw: Draw, process: Incarnation, index: number) => ClusterCommand
 const bullmq: Maker = (draw, process) => ['bullmq', process, bullmqCommand(draw)]
 const queues: Maker = (draw, process) => ['queues', process, queueCommand(draw)]
 const maps: Maker = (draw, process) => ['maps', process, mapCommand(draw, draw.name(...'abcdefghij'))]
+const visitors: Maker = (draw, process) => ['maps', process, visitorCommand(draw)]
 const rates: Maker = (draw, process) => ['rates', process, rateCommand(draw)]
 const writes: Maker = (draw, process) => {
   const changes = draw.list(2, (at) => mapCommand(draw, `k${at}`))
@@ -25,7 +30,7 @@ const locks: Maker = (draw, process, ticket) => {
     ['orders', process, { type: 'finish', key, ticket: draw.state.parts.orders.get(key)?.ticket ?? 0, isDone: true }],
   )
 }
-const MAKERS = [bullmq, bullmq, bullmq, bullmq, bullmq, bullmq, queues, queues, queues, maps, maps, rates, rates, writes, locks]
+const MAKERS = [bullmq, bullmq, bullmq, bullmq, bullmq, bullmq, queues, queues, queues, maps, visitors, visitors, rates, rates, writes, locks]
 
 export function nextCommand(draw: Draw, index: number): ClusterCommand {
   const id = draw.of('a', 'a', 'a', 'b', 'c')
@@ -36,22 +41,44 @@ export function nextCommand(draw: Draw, index: number): ClusterCommand {
   }
   const { process, beats } = own
   if (draw.chance(0.005)) return ['processes', draw.of({ type: 'bye', process }, { type: 'silent', process, beats })]
+  const { limits, versionInForce } = draw.state
+  if (versionInForce >= FOURTH_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005))
+    return ['limits', process, { type: 'set', limits: drawLimits(draw) }]
   for (;;) {
     const command = draw.of(...MAKERS)(draw, process, index)
-    if (isCommand(command, draw.state.versionInForce)) return command
+    if (isCommand(command, versionInForce)) return command
   }
 }
 
-function mapCommand(draw: Draw, key: string): CommandOf<'maps'> {
-  const map = draw.name('m', 'n', 'o', 'p')
+function mapCommand(draw: Draw, key: string): MapCommand {
+  const map = draw.name('m', 'n', 'shared')
   if (draw.chance(0.2)) return { type: 'delete', map, key }
   const end = draw.of({}, {}, { ttlMs: draw.of(1, 50, 900) }, { whileAlive: true }, { keepsEnd: true })
   return { type: 'set', map, key, value: draw.bytes(), ...end }
 }
 
+/** The map `shared` holds entries of all kinds. */
+function visitorCommand(draw: Draw): CommandOf<'maps'> {
+  const budget = draw.of('sessions', 'cache')
+  const [map, key] = [draw.of(budget, budget, 'shared'), () => draw.name(...'abcdefghij')]
+  if (draw.chance(0.3)) {
+    const kind = map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
+    return { type: 'mark', map, keys: draw.list(4, key), kind }
+  }
+  const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) })
+  return { type: 'set', map, key: key(), value: draw.bytes(), budget, ...options }
+}
+
+/** Each limit is either tiny or out of reach, so that they bind in all combinations. */
+function drawLimits(draw: Draw): StateLimits {
+  const tiny = Object.entries(TINY_LIMITS).filter(() => draw.chance(0.7))
+  return { ...DEFAULT_LIMITS, ...Object.fromEntries(tiny.map(([name, limit]) => [name, limit * draw.of(1, 1, 2)])) }
+}
+
 function rateCommand(draw: Draw): CommandOf<'rates'> {
   const [name, key] = [draw.name('w', 'w', 'x', 'y', 'z'), draw.name(...'abcdefgh')]
-  if (draw.chance(0.8)) return { type: 'draw', name, key, want: draw.of(0, 1, 1, 3), windowMs: draw.of(1, 60, 5_000) }
+  const rule = { windowMs: draw.of(1, 60, 5_000), ...draw.of({}, { limit: 2 }, { limit: 20 }) }
+  if (draw.chance(0.8)) return { type: 'draw', name, key, want: draw.of(0, 1, 1, 3, 9), ...rule }
   const { window = 0 } = draw.state.parts.rates.get(name, key) ?? {}
   return draw.of({ type: 'refund', name, key, window }, { type: 'reset', name, key })
 }
@@ -84,6 +111,7 @@ function queueCommand(draw: Draw): QueueCommand {
     ...[room, room, room],
     { type: 'progress', ...run, progress: draw.bytes() },
     { type: draw.of('cancel', 'retry'), queue, id: draw.among(jobs)?.id ?? 'none' },
+    { type: draw.of('retryFailed', 'deleteFailed'), queue, upTo: draw.maybe(draw.among(jobs)?.place) },
     { type: 'pause', queue, isPaused: draw.chance(0.2) },
     { type: 'schedule', ...templateOf(draw, queue), name: draw.name('s', 't'), everyMs: draw.maybe(draw.of(7, 40)) },
     { type: draw.of('unschedule', 'knows'), queue, name },

@@ -1,0 +1,81 @@
+// Checks the budgets from state version 4. A limit may be lowered below what is stored, so the rules are about growth:
+// an accepted write stays within its budget, and a budget that evicts is back within its limit as soon as it can be.
+import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
+import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
+
+/** The documented reserve for small queues, as a fraction of the limits on jobs. */
+const QUEUE_RESERVE = 0.25
+/** How far an accepted write may exceed the limit on memory: small parts have a guaranteed share, and runs take some. */
+const MEMORY_EXCESS = 0.125
+
+const EVICTING: readonly BudgetName[] = ['sessions', 'cache', 'doneJobs', 'bullmqDoneJobs']
+
+export class BudgetChecker {
+  readonly #world: CheckerWorld
+  #usage: readonly BudgetUsage[] = []
+
+  constructor(world: CheckerWorld) {
+    this.#world = world
+  }
+
+  /** Called once for each entry, in log order. */
+  applied(entry: AppliedEntry): void {
+    const { state, command } = entry
+    const earlier = this.#usage
+    this.#usage = state.usage()
+    if (state.versionInForce < FOURTH_VERSION || command[0] === 'limits') return
+    const written = budgetsWrittenBy(entry)
+    for (const { name, bytes, maxBytes, items } of this.#usage) {
+      const before = earlier.find((usage) => usage.name === name)
+      if (before === undefined || maxBytes === null) continue
+      const wasWithin = before.bytes <= maxBytes
+      if (!wasWithin) this.#world.coverage.count(`data.above.${name}`)
+      if (EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0)
+        this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
+      if (!written.includes(name) || bytes <= before.bytes) continue
+      // Above their limit, these budgets still keep a reserve for the queues, limiters and parts that hold little.
+      const hasReserve = name === 'memory' || name === 'rateLimits' || name === 'jobs' || name === 'bullmqJobs'
+      if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasReserve))
+        this.#fail(entry, `a write takes ${name} to ${bytes} of ${maxBytes} bytes`)
+      if ((name === 'jobs' || name === 'bullmqJobs') && items > before.items) this.#expectJobsWithin(entry, name)
+    }
+  }
+
+  #expectJobsWithin(entry: AppliedEntry, name: 'jobs' | 'bullmqJobs'): void {
+    const { jobs } = entry.state.limits
+    const counts = [...heldJobsOf(entry.state, name).values()]
+    // What the largest queue holds beyond a lowered limit doesn't use up the reserve.
+    const counted = counts.reduce((sum, count) => sum + count, 0) - Math.max(0, Math.max(...counts) - jobs)
+    const own = queuesWrittenBy(entry).map((queue) => heldJobsOf(entry.state, name).get(queue) ?? 0)
+    if (counted > ceilingOf(name, jobs) || Math.min(...own) > jobs)
+      this.#fail(entry, `an add takes ${name} to ${counts.join(' + ')} of ${jobs} unfinished and failed jobs`)
+  }
+
+  #fail({ index }: AppliedEntry, problem: string): void {
+    this.#world.invariants.fail('budget-held', `at entry ${index} ${problem}`)
+  }
+}
+
+function ceilingOf(name: BudgetName, limit: number): number {
+  if (name === 'jobs' || name === 'bullmqJobs') return limit + Math.ceil(limit * QUEUE_RESERVE)
+  return name === 'memory' ? limit * (1 + MEMORY_EXCESS) : limit
+}
+
+/** Returns the budgets that must admit the entry's command. Other commands may grow them, so that jobs can finish. */
+function budgetsWrittenBy({ command, answer }: AppliedEntry): readonly BudgetName[] {
+  if (answer.type === 'written') return ['maps', 'jobs', 'memory']
+  if (answer.type === 'added') return answer.isNew ? ['jobs', 'memory'] : []
+  if (answer.type === 'drawn') return ['rateLimits']
+  if (command[0] === 'maps' && command[2].type === 'set' && answer.type === 'changed')
+    return command[2].budget === undefined ? ['maps', 'memory'] : ['maps', command[2].budget]
+  const isAdd = command[0] === 'bullmq' && command[2].type === 'add'
+  return isAdd && answer.type === 'bullmq' && Array.isArray(answer.outcome) ? ['bullmqJobs', 'memory'] : []
+}
+
+function queuesWrittenBy({ command }: AppliedEntry): readonly string[] {
+  if (command[0] === 'queues') return [command[2].queue]
+  if (command[0] !== 'writes' && command[0] !== 'bullmq') return []
+  return 'jobs' in command[2] ? command[2].jobs.map(({ queue }) => queue) : []
+}
