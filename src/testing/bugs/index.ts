@@ -1,4 +1,5 @@
 // All seeded bugs in one table.
+import { BUDGET_BUGS } from './budgets.js'
 import { CLUSTER_LAYER_BUGS } from './cluster-layer.js'
 import { DRIVER_BUGS } from './driver.js'
 import { ELECTION_BUGS } from './elections.js'
@@ -44,6 +45,7 @@ export const BUGS: BugTable = Object.freeze({
   ...TRANSPORT_BUGS,
   ...CLUSTER_LAYER_BUGS,
   ...QUEUE_BUGS,
+  ...BUDGET_BUGS,
   ...VOTE_BUGS,
 })
 

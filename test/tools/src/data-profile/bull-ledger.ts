@@ -1,6 +1,6 @@
 // Accounts for every job that BullMQ's queues have accepted. It compares the jobs before and after each entry: a job
 // that is gone must have been removed on request, or be a finished job whose eviction is allowed and was reported.
-import type { BullCommand, Finish, JobName } from '../../../../dist/cluster/state/bullmq/commands.js'
+import { type AddedId, type Asked, type BullCommand, type Finish, isRefused, type JobName } from '../../../../dist/cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
 import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
@@ -31,6 +31,7 @@ export class BullLedger {
     for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
     this.#jobs = after
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
+    if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome)) this.#added(entry, asked, answer.outcome as AddedId[])
     let evictions = evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory')
     for (const [key, job] of before) {
       if (after.has(key)) continue
@@ -38,6 +39,18 @@ export class BullLedger {
       const isEvictable = state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && evictions-- > 0
       if (request !== null || isEvictable) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
       else this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and is gone`)
+    }
+  }
+
+  #added(entry: AppliedEntry, { jobs }: Asked<'add'>, ids: readonly AddedId[]): void {
+    for (const [at, { queue, id: given = '', deduplication }] of jobs.entries()) {
+      const id = ids[at] ?? given
+      if (isRefused(id)) continue
+      const key = keyOf({ queue, id })
+      // With deduplication, the id may be that of an earlier job, or of one that the same batch has replaced.
+      if (deduplication !== undefined || jobs.some((job) => job.deduplication?.replaces)) this.#stored.add(key)
+      else if (!this.#jobs.has(key) && evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory') === 0)
+        this.#fail(entry, `the BullMQ job ${key} is not there after its add`)
     }
   }
 

@@ -12,7 +12,7 @@ export interface CheckerWorld {
 
 /** Returns how many items the entry reported as evicted from this budget. A report with a `detail` is of something else. */
 export function evictedOf({ pressure }: AppliedEntry, name: BudgetName): number {
-  const reports = pressure.filter(({ budget, action, detail }) => budget === name && action === 'evicted' && detail === undefined)
+  const reports = pressure.filter((report) => report.budget === name && report.action === 'evicted' && !('detail' in report))
   return reports.reduce((sum, { count }) => sum + count, 0)
 }
 

@@ -8,6 +8,8 @@ export interface DataSettings extends LayerSettings {
   readonly workloads: readonly WorkloadName[]
   /** The state version of the release that runs until a rolling upgrade; undefined if this release runs throughout. */
   readonly oldVersion: number | undefined
+  /** Whether each process starts with tiny limits of its own. */
+  readonly hasTinyLimits: boolean
 }
 
 /** Most runs have only some workloads, so that each gets far within the run's events. */
@@ -25,7 +27,7 @@ export function drawData(random: SimulationRandom): DataSettings {
   const layer = drawLayer(random.fork('layer'))
   const workloads = random.pick(MIXES)
   const oldVersion = random.pick([undefined, undefined, workloads.includes('queues') ? 2 : 3, 3])
-  return { ...layer, workloads, oldVersion }
+  return { ...layer, workloads, oldVersion, hasTinyLimits: random.chance(0.8) }
 }
 
 /** Coverage buckets that a batch of runs of this profile must hit at least once. */

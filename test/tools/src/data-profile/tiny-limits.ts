@@ -1,7 +1,8 @@
 // Limits that a few dozen commands reach.
 import type { StateLimits } from '../../../../dist/cluster/state/budgets.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
-export const TINY_LIMITS: StateLimits = {
+const TINY_LIMITS: StateLimits = {
   mapBytes: 700,
   sessionBytes: 3_000,
   cacheBytes: 2_000,
@@ -10,4 +11,10 @@ export const TINY_LIMITS: StateLimits = {
   jobBytes: 1_500,
   doneJobBytes: 1_500,
   memoryBytes: 30_000,
+}
+
+/** Returns some of the limits, so that they bind in all combinations. */
+export function drawTinyLimits(random: SimulationRandom): Partial<StateLimits> {
+  const chosen = Object.entries(TINY_LIMITS).filter(() => random.chance(0.7))
+  return Object.fromEntries(chosen.map(([name, limit]) => [name, limit * random.pick([1, 1, 2])]))
 }

@@ -1,12 +1,12 @@
 // Random commands for every part of the cluster's state, as a process may propose them under the version in force.
-import { DEFAULT_LIMITS, type StateLimits } from '../../../../../src/cluster/state/budgets.js'
+import { DEFAULT_LIMITS } from '../../../../../src/cluster/state/budgets.js'
 import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
 import { FOURTH_VERSION, isCommand } from '../../../../../src/cluster/state/command-schema.js'
 import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.js'
 import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
 import type { AddCommand, QueueCommand } from '../../../../../src/cluster/state/queues/commands.js'
-import { TINY_LIMITS } from '../../../../tools/src/data-profile/tiny-limits.js'
+import { drawTinyLimits } from '../../../../tools/src/data-profile/tiny-limits.js'
 import { bullmqCommand } from './bullmq-commands.js'
 import type { Draw } from './draw.js'
 
@@ -43,7 +43,7 @@ export function nextCommand(draw: Draw, index: number): ClusterCommand {
   if (draw.chance(0.005)) return ['processes', draw.of({ type: 'bye', process }, { type: 'silent', process, beats })]
   const { limits, versionInForce } = draw.state
   if (versionInForce >= FOURTH_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005))
-    return ['limits', process, { type: 'set', limits: drawLimits(draw) }]
+    return ['limits', process, { type: 'set', limits: { ...DEFAULT_LIMITS, ...drawTinyLimits(draw.random) } }]
   for (;;) {
     const command = draw.of(...MAKERS)(draw, process, index)
     if (isCommand(command, versionInForce)) return command
@@ -67,12 +67,6 @@ function visitorCommand(draw: Draw): CommandOf<'maps'> {
   }
   const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) })
   return { type: 'set', map, key: key(), value: draw.bytes(), budget, ...options }
-}
-
-/** Each limit is either tiny or out of reach, so that they bind in all combinations. */
-function drawLimits(draw: Draw): StateLimits {
-  const tiny = Object.entries(TINY_LIMITS).filter(() => draw.chance(0.7))
-  return { ...DEFAULT_LIMITS, ...Object.fromEntries(tiny.map(([name, limit]) => [name, limit * draw.of(1, 1, 2)])) }
 }
 
 function rateCommand(draw: Draw): CommandOf<'rates'> {

@@ -9,26 +9,26 @@ export class Draw {
   readonly state: ClusterState
   /** The timestamp of the next entry. */
   time = 1_700_000_000_000
-  readonly #random: SimulationRandom
+  readonly random: SimulationRandom
   readonly #oddRatio: number
 
   constructor(seed: number, state: ClusterState) {
     this.state = state
-    this.#random = new SimulationRandom(BigInt(seed))
+    this.random = new SimulationRandom(BigInt(seed))
     this.#oddRatio = this.of(0, 0.1)
   }
 
   of<const T>(...values: readonly T[]): T {
-    return this.#random.pick(values)
+    return this.random.pick(values)
   }
 
   among<T>(values: Iterable<T> = []): T | undefined {
     const all = [...values]
-    return all.length === 0 ? undefined : this.#random.pick(all)
+    return all.length === 0 ? undefined : this.random.pick(all)
   }
 
   chance(probability: number): boolean {
-    return this.#random.chance(probability)
+    return this.random.chance(probability)
   }
 
   flag(): boolean {
@@ -41,7 +41,7 @@ export class Draw {
 
   /** Returns from one to `most` values. */
   list<T>(most: number, make: (at: number) => T): T[] {
-    return Array.from({ length: this.#random.integer(1, most) }, (_, at) => make(at))
+    return Array.from({ length: this.random.integer(1, most) }, (_, at) => make(at))
   }
 
   name(...usual: readonly string[]): string {
@@ -55,6 +55,6 @@ export class Draw {
 
   /** Short and long values are stored in different forms. */
   bytes(): Uint8Array {
-    return new Uint8Array(this.of(0, 1, 5, 40, 40, 300)).fill(this.#random.integer(0, 255))
+    return new Uint8Array(this.of(0, 1, 5, 40, 40, 300)).fill(this.random.integer(0, 255))
   }
 }
