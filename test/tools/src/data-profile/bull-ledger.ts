@@ -32,7 +32,7 @@ export class BullLedger {
     this.#jobs = after
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
     if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome)) this.#added(entry, asked, answer.outcome as AddedId[])
-    let evictions = evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory')
+    let evictions = evictionsOf(entry)
     for (const [key, job] of before) {
       if (after.has(key)) continue
       const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, entry })
@@ -49,7 +49,7 @@ export class BullLedger {
       const key = keyOf({ queue, id })
       // With deduplication, the id may be that of an earlier job, or of one that the same batch has replaced.
       if (deduplication !== undefined || jobs.some((job) => job.deduplication?.replaces)) this.#stored.add(key)
-      else if (!this.#jobs.has(key) && evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory') === 0)
+      else if (!this.#jobs.has(key) && evictionsOf(entry) === 0)
         this.#fail(entry, `the BullMQ job ${key} is not there after its add`)
     }
   }
@@ -69,6 +69,10 @@ interface Change {
   readonly before: ReadonlyMap<string, BullJob>
   readonly after: ReadonlyMap<string, BullJob>
   readonly entry: AppliedEntry
+}
+
+function evictionsOf(entry: AppliedEntry): number {
+  return evictedOf(entry, 'bullmqDoneJobs') + evictedOf(entry, 'memory')
 }
 
 function isCompleted(job: BullJob, asked: BullCommand | null): boolean {
@@ -120,13 +124,15 @@ function isRemovedOnRequest(job: BullJob, change: Change): boolean {
 }
 
 /** Returns whether `removeOnComplete` or `removeOnFail` asks for the job's removal. */
-function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after }: Change): boolean {
+function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after, entry }: Change): boolean {
   const { stage, keepCount, keepMs, now, id } = finish
   if (job.stage !== stage && job.id !== id) return false
   if (keepMs !== undefined && (job.id === id ? now : job.rank) <= now - keepMs) return true
   if (keepCount === undefined) return false
   if (keepCount === 0) return job.id === id
-  return [...after.values()].filter((kept) => kept.queue === job.queue && kept.stage === stage).length >= keepCount
+  const kept = [...after.values()].filter((other) => other.queue === job.queue && other.stage === stage)
+  // The same entry may have evicted what the trimming kept.
+  return kept.length + (stage === 'completed' ? evictionsOf(entry) : 0) >= keepCount
 }
 
 function descendsFrom(job: BullJob, ancestor: JobName, jobs: ReadonlyMap<string, BullJob>): boolean {

@@ -6,9 +6,7 @@ import { BullWorker } from './bull-worker.js'
 import type { DataSettings } from './data-settings.js'
 import { QueueClient } from './queue-client.js'
 import { RateClient } from './rate-client.js'
-import { type DataProcess, repeat } from './tasks.js'
-import { drawTinyLimits } from './tiny-limits.js'
-import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
+import type { DataProcess } from './tasks.js'
 import { Visitors } from './visitors.js'
 
 interface Workload {
@@ -26,8 +24,7 @@ export class DataMember {
    * Starts the workloads. Call it after the node has started.
    * @param version - the newest state version that the process supports
    */
-  constructor(process: DataProcess, { workloads, hasTinyLimits }: DataSettings, version: number) {
-    if (hasTinyLimits) void repeat(process, {what:'limits', perLease: 2}, async () => { const {state}=process.engine; if (state.versionInForce>=4 && (state.limits===DEFAULT_LIMITS || process.random.chance(0.02))) await process.engine.propose('limits',{type:'set',limits:{...DEFAULT_LIMITS,...drawTinyLimits(process.random)}})})
+  constructor(process: DataProcess, { workloads }: DataSettings, version: number) {
     const own = (label: string): DataProcess => ({ ...process, random: process.random.fork(label) })
     if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
     if (workloads.includes('visitors')) this.#workloads.push(new Visitors(own('visitors')))

@@ -1,6 +1,8 @@
 // The settings of one run of the `data` profile, drawn from its seed. The faults are those of the `cluster` profile.
+import type { StateLimits } from '../../../../dist/cluster/state/budgets.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
+import { drawTinyLimits } from './tiny-limits.js'
 
 type WorkloadName = 'bullmq' | 'queues' | 'rates' | 'visitors'
 
@@ -8,8 +10,8 @@ export interface DataSettings extends LayerSettings {
   readonly workloads: readonly WorkloadName[]
   /** The state version of the release that runs until a rolling upgrade; undefined if this release runs throughout. */
   readonly oldVersion: number | undefined
-  /** Whether each process starts with tiny limits of its own. */
-  readonly hasTinyLimits: boolean
+  /** The option `limits` of the processes; null if they use the defaults. */
+  readonly limits: Partial<StateLimits> | null
 }
 
 /** Most runs have only some workloads, so that each gets far within the run's events. */
@@ -27,7 +29,7 @@ export function drawData(random: SimulationRandom): DataSettings {
   const layer = drawLayer(random.fork('layer'))
   const workloads = random.pick(MIXES)
   const oldVersion = random.pick([undefined, undefined, workloads.includes('queues') ? 2 : 3, 3])
-  return { ...layer, workloads, oldVersion, hasTinyLimits: random.chance(0.8) }
+  return { ...layer, workloads, oldVersion, limits: random.chance(0.8) ? drawTinyLimits(random) : null }
 }
 
 /** Coverage buckets that a batch of runs of this profile must hit at least once. */

@@ -22,8 +22,8 @@ export class RateClient {
 
   begin(): void {
     const process = this.#process
-    void repeat(process, { what: 'rates.take', perLease: 3 }, () => this.#burst())
-    void repeat(process, { what: 'rates.flood', perLease: 0.5 }, () => this.#flood())
+    void repeat(process, { what: 'rates.take', perLease: 5 }, () => this.#burst())
+    void repeat(process, { what: 'rates.flood', perLease: 0.8 }, () => this.#flood())
   }
 
   async #burst(): Promise<void> {

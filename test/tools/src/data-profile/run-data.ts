@@ -1,7 +1,9 @@
 // One run of the `data` profile: processes that use BullMQ, queues, rate limits, sessions and a cache within small
 // budgets, a fault phase that may include a rolling upgrade, and then a recovery check.
+import { ClusterBudgets } from '../../../../dist/cluster/budgets/cluster-budgets.js'
 import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
+import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
 import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -19,6 +21,11 @@ import { DataCheckers } from './data-checkers.js'
 import { DataMember } from './data-member.js'
 import { type DataSettings, drawData } from './data-settings.js'
 import { expectDrainedQueues } from './drain.js'
+import type { DataProcess } from './tasks.js'
+import { drawTinyLimits } from './tiny-limits.js'
+
+/** Fraction of the incarnations that ask for other limits than the rest, so that limits rise and fall during a run. */
+const OTHER_LIMITS_RATIO = 0.2
 
 /** Runs one seed, and returns the cluster with the checkers' findings. Runs in one thread must not overlap. */
 export async function runData(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
@@ -111,6 +118,13 @@ class DataRun {
     this.cluster.inject({ type: 'restart', node })
   }
 
+  #announceLimits({ engine, random }: DataProcess): void {
+    const { limits } = this.#settings
+    const own = limits !== null && random.chance(OTHER_LIMITS_RATIO) ? drawTinyLimits(random) : limits
+    const options = { limits: { ...DEFAULT_LIMITS, ...own }, isGiven: own !== null, isDiskless: false }
+    ClusterBudgets.of(engine).begin({ ...options, wrap: (command) => command })
+  }
+
   #onIncarnation(incarnation: LayerIncarnation): () => void {
     const { node, stateMachine, number } = incarnation
     const engine = createEngine(this.cluster, incarnation, { aliveMs: this.#settings.aliveMs, bug: this.#options.bug })
@@ -121,6 +135,7 @@ class DataRun {
     }
     return () => {
       announceVersions(node, stateMachine.state, { cluster: stateMachine })
+      if (stateMachine.version >= FOURTH_VERSION) this.#announceLimits(process)
       engine.begin()
       this.#members.set(node.id, new DataMember(process, this.#settings, stateMachine.version))
     }
