@@ -21,7 +21,8 @@ function withLimits(context: PartContext, limits: Partial<StateLimits>): PartCon
 }
 
 function countOf(queues: Queues, states: readonly string[]): number {
-  return [...queues.tables()].flatMap(({ jobs }) => [...jobs.values()]).filter(({ state }) => states.includes(state)).length
+  return [...queues.tables()].flatMap(({ jobs }) => [...jobs.values()]).filter(({ state }) => states.includes(state))
+    .length
 }
 
 export const BUDGET_BUGS: BugTable = {
@@ -76,19 +77,22 @@ export const BUDGET_BUGS: BugTable = {
       for (const [name, key] of rates.save()) rates.apply({ type: 'reset', name, key }, process, context)
     }) as typeof rates.processEnded
   }),
-  'flood-frees-blocked-key': bug('full rate limiters evict the oldest counter, even a blocked one', ({ rates }, { events }) => {
-    const apply = rates.apply.bind(rates)
-    rates.apply = (command, process, context) => {
-      const counters = rates.save().toSorted((one, other) => one[2] - other[2])
-      const isNew = command.type === 'draw' && rates.get(command.name, command.key) === undefined
-      if (isNew && counters[0] !== undefined && counters.length >= maxCountersOf(context.limits)) {
-        const [name, key] = counters[0]
-        apply({ type: 'reset', name, key }, process, context)
-        events.queueEvent('pressure', { budget: 'rateLimits', action: 'evicted', count: 1, owner: name })
+  'flood-frees-blocked-key': bug(
+    'full rate limiters evict the oldest counter, even a blocked one',
+    ({ rates }, { events }) => {
+      const apply = rates.apply.bind(rates)
+      rates.apply = (command, process, context) => {
+        const counters = rates.save().toSorted((one, other) => one[2] - other[2])
+        const isNew = command.type === 'draw' && rates.get(command.name, command.key) === undefined
+        if (isNew && counters[0] !== undefined && counters.length >= maxCountersOf(context.limits)) {
+          const [name, key] = counters[0]
+          apply({ type: 'reset', name, key }, process, context)
+          events.queueEvent('pressure', { budget: 'rateLimits', action: 'evicted', count: 1, owner: name })
+        }
+        return apply(command, process, context)
       }
-      return apply(command, process, context)
-    }
-  }),
+    },
+  ),
   'sessions-without-budget': bug('a new session evicts nothing, however full the store is', ({ maps }) => {
     const apply = maps.apply.bind(maps)
     maps.apply = (command, process, context) =>

@@ -1,10 +1,17 @@
 // Accounts for every job that BullMQ's queues have accepted. It compares the jobs before and after each entry: a job
 // that is gone must have been removed on request, or be a finished job whose eviction is allowed and was reported.
-import { type AddedId, type Asked, type BullCommand, type Finish, isRefused, type JobName } from '../../../../dist/cluster/state/bullmq/commands.js'
+import {
+  type AddedId,
+  type Asked,
+  type BullCommand,
+  type Finish,
+  isRefused,
+  type JobName,
+} from '../../../../dist/cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
 import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
-import { type CheckerWorld, evictedOf } from './checker-world.js'
+import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
 
 export class BullLedger {
   readonly #world: CheckerWorld
@@ -27,17 +34,20 @@ export class BullLedger {
     const { command, answer, state } = entry
     const before = this.#jobs
     const after = new Map<string, BullJob>()
-    for (const { jobs } of state.parts.bullmq.store.tables.values()) for (const job of jobs.values()) after.set(keyOf(job), job)
+    for (const { jobs } of state.parts.bullmq.store.tables.values())
+      for (const job of jobs.values()) after.set(keyOf(job), job)
     for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
     this.#jobs = after
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
-    if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome)) this.#added(entry, asked, answer.outcome as AddedId[])
-    let evictions = evictionsOf(entry)
+    if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome))
+      this.#added(entry, asked, answer.outcome as AddedId[])
+    const isReported = evictionReportsOf(entry, 'bullmqDoneJobs')
     for (const [key, job] of before) {
       if (after.has(key)) continue
       const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, entry })
-      const isEvictable = state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && evictions-- > 0
-      if (request !== null || isEvictable) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
+      const isEvicted = (): boolean =>
+        state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && isReported(job.queue)
+      if (request !== null || isEvicted()) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
       else this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and is gone`)
     }
   }
@@ -114,7 +124,9 @@ function isRemovedOnRequest(job: BullJob, change: Change): boolean {
     case 'add':
       return (
         job.stage === 'delayed' &&
-        asked.jobs.some(({ queue, deduplication: rule }) => queue === job.queue && rule?.replaces && rule.id === job.key)
+        asked.jobs.some(
+          ({ queue, deduplication: rule }) => queue === job.queue && rule?.replaces && rule.id === job.key,
+        )
       )
     case 'finish':
       return isInQueue && isTrimmed(job, asked, change)

@@ -11,8 +11,10 @@ export interface CheckerWorld {
 }
 
 /** Returns how many items the entry reported as evicted from this budget. A report with a `detail` is of something else. */
-export function evictedOf({ pressure }: AppliedEntry, name: BudgetName): number {
-  const reports = pressure.filter((report) => report.budget === name && report.action === 'evicted' && !('detail' in report))
+export function evictedOf({ pressure }: Pick<AppliedEntry, 'pressure'>, name: BudgetName): number {
+  const reports = pressure.filter(
+    (report) => report.budget === name && report.action === 'evicted' && !('detail' in report),
+  )
   return reports.reduce((sum, { count }) => sum + count, 0)
 }
 
@@ -21,10 +23,21 @@ export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs')
   const counts = new Map<string, number>()
   const count = (queue: string): unknown => counts.set(queue, (counts.get(queue) ?? 0) + 1)
   if (kind === 'jobs') {
-    for (const { name, jobs } of parts.queues.tables()) for (const { state } of jobs.values()) if (state !== 'done') count(name)
+    for (const { name, jobs } of parts.queues.tables())
+      for (const { state } of jobs.values()) if (state !== 'done') count(name)
   } else {
     for (const { name, jobs } of parts.bullmq.store.tables.values())
       for (const { stage } of jobs.values()) if (stage !== 'completed') count(name)
   }
   return counts
+}
+
+/** Returns a function that uses up one of the entry's reported evictions of a queue's jobs, and returns if one was left. */
+export function evictionReportsOf(entry: AppliedEntry, budget: BudgetName): (queue: string) => boolean {
+  const used = new Map<string, number>()
+  return (queue) => {
+    const own = { pressure: entry.pressure.filter(({ owner }) => owner === queue) }
+    used.set(queue, (used.get(queue) ?? 0) + 1)
+    return (used.get(queue) ?? 0) <= evictedOf(own, budget) + evictedOf(own, 'memory')
+  }
 }

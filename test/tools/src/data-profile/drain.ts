@@ -17,7 +17,12 @@ interface DrainOptions {
   readonly electionTimeoutMs: number
 }
 
-export async function expectDrainedQueues({ cluster, members, aliveMs, electionTimeoutMs }: DrainOptions): Promise<void> {
+export async function expectDrainedQueues({
+  cluster,
+  members,
+  aliveMs,
+  electionTimeoutMs,
+}: DrainOptions): Promise<void> {
   const withinMs = FIXED_DELAYS_MS + 30 * aliveMs + 20 * electionTimeoutMs
   const untilMs = cluster.nowMs + withinMs
   const problemsOf = (id: NodeId): string[] => {

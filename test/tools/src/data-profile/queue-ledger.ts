@@ -6,7 +6,7 @@ import type { QueueCommand } from '../../../../dist/cluster/state/queues/command
 import type { Job } from '../../../../dist/cluster/state/queues/job.js'
 import { RETENTION_MS } from '../../../../dist/cluster/state/queues/limits.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
-import { type CheckerWorld, evictedOf } from './checker-world.js'
+import { type CheckerWorld, evictionReportsOf } from './checker-world.js'
 
 export class QueueLedger {
   readonly #world: CheckerWorld
@@ -39,12 +39,13 @@ export class QueueLedger {
     }
     this.#jobs = after
     const commands = commandsOf(entry)
-    let evictions = evictedOf(entry, 'doneJobs') + evictedOf(entry, 'memory')
+    const isReported = evictionReportsOf(entry, 'doneJobs')
     for (const [number, job] of before) {
       if (after.has(number)) continue
       const cause = causeOf(job, commands, state.logTime)
-      const isEvictable = state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isDone(job, commands) && evictions-- > 0
-      if (cause !== null || isEvictable) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
+      const isEvicted = (): boolean =>
+        state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isDone(job, commands) && isReported(job.queue)
+      if (cause !== null || isEvicted()) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
       else invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} was ${job.state}, and is gone`)
     }
   }
@@ -60,7 +61,9 @@ function hasEnded(job: Job): job is Job & { readonly state: 'done' | 'failed' } 
 }
 
 function isDone(job: Job, [command]: readonly QueueCommand[]): boolean {
-  return job.state === 'done' || (command?.type === 'finish' && command.how === 'done' && command.token === job.run?.token)
+  return (
+    job.state === 'done' || (command?.type === 'finish' && command.how === 'done' && command.token === job.run?.token)
+  )
 }
 
 /** Returns why the job may be gone, other than by eviction, or null if it may not. */

@@ -26,12 +26,18 @@ export class StarvationChecker {
   /** Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
-    const changes = command[0] === 'writes' ? command[2].changes : command[0] === 'maps' && command[2].type === 'set' ? [command[2]] : []
+    const changes =
+      command[0] === 'writes'
+        ? command[2].changes
+        : command[0] === 'maps' && command[2].type === 'set'
+          ? [command[2]]
+          : []
     for (const { map } of changes) this.#maps.add(map)
     if (state.versionInForce < FOURTH_VERSION) {
       for (const map of VISITORS_MAPS) this.#oldVersions.set(map, state.parts.maps.table(map)?.version ?? 0)
     } else if (answer.type === 'mapsFull' || (command[0] === 'maps' && answer.type === 'full')) {
-      if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? '')) this.#expectOwnFault(entry, changes, answer.limit)
+      if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? ''))
+        this.#expectOwnFault(entry, changes, answer.limit)
     } else if (command[0] === 'queues' && command[2].type === 'add') {
       if ('limit' in answer && answer.limit === 'jobs') this.#expectNotShutOut(entry, 'jobs', command[2].queue)
     } else if (command[0] === 'bullmq' && command[2].type === 'add' && answer.type === 'bullmq') {
@@ -43,7 +49,9 @@ export class StarvationChecker {
 
   #expectOwnFault(entry: AppliedEntry, changes: readonly MapCommand[], limit: string): void {
     const { state, command } = entry
-    const added = changes.flatMap((change) => (change.type === 'set' ? [{ ...change, valueBytes: change.value.length }] : []))
+    const added = changes.flatMap((change) =>
+      change.type === 'set' ? [{ ...change, valueBytes: change.value.length }] : [],
+    )
     const own = [...this.#ownEntries(state), ...added]
     const bytes = own.reduce((sum, { key, valueBytes }) => sum + key.length + valueBytes, 0)
     const { maps, rates, ...others } = state.parts

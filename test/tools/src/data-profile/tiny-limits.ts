@@ -3,7 +3,7 @@ import type { StateLimits } from '../../../../dist/cluster/state/budgets.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
 const TINY_LIMITS: StateLimits = {
-  mapBytes: 700,
+  mapBytes: 1_024,
   sessionBytes: 3_000,
   cacheBytes: 2_000,
   rateLimitBytes: 4_000,
@@ -15,6 +15,7 @@ const TINY_LIMITS: StateLimits = {
 
 /** Returns some of the limits, so that they bind in all combinations. */
 export function drawTinyLimits(random: SimulationRandom): Partial<StateLimits> {
-  const chosen = Object.entries(TINY_LIMITS).filter(() => random.chance(0.7))
+  // Full memory refuses nearly everything, so it is the rarest.
+  const chosen = Object.entries(TINY_LIMITS).filter(([name]) => random.chance(name === 'memoryBytes' ? 0.35 : 0.75))
   return Object.fromEntries(chosen.map(([name, limit]) => [name, limit * random.pick([1, 1, 2])]))
 }

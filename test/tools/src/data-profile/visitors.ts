@@ -24,8 +24,16 @@ export class Visitors {
     const process = this.#process
     const several = (act: () => Promise<unknown>) => () =>
       Promise.all(Array.from({ length: process.random.integer(1, 4) }, act))
-    void repeat(process, { what: 'sessions', perLease: 1 }, several(() => this.#visit()))
-    void repeat(process, { what: 'cache', perLease: 0.7 }, several(() => this.#render()))
+    void repeat(
+      process,
+      { what: 'sessions', perLease: 1 },
+      several(() => this.#visit()),
+    )
+    void repeat(
+      process,
+      { what: 'cache', perLease: 0.7 },
+      several(() => this.#render()),
+    )
     void repeat(process, { what: 'settings', perLease: 1 }, () => this.#write())
   }
 

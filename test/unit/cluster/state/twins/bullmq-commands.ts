@@ -6,21 +6,24 @@ import {
   ON_FAILURE,
 } from '../../../../../src/cluster/state/bullmq/commands.js'
 import type { BullTable } from '../../../../../src/cluster/state/bullmq/table.js'
+import type { Incarnation } from '../../../../../src/cluster/state/part.js'
 import type { Draw } from './draw.js'
-
-const QUEUES = ['p', 'q', 'r', 's']
 
 interface Target {
   readonly queue: string
   readonly table: BullTable | undefined
   readonly now: number
+  /** One of the process's open clients of this queue. */
+  readonly client: number | undefined
 }
 
-export function bullmqCommand(draw: Draw): BullCommand {
-  const queue = draw.name('p', 'p', 'p', ...QUEUES)
+export function bullmqCommand(draw: Draw, process: Incarnation): BullCommand {
+  const queue = draw.chance(0.03) ? draw.name('r', 's') : draw.of('p', 'p', 'q')
   const now = draw.chance(0.003) ? draw.of(0, 1e14) : Math.floor(draw.time) + draw.of(0, 0, -300, 300)
-  const target = { queue, now, table: draw.state.parts.bullmq.store.tables.get(queue) }
-  const kind = draw.of(add, add, add, fetch, fetch, fetch, endRun, endRun, endRun, endRun, ofJob, ofJob, ofQueue)
+  const table = draw.state.parts.bullmq.store.tables.get(queue)
+  const own = [...(table?.clients ?? [])].filter((client) => client.process === process && !client.isClosed)
+  const target = { queue, now, table, client: draw.among(own)?.client }
+  const kind = draw.of(add, add, add, fetch, endRun, endRun, endRun, endRun, endRun, ofJob, ofJob, ofQueue)
   return { ...kind(draw, target), queue, now }
 }
 
@@ -44,31 +47,21 @@ function newJob(draw: Draw, { queue, now }: Target): NewJob {
   }
 }
 
-/** Client numbers are unique within a process, so each queue has its own. */
-function clientOf(draw: Draw, { queue }: Target): number {
-  return 2 * (QUEUES.indexOf(queue) + 1) + draw.of(0, 0, 0, 1)
-}
-
-function fetch(draw: Draw, target: Target): BullRequest {
-  const client = clientOf(draw, target)
-  const limiter = { max: draw.of(0, 0, 2), durationMs: draw.of(0, 60) }
-  const open = { type: 'open', client, name: 'w', workerName: draw.of('', 'w'), maxStalls: draw.of(0, 1) } as const
-  const runs = [target.table?.stages.active.first?.run?.number ?? 0]
-  return draw.of<BullRequest>(
-    { ...open, ...limiter },
-    { ...open, ...limiter },
-    { type: 'take', client, room: draw.maybe(draw.of(0, 1, 4)) },
-    { type: 'take', client, room: 2 },
-    { type: 'take', client, room: 3 },
-    { type: 'rest', client, runs, closes: draw.chance(0.2) },
-  )
+function fetch(draw: Draw, { table, client }: Target): BullRequest {
+  if (client === undefined || draw.chance(0.05)) {
+    const plan = { name: 'w', workerName: draw.of('', 'w'), maxStalls: draw.of(0, 1), max: draw.of(0, 0, 2) }
+    return { type: 'open', client: draw.random.integer(1, 20), ...plan, durationMs: draw.of(0, 60) }
+  }
+  if (draw.chance(0.85)) return { type: 'take', client, room: draw.of(undefined, 0, 2, 3, 4) }
+  return { type: 'rest', client, runs: [table?.stages.active.first?.run?.number ?? 0], closes: draw.chance(0.3) }
 }
 
 function endRun(draw: Draw, target: Target): BullRequest {
   const job = draw.among(target.table?.stages.active.slice(0, 9))
+  if (job === undefined && draw.chance(0.9)) return fetch(draw, target)
   const [id, number] = [job?.id ?? 'none', job?.run?.number ?? 0]
   const run = {
-    ...{ id, run: draw.maybe(number), next: draw.maybe(clientOf(draw, target)), rests: draw.chance(0.2) },
+    ...{ id, run: draw.maybe(number), next: draw.maybe(target.client), rests: draw.chance(0.2) },
     ...{ failedReason: draw.maybe(draw.text()), stacktrace: draw.maybe('[]') },
   }
   if (draw.chance(0.7)) {

@@ -12,14 +12,18 @@ import type { Draw } from './draw.js'
 
 type Maker = (draw: Draw, process: Incarnation, index: number) => ClusterCommand
 
-const bullmq: Maker = (draw, process) => ['bullmq', process, bullmqCommand(draw)]
+const bullmq: Maker = (draw, process) => ['bullmq', process, bullmqCommand(draw, process)]
 const queues: Maker = (draw, process) => ['queues', process, queueCommand(draw)]
 const maps: Maker = (draw, process) => ['maps', process, mapCommand(draw, draw.name(...'abcdefghij'))]
 const visitors: Maker = (draw, process) => ['maps', process, visitorCommand(draw)]
 const rates: Maker = (draw, process) => ['rates', process, rateCommand(draw)]
 const writes: Maker = (draw, process) => {
   const changes = draw.list(2, (at) => mapCommand(draw, `k${at}`))
-  return ['writes', process, { type: 'write', changes, jobs: draw.list(2, () => addCommand(draw, draw.name('p', 'q'))) }]
+  return [
+    'writes',
+    process,
+    { type: 'write', changes, jobs: draw.list(2, () => addCommand(draw, draw.name('p', 'q'))) },
+  ]
 }
 const locks: Maker = (draw, process, ticket) => {
   const [part, key, earlier] = [draw.of('locks', 'roles'), draw.name('l', 'm'), Math.max(0, ticket - draw.of(1, 5, 20))]
@@ -30,7 +34,24 @@ const locks: Maker = (draw, process, ticket) => {
     ['orders', process, { type: 'finish', key, ticket: draw.state.parts.orders.get(key)?.ticket ?? 0, isDone: true }],
   )
 }
-const MAKERS = [bullmq, bullmq, bullmq, bullmq, bullmq, bullmq, queues, queues, queues, maps, visitors, visitors, rates, rates, writes, locks]
+const MAKERS = [
+  bullmq,
+  bullmq,
+  bullmq,
+  bullmq,
+  bullmq,
+  bullmq,
+  queues,
+  queues,
+  queues,
+  maps,
+  visitors,
+  visitors,
+  rates,
+  rates,
+  writes,
+  locks,
+]
 
 export function nextCommand(draw: Draw, index: number): ClusterCommand {
   const id = draw.of('a', 'a', 'a', 'b', 'c')
@@ -62,7 +83,8 @@ function visitorCommand(draw: Draw): CommandOf<'maps'> {
   const budget = draw.of('sessions', 'cache')
   const [map, key] = [draw.of(budget, budget, 'shared'), () => draw.name(...'abcdefghij')]
   if (draw.chance(0.3)) {
-    const kind = map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
+    const kind =
+      map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
     return { type: 'mark', map, keys: draw.list(4, key), kind }
   }
   const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) })

@@ -24,7 +24,7 @@ const VERSIONS = [[3, 4], [4], [1, 2, 3, 3, 4, 4], [2, 4, 4], [3], [1, 4, 4, 4]]
 
 // biome-ignore format: a table
 const SMALL_BOUNDS: readonly (readonly [bounds: object, small: object])[] = [
-  [BULL_LIMITS, { queues: 3, clients: 8, schedulers: 3, openJobs: 25, openSize: 4_000, openSizeWithResults: 5_000 }],
+  [BULL_LIMITS, { queues: 3, clients: 8, schedulers: 3, openJobs: 25, openSize: 8_000, openSizeWithResults: 9_000 }],
   [BULL_LIMITS, { endedSize: 2_500, logRows: 3, logSize: 320, metricPoints: 4, jobsOfWorker: 3, atOnce: 2 }],
   [QUEUE_LIMITS, { queues: 3, schedules: 3, openJobs: 15, openBytes: 1_000, endedBytes: 2_000, jobsOfProcess: 4, dueAtOnce: 2 }],
   [RATE_LIMITS, { names: 3, counters: 6, endsAtOnce: 1 }],
