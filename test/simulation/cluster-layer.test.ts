@@ -22,8 +22,8 @@ describe('the cluster profile', () => {
   it.each([
     ['job-free-too-early', 'once-in-time', 1n],
     ['job-freed-by-jump', 'once-in-time', 77n],
-    ['silence-too-short', 'one-holder', 2n],
-    ['held-without-drift', 'one-holder', 12n],
+    ['silence-too-short', 'one-holder', 12n],
+    ['held-without-drift', 'one-holder', 44n],
     ['held-until-timer', 'one-holder', 174n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],

@@ -13,9 +13,13 @@ import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
 
+/** The keys of the children that each parent lists. As on Redis, one may belong to a later job with the same id. */
+type Children = ReadonlyMap<string, readonly string[]>
+
 export class BullLedger {
   readonly #world: CheckerWorld
   #jobs: ReadonlyMap<string, BullJob> = new Map()
+  #children: Children = new Map()
   /** The keys of all jobs that the state has ever held. */
   readonly #stored = new Set<string>()
 
@@ -32,19 +36,20 @@ export class BullLedger {
   /** Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
-    const before = this.#jobs
+    const [before, children] = [this.#jobs, this.#children]
     const after = new Map<string, BullJob>()
     for (const { jobs } of state.parts.bullmq.store.tables.values())
       for (const job of jobs.values()) after.set(keyOf(job), job)
     for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
     this.#jobs = after
+    this.#children = childrenIn(state)
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
     if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome))
       this.#added(entry, asked, answer.outcome as AddedId[])
     const isReported = evictionReportsOf(entry, 'bullmqDoneJobs')
     for (const [key, job] of before) {
       if (after.has(key)) continue
-      const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, entry })
+      const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, children, entry })
       const isEvicted = (): boolean =>
         state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && isReported(job.queue)
       if (request !== null || isEvicted()) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
@@ -78,6 +83,7 @@ interface Change {
   readonly asked: BullCommand
   readonly before: ReadonlyMap<string, BullJob>
   readonly after: ReadonlyMap<string, BullJob>
+  readonly children: Children
   readonly entry: AppliedEntry
 }
 
@@ -101,19 +107,19 @@ function requestThatRemoved(job: BullJob, change: Change): string | null {
   const { asked, before, after, entry } = change
   const cascades = asked.type === 'finish' ? entry.state.versionInForce < FOURTH_VERSION : asked.type !== 'remove'
   const hasLostChild = [...before].some(
-    ([key, child]) => !after.has(key) && isRemovedOnRequest(child, change) && descendsFrom(child, job, before),
+    ([key, child]) => !after.has(key) && isRemovedOnRequest(child, change) && descendsFrom(child, job, change),
   )
   return cascades && hasLostChild ? 'withLastChild' : null
 }
 
 function isRemovedOnRequest(job: BullJob, change: Change): boolean {
-  const { asked, before } = change
+  const { asked } = change
   const isInQueue = job.queue === asked.queue
   switch (asked.type) {
     case 'remove':
-      return isNamed(job, asked) || (asked.withChildren && descendsFrom(job, asked, before))
+      return isNamed(job, asked) || (asked.withChildren && descendsFrom(job, asked, change))
     case 'prune':
-      return descendsFrom(job, asked, before)
+      return descendsFrom(job, asked, change)
     case 'drop':
       return isInQueue && asked.places[asked.ids.indexOf(job.id)] === job.place
     case 'obliterate':
@@ -147,13 +153,21 @@ function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after, entry }:
   return kept.length + (stage === 'completed' ? evictionsOf(entry) : 0) >= keepCount
 }
 
-function descendsFrom(job: BullJob, ancestor: JobName, jobs: ReadonlyMap<string, BullJob>): boolean {
+function descendsFrom(job: JobName, ancestor: JobName, { children }: Change): boolean {
   // A set, because parents can form a cycle.
-  const line = new Set([job])
-  for (const { parent } of line) {
-    if (parent === null) return false
-    if (isNamed(parent, ancestor)) return true
-    line.add(jobs.get(keyOf(parent)) ?? job)
+  const descendants = new Set(children.get(keyOf(ancestor)))
+  for (const key of descendants) for (const child of children.get(key) ?? []) descendants.add(child)
+  return descendants.has(keyOf(job))
+}
+
+function childrenIn({ parts }: AppliedEntry['state']): Children {
+  const children = new Map<string, readonly string[]>()
+  for (const { name: queue, families } of parts.bullmq.store.tables.values()) {
+    for (const [id, family] of families)
+      children.set(
+        keyOf({ queue, id }),
+        Object.values(family).flatMap((kind) => [...kind.keys()]),
+      )
   }
-  return false
+  return children
 }

@@ -120,12 +120,14 @@ describe('ClusterState', () => {
       const { state } = twins.steady
       const draw = new Draw(seed, state)
       const versions = VERSIONS[seed % VERSIONS.length]!
-      const fail = (check: string, problem: string): void => expect.fail(`${check}: ${problem}`)
+      let command: ClusterCommand = ['tick']
+      const fail = (check: string, problem: string): void =>
+        expect.fail(`${check}: ${problem}, after ${JSON.stringify(command)}`)
       const checkers = new DataCheckers({ invariants: { fail }, coverage: { count: () => {} } })
       for (let index = 1; index <= ENTRIES; index++) {
         draw.time += draw.chance(0.004) ? draw.of(61_000, 9e7, 3e9) : draw.of(0, 0, 0, 0.5, 4, 15)
         const version = versions[Math.floor(((index - 1) / ENTRIES) * versions.length)]!
-        const command = state.beforePropose(nextCommand(draw, index))
+        command = state.beforePropose(nextCommand(draw, index))
         const context = { index, term: 1, timestamp: draw.time, version }
         const { answer, pressure } = twins.apply({ data: new Uint8Array(msgpackCodec.encode(command)), context })
         checkers.applied({ index, command, answer, state, pressure })
