@@ -9,7 +9,7 @@ export type JobJson = Parameters<Backend['addJob']>[0]
 type FlowEntry = Parameters<Backend['addFlow']>[0][number]
 
 export const BULL_QUEUES: readonly string[] = ['renders', 'uploads']
-export const SCHEDULER = 'nightly'
+const SCHEDULER = 'nightly'
 
 /** A job's name determines how its runs end. */
 const NAMES = ['plain', 'plain', 'plain', 'flaky', 'hopeless', 'hopeless']

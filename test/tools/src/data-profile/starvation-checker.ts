@@ -10,7 +10,7 @@ import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, heldJobsOf } from './checker-world.js'
 
 /** The maps of the session store and the cache. */
-export const VISITORS_MAPS: readonly string[] = ['sessions', 'cache']
+const VISITORS_MAPS: readonly string[] = ['sessions', 'cache']
 
 export class StarvationChecker {
   readonly #world: CheckerWorld

@@ -5,7 +5,7 @@ import { FOURTH_VERSION, isCommand } from '../../../../../src/cluster/state/comm
 import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.js'
 import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
-import type { AddCommand, QueueCommand } from '../../../../../src/cluster/state/queues/commands.js'
+import type { AddCommand, QueueCommand, RunEnd } from '../../../../../src/cluster/state/queues/commands.js'
 import { drawTinyLimits } from '../../../../tools/src/data-profile/tiny-limits.js'
 import { bullmqCommand } from './bullmq-commands.js'
 import type { Draw } from './draw.js'
@@ -118,7 +118,11 @@ function queueCommand(draw: Draw): QueueCommand {
   if (running !== undefined && draw.chance(0.6)) {
     const done = { how: 'done', result: draw.bytes(), ...(draw.chance(0.1) && { error: draw.text() }) } as const
     const failed = { how: 'failed', error: draw.text(), stack: draw.text(), isFinal: draw.flag() } as const
-    return { type: 'finish', ...run, ...draw.of(done, done, failed, failed, { how: draw.of('returned', 'stalled') }) }
+    return {
+      type: 'finish',
+      ...run,
+      ...draw.of<RunEnd>(done, done, failed, failed, { how: draw.of('returned', 'stalled') }),
+    }
   }
   const { name = 's', question = 0 } = draw.among(table?.schedules.values()) ?? {}
   const limits = { atOnceInAll: draw.maybe(2), atOncePerGroup: draw.maybe(draw.of(1, 2)) }
