@@ -127,6 +127,7 @@ describe.each([
     expect(found).toEqual([true, true, true, false])
     const { ratio, evicted, items } = cluster.usage().sessions
     expect([ratio > 0.9 && ratio <= 1, evicted + items]).toEqual([true, 104])
+    expect([cluster.usage().maps.ratio < 0.5, cluster.usage().memory.ratio < 0.5]).toEqual([true, true])
     expect(logged('items were evicted')).toHaveLength(1)
   })
 
@@ -182,7 +183,7 @@ describe('a flood of rate-limit keys', () => {
   it.each([
     ['in the cluster', 1, false],
     ['in the cluster, when all its keys are blocked', 3, false],
-    ['during an outage', 1, true],
+    ['during an outage', 3, true],
   ])('frees no blocked key %s', async (_, hits, isCutOff) => {
     const store = rateLimitStore(all.of('a'), 'logins')
     await all.run(3 * ALIVE_MS)
