@@ -40,6 +40,8 @@ export interface PeerHello extends Run, PeerTraits {
   readonly offeredNonce: string
   /** Whether the peer was started with a bootstrap list and doesn't belong to a cluster yet. */
   readonly hasList: boolean
+  /** Whether this store was empty in this hello or an earlier one. */
+  readonly wasEmpty: boolean
   /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number
   /** The newest protocol version that the peer supports. */
@@ -183,7 +185,8 @@ export class Identity {
     const storeId = member?.storeId
     if (storeId === undefined || peerHello === undefined || !this.hasOtherStore(peer)) return false
     if (!mayReplace(member, peerHello)) return false
-    return peerHello.nonce === '' || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
+    // A new store looks older if its machine's clock is behind.
+    return peerHello.wasEmpty || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
   }
 
   get clusterId(): string {
@@ -343,7 +346,9 @@ export class Identity {
   #remember(peer: Hello): void {
     const { nodeId, clusterId, storeId, bootCount, maxMessageBytes, maxVersion } = peer
     const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA]
+    const before = this.#hellos.get(nodeId)
     this.#hellos.set(nodeId, {
+      wasEmpty: nonce === '' || (before?.storeId === storeId && before.wasEmpty),
       clusterId,
       nonce,
       offeredNonce: peer.nonce,

@@ -171,6 +171,20 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect([hears(own, { ...member, storeId: replacement }), own.hasOtherStore('b')]).toEqual(['b', true])
   })
 
+  test('a store that first connected empty counts as a replacement after it has adopted the cluster, even if it looks older', () => {
+    const [listed, replacement] = ['00000000000bold', '00000000000anew']
+    const runtime = runtimeOf({})
+    runtime.configuration = null
+    const own = new Identity(runtime, memberIdentity)
+    hears(own, { ...member, nonce: '', storeId: replacement })
+    runtime.configuration = {
+      members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: listed }],
+      votersOutgoing: [],
+    }
+    hears(own, { ...member, storeId: replacement })
+    expect(own.hasLaterStore('b')).toBe(true)
+  })
+
   test('a node that is bootstrapping refuses a peer from another bootstrap', () => {
     const alone = identityOf(bootstrappingIdentity, { inForce: voters('a') })
     expect(refusal(alone, { ...member, nonce: 'another' })?.code).toBe('RAFT_IDENTITY')
