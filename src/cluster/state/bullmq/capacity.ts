@@ -1,9 +1,7 @@
 // Decides what the BullMQ queues may still store, and evicts finished jobs. From version 4, failed jobs count as
 // unfinished, and only completed jobs are evicted.
-//
-// The queues share their limits by the rule of `cluster.queue`: one queue may use a whole limit, and there is a reserve
-// that a queue may use only while it holds less than what is left of it.
 import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
+import { fitsWithReserve } from '../queues/reserve.js'
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
 import { eventBudgetOf } from './event-log.js'
 import { heapOfText } from './heap.js'
@@ -129,14 +127,12 @@ function fits(
   { own, more }: { own: number; more: number },
   limit: number,
 ): boolean {
-  if (store.held[unit] + more <= limit) return true
-  const reserve = Math.ceil(limit * QUEUE_RESERVE)
-  if (own > reserve) return false
-  // One queue may be far above the limit, because it was lowered or through children's results. That excess doesn't use
-  // up the reserve of the others.
-  let excess = 0
-  for (const { held } of store.tables.values()) excess = Math.max(excess, held[unit] - limit)
-  return Math.max(own, more) <= limit + reserve - (store.held[unit] - excess)
+  const largest = (): number => {
+    let most = 0
+    for (const { held } of store.tables.values()) most = Math.max(most, held[unit])
+    return most
+  }
+  return fitsWithReserve({ total: store.held[unit], more, own, largest }, limit)
 }
 
 /**

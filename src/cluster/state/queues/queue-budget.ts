@@ -1,14 +1,13 @@
 // The budgets of the queues from state version 4: what may still be added, and which done job gives way. Unfinished
 // jobs, failed jobs and schedules are never evicted, so a full budget refuses new ones.
 //
-// One queue may use a whole limit. So that it can't starve the others, there is a reserve, which a queue may use only
-// while it holds less than what is left of it. The reserve lies above the limits on jobs and bytes, and below the limit
-// on memory, which must never be exceeded.
+// Small queues have a reserve. It lies above the limits on jobs and bytes (`reserve.ts`), and below the limit on memory.
 import type { BudgetPressure, StateLimits } from '../budgets.js'
 import type { PartContext } from '../part.js'
 import type { QueueLimit } from './commands.js'
-import { MEMORY_RESERVE, QUEUE_RESERVE } from './limits.js'
+import { MEMORY_RESERVE } from './limits.js'
 import { type Amount, noAmount, type QueueTable } from './queue-table.js'
+import { fitsWithReserve } from './reserve.js'
 
 /** The `pressure` events of the queues. */
 export interface QueuePressure extends BudgetPressure {
@@ -72,12 +71,8 @@ export class QueueBudget {
   }
 
   #fits(unit: 'jobs' | 'bytes', { own, more }: { own: number; more: number }, limit: number): boolean {
-    if (this.held[unit] + more <= limit) return true
-    const reserve = Math.ceil(limit * QUEUE_RESERVE)
-    if (own > reserve) return false
-    // One queue may be far above a limit that was lowered. That excess doesn't use up the reserve of the others.
-    const excess = Math.max(0, (this.#largest('held', unit)?.held[unit] ?? 0) - limit)
-    return Math.max(own, more) <= limit + reserve - (this.held[unit] - excess)
+    const largest = (): number => this.#largest('held', unit)?.held[unit] ?? 0
+    return fitsWithReserve({ total: this.held[unit], more, own, largest }, limit)
   }
 
   #largest(kind: 'held' | 'done', unit: keyof Amount): QueueTable | undefined {
