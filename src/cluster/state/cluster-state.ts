@@ -11,6 +11,7 @@ import { StateEmitter } from './events.js'
 import { Limits } from './limits.js'
 import { Locks } from './locks.js'
 import { Maps } from './maps/maps.js'
+import { fitsInShare, withShareOf } from './memory-share.js'
 import { OnceJobs } from './once.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 import { Processes, type ProcessAnswer, type ProcessCommand } from './processes.js'
@@ -78,11 +79,6 @@ export type ClusterAnswer =
 
 /** Threshold for the `gap` event: how far apart the timestamps of two consecutive log entries must be, in ms. */
 const GAP_MS = 1_000
-/**
- * A part may grow to this share of `memoryBytes` even if other parts have used all of it. Otherwise a backlog of jobs
- * would also refuse the locks and settings that the application needs to work it off.
- */
-const GUARANTEED_SHARE = 1 / 32
 
 /**
  * The command that requests an upgrade to the state machine version that supports queues. So that version 1 members can
@@ -165,11 +161,9 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   /** Returns whether a command for this part may add `bytes` to the memory of the state. */
-  fitsInMemory(name: PartName | 'processes' | 'tick', bytes: number, { memoryBytes }: StateLimits): boolean {
-    if (this.heapBytes + bytes <= memoryBytes) return true
-    // A command of `writes` changes two parts, so neither share is its own.
-    const part: StatePart<never, unknown> | null = name === 'processes' || name === 'tick' ? null : this.parts[name]
-    return part?.heapBytes !== undefined && part.heapBytes + bytes <= memoryBytes * GUARANTEED_SHARE
+  fitsInMemory(name: PartName, bytes: number, limits: StateLimits): boolean {
+    const part: StatePart<never, unknown> = this.parts[name]
+    return this.heapBytes + bytes <= limits.memoryBytes || fitsInShare(part, bytes, limits)
   }
 
   /** The state machine version that was active at the last applied entry. */
@@ -186,12 +180,12 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
-    const context = this.#contextOf(entry, command[0])
+    const context = this.#contextOf(entry)
     if (entry.timestamp - this.#logTime > GAP_MS) this.events.emit('gap', entry.timestamp)
     this.#logTime = entry.timestamp
     if ((entry.version ?? 1) > this.#versionInForce) this.events.queueEvent('raised')
     this.#versionInForce = entry.version ?? 1
-    for (const part of this.#root.all) part.takeDue(context)
+    for (const part of this.#root.all) part.takeDue(withShareOf(part, context))
     const answer = this.#answer(command, context)
     this.events.flush()
     return answer
@@ -269,17 +263,18 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       if (this.processes.isOfNewCluster(command[1])) this.parts.maps.onClusterRecreated(context)
       const isClosed = command[1].type === 'bye'
       const answer = this.processes.apply(command[1], (process) => {
-        for (const part of this.#root.all) part.processEnded(process, context, isClosed)
+        for (const part of this.#root.all) part.processEnded(process, withShareOf(part, context), isClosed)
       })
       this.processes.recordAnnouncement(command[1], answer, context.index)
       return answer
     }
     const [name, process, asked] = command
     if (this.processes.get(process) === undefined) return { type: 'ended' }
-    return (this.parts[name] as StatePart<typeof asked, AnswerOf<PartName>>).apply(asked, process, context)
+    const part = this.parts[name] as StatePart<typeof asked, AnswerOf<PartName>>
+    return part.apply(asked, process, withShareOf(part, context))
   }
 
-  #contextOf({ index, term, timestamp, version = 1 }: ApplyContext, name: ClusterCommand[0]): PartContext {
+  #contextOf({ index, term, timestamp, version = 1 }: ApplyContext): PartContext {
     const root = this.#root
     const nextToken = (): number => {
       // Fencing tokens are at least the entry's timestamp, so that they keep increasing after a backup is restored or
@@ -288,7 +283,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       return root.lastToken
     }
     const { limits } = this
-    const fitsInMemory = (bytes: number): boolean => this.fitsInMemory(name, bytes, limits)
+    const fitsInMemory = (bytes: number): boolean => this.heapBytes + bytes <= limits.memoryBytes
     return { index, term, timestamp, version, nextToken, limits, fitsInMemory }
   }
 }

@@ -52,6 +52,8 @@ export interface StatePart<Command, Answer> {
    * costs O(1).
    */
   readonly heapBytes?: number
+  /** How much of `heapBytes` is a bounded record of past changes, which doesn't use up the part's guaranteed share. */
+  readonly historyBytes?: number
   /** Returns how full the part's budgets are. */
   usage?(limits: StateLimits): readonly BudgetUsage[]
   /**

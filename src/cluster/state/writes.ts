@@ -1,6 +1,7 @@
 // Applies map changes and new jobs atomically, in one log entry. This part has no state of its own. The maps and the
 // queues both check their conditions and limits before anything is applied.
 import type { MapLimit, MapCommand, Maps } from './maps/maps.js'
+import { withShareOf } from './memory-share.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 import type { AddCommand, QueueLimit } from './queues/commands.js'
 import type { Queues } from './queues/queues.js'
@@ -34,12 +35,13 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   }
 
   apply({ changes, jobs }: WriteCommand, process: Incarnation, context: PartContext): WriteAnswer {
-    const refusal = this.#maps.admit(changes, process, context)
+    const [ofMaps, ofQueues] = [withShareOf(this.#maps, context), withShareOf(this.#queues, context)]
+    const refusal = this.#maps.admit(changes, process, ofMaps)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
-    const limit = this.#queues.admit(jobs, context, this.#maps.growthOf(changes).heapBytes)
+    const limit = this.#queues.admit(jobs, ofQueues, this.#maps.growthOf(changes).heapBytes)
     if (limit !== null) return { type: 'queuesFull', limit }
-    for (const change of changes) this.#maps.apply(change, process, context)
-    const added = jobs.map((job) => this.#queues.addAdmitted(job, context))
+    for (const change of changes) this.#maps.apply(change, process, ofMaps)
+    const added = jobs.map((job) => this.#queues.addAdmitted(job, ofQueues))
     return { type: 'written', jobs: added.map(({ number, isNew }) => [number, isNew]) }
   }
 

@@ -40,6 +40,10 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     return this.store.heapBytes
   }
 
+  get historyBytes(): number {
+    return this.store.eventHeap
+  }
+
   usage({ jobs, jobBytes, doneJobBytes }: StateLimits): readonly BudgetUsage[] {
     const { held, completed } = this.store
     return [
