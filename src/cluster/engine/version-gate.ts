@@ -4,6 +4,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from './engine.js'
 import { type CommandOf, FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
+import { FOURTH_VERSION } from '../state/command-schema.js'
 import type { Incarnation } from '../state/part.js'
 
 /** Initial interval between version checks, in ms. */
@@ -34,6 +35,7 @@ export class VersionGate {
     events.on('knows', (process, version) => void (version >= need.version && this.#upgraded.add(process)))
     events.on('ended', (process) => void this.#upgraded.delete(process))
     events.on('raised', () => engine.liveness.waiters.changed(this))
+    if (need.version >= FOURTH_VERSION) events.on('heard', () => engine.liveness.waiters.changed(this))
   }
 
   get isOpen(): boolean {
@@ -47,11 +49,14 @@ export class VersionGate {
    */
   async opened(left: () => CallOptions): Promise<void> {
     if (this.isOpen) return
-    const { liveness, state } = this.#engine
-    const { what } = this.#need
+    const { liveness, state, upgrade } = this.#engine
+    const { what, version } = this.#need
     await liveness.registered(left())
+    // A request can't be withdrawn. One that a member can't meet would hold back the upgrades of the application's own
+    // states, and end rollback as soon as that member is upgraded.
+    if (version >= FOURTH_VERSION) await this.#until(() => this.isOpen || upgrade.isSupported, left())
     // Skip the older versions if possible, so that the first job of a new cluster already gets the current rules.
-    const wanted = this.#engine.upgrade.isSupported ? FOURTH_VERSION_REQUEST : this.#need.wanted
+    const wanted = upgrade.isSupported ? FOURTH_VERSION_REQUEST : this.#need.wanted
     // Look for the request for this exact version instead of checking `wantedVersion`. That may come from a request for
     // a later version, which members that support only this version don't understand.
     const isRequested = state.parts.orders.get(wanted.key) !== undefined
@@ -60,8 +65,13 @@ export class VersionGate {
       throw new RaftError('RAFT_OVERLOADED', text)
     }
     void this.#poll()
+    await this.#until(() => this.isOpen, left())
+  }
+
+  async #until(isMet: () => boolean, options: CallOptions): Promise<void> {
+    const { what } = this.#need
     try {
-      await liveness.waiters.until(() => this.isOpen || undefined, { ...left(), what, topic: this })
+      await this.#engine.liveness.waiters.until(() => isMet() || undefined, { ...options, what, topic: this })
     } catch (error) {
       throw isRaftError(error, 'RAFT_TIMEOUT') ? this.#tooEarlyError() : error
     }

@@ -3,7 +3,7 @@ import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import type { Engine } from '../engine/engine.js'
-import { bytesOfKept, type KeptBytes, storedValue } from '../state/stored-value.js'
+import { bytesOfKept, type KeptBytes, keptBytes, storedValue } from '../state/stored-value.js'
 import { type Job, sizeOf } from '../state/queues/job.js'
 import { checkResultOptions } from './checks.js'
 import type { JobInfo } from './types.js'
@@ -20,6 +20,18 @@ interface Watcher {
   bytes: number
   isBehind: boolean
   wake: () => void
+}
+
+/**
+ * Stands for a result that couldn't be stored, because the reason is kept only from state version 4. `msgpackCodec` never
+ * writes these bytes, and older releases decode them as undefined.
+ */
+export const RESULT_NOT_STORED: Uint8Array = Uint8Array.of(0xd4, 0, 0)
+const KEPT_NOT_STORED = keptBytes(RESULT_NOT_STORED)
+
+/** Returns the error of the job's last failed run, or why the result of a done job wasn't stored. */
+function errorOf({ error, result }: Job): Job['error'] {
+  return error ?? (result === KEPT_NOT_STORED ? { message: "the worker's log has the reason", stack: '' } : null)
 }
 
 export function valueOf(kept: KeptBytes): unknown {
@@ -42,7 +54,8 @@ export class JobEvents {
   }
 
   infoOf(job: Job, isCancelled: boolean = job.run?.recall === 'cancelled'): Info {
-    const { id, failures, stalls, addedAt, at, error } = job
+    const { id, failures, stalls, addedAt, at } = job
+    const error = errorOf(job)
     const run = job.run?.recall === null && !isCancelled ? job.run : null
     const state = isCancelled ? 'cancelled' : job.run?.recall === 'replaced' ? 'waiting' : job.state
     const by = run === null ? undefined : this.#engine.state.processes.get(run.process)?.id
@@ -52,7 +65,7 @@ export class JobEvents {
       ...((state === 'done' || state === 'failed') && { endedAt: at }),
       ...(by !== undefined && { by }),
       ...(run !== null && run.progress.length > 0 && { progress: valueOf(run.progress) }),
-      ...(job.result.length > 0 && { result: valueOf(job.result) }),
+      ...(job.result.length > 0 && error === null && { result: valueOf(job.result) }),
       ...(error !== null && { error: { ...error } }),
     }
   }
@@ -72,8 +85,9 @@ export class JobEvents {
         if (all.size === 0) this.#awaited.delete(name.number)
       })
     if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or has been evicted`)
-    if (job.state === 'done' && job.error === null) return valueOf(job.result)
-    const { message = '', stack = '' } = job.error ?? {}
+    const error = errorOf(job)
+    if (job.state === 'done' && error === null) return valueOf(job.result)
+    const { message = '', stack = '' } = error ?? {}
     // Not RAFT_JOB_FAILED, which would lead the caller to add the job again.
     if (job.state === 'done')
       throw new RaftError('RAFT_INVALID_OPTION', `${what} is done, but its result could not be stored: ${message}`)

@@ -9,7 +9,7 @@ import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { bytesOf } from './checks.js'
 import { failureOf } from './job-error.js'
-import { valueOf } from './job-events.js'
+import { RESULT_NOT_STORED, valueOf } from './job-events.js'
 import type { RunJob, RunningJob } from './types.js'
 
 /**
@@ -101,7 +101,7 @@ export class JobRun {
       }
     } catch (error) {
       // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
-      return { how: 'done', error: failureOf(error).error ?? '' }
+      return { how: 'done', result: RESULT_NOT_STORED, error: failureOf(error).error ?? '' }
     }
   }
 

@@ -10,6 +10,7 @@ import type { QueueAnswer, CapacityCommand, RunEnd } from '../state/queues/comma
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { cut } from './job-error.js'
+import { RESULT_NOT_STORED } from './job-events.js'
 import { JobRun } from './job-run.js'
 import type { QueueLink } from './queue-link.js'
 import type { Threads } from './threads.js'
@@ -235,14 +236,7 @@ export class QueueWorker {
       // The result or the error is too large for this node's command size limit, which is lower than the default. That
       // must not change how the run ended.
       if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
-      const short: RunEnd =
-        end.how === 'failed'
-          ? { how: 'failed', error: cut(end.error ?? '', SHORT_ERROR_CHARACTERS), isFinal: end.isFinal === true }
-          : {
-              ...(end.how === 'done' && { error: cut(end.error ?? error.message, SHORT_ERROR_CHARACTERS) }),
-              how: end.how,
-            }
-      await this.#engine.release(process, 'queues', { ...command, ...short })
+      await this.#engine.release(process, 'queues', { ...command, ...shortened(end, error.message) })
     }
   }
 
@@ -258,4 +252,12 @@ export class QueueWorker {
     if (this.#throttle.allows(`${text} ${error}`))
       this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
   }
+}
+
+/** Returns the end of a run without its result, and with only the start of its error. */
+function shortened(end: RunEnd, reason: string): RunEnd {
+  if (end.how === 'failed')
+    return { how: 'failed', error: cut(end.error ?? '', SHORT_ERROR_CHARACTERS), isFinal: end.isFinal === true }
+  if (end.how !== 'done') return end
+  return { how: 'done', result: RESULT_NOT_STORED, error: cut(end.error ?? reason, SHORT_ERROR_CHARACTERS) }
 }

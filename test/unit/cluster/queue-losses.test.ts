@@ -77,6 +77,26 @@ describe('failed jobs', () => {
     expect(queue.counts.failed).toBe(1)
   })
 
+  it('a deleteFailed that is refused for an old member leaves no request for version 4', async () => {
+    await stayOnVersion2()
+    await failJobs(1)
+    await expect(sim.settled(queue.deleteFailed())).rejects.toMatchObject({
+      code: 'RAFT_VERSION',
+      message: expect.stringContaining("'a' runs an older release"),
+    })
+    expect([own.state.wantedVersion, own.state.versionInForce, queue.counts.failed]).toEqual([2, 2, 1])
+  })
+
+  it('deleteFailed waits for a member that is being upgraded', async () => {
+    const upgraded = own.state.ownSupport
+    await stayOnVersion2()
+    await failJobs(1)
+    const deleted = queue.deleteFailed()
+    await sim.run(500)
+    own.state.ownSupport = upgraded
+    expect(await sim.settled(deleted)).toBe(1)
+  })
+
   it('the expiry of failed jobs is logged', async () => {
     await failJobs(2)
     const { failed } = RETENTION_MS
@@ -112,10 +132,20 @@ describe("values that can't be stored", () => {
         'done',
         1,
       ])
-      expect(queue.get('x')?.error !== undefined).toBe(version === 4)
+      expect(queue.get('x')?.error?.message).toContain(version === 4 ? 'what the job returned' : "worker's log")
       expect(linesWith('its result could not be stored')).toHaveLength(1)
     },
   )
+
+  it('under version 2, result() also rejects if it is called after the job is done', async () => {
+    await stayOnVersion2()
+    queue.work(({ data }) => (data === 'date' ? new Date(0) : undefined))
+    const [date, nothing] = await sim.settled(Promise.all([queue.add('date'), queue.add('nothing')]))
+    await sim.runUntil(() => queue.counts.done === 2)
+    await expect(sim.settled(date.result())).rejects.toThrow('is done, but its result could not be stored')
+    expect(await sim.settled(nothing.result())).toBeUndefined()
+    expect(queue.get(date.id)).not.toHaveProperty('result')
+  })
 
   it('a result or an error that exceeds the command size limit does not change how the run ended', async () => {
     const propose = own.engine.proposeUntilApplied.bind(own.engine)
