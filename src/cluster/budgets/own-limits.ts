@@ -74,5 +74,14 @@ function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
 function memoryOfProcess(): Memory {
   // Without a limit, this is 0, undefined or huge, depending on the release of Node.
   const constrained = process.constrainedMemory?.() || Number.POSITIVE_INFINITY
-  return { heapBytes: getHeapStatistics().heap_size_limit, totalBytes: Math.min(constrained, totalmem()) }
+  return { heapBytes: heapLimit(), totalBytes: Math.min(constrained, totalmem()) }
+}
+
+function heapLimit(): number {
+  // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
+  if ('bun' in process.versions) return Number.POSITIVE_INFINITY
+  // Node 24 adds four times `YOUNG_BYTES` to the flag, however small that is, and lasting data can't use them.
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
+  const oldMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
+  return Math.min(getHeapStatistics().heap_size_limit, (oldMib || Number.POSITIVE_INFINITY) * MIB + YOUNG_BYTES)
 }

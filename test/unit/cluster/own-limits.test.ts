@@ -1,6 +1,7 @@
 // The option `limits`, and the defaults that follow from a process's memory.
 import { readFileSync } from 'node:fs'
-import { expect, it } from 'vitest'
+import { totalmem } from 'node:os'
+import { expect, it, onTestFinished } from 'vitest'
 import { resolveLimits } from '../../../src/cluster/budgets/own-limits.js'
 import { jobOf } from '../bullmq/replica.js'
 import { BudgetReplica } from './state/budget-replica.js'
@@ -20,6 +21,19 @@ it.each([256, 512, 1024, 2048, 4096])('limits.md lists the default limits for a 
 
 it('a container that is smaller than the heap limit decides the default of memoryBytes', () => {
   expect(limitsFor(4096, 512).memoryBytes).toBe(128 * MIB)
+})
+
+it("on Bun, which has no heap limit and reports a made-up one, the machine's memory decides", () => {
+  Object.assign(process.versions, { bun: '1.5.0' })
+  onTestFinished(() => void Reflect.deleteProperty(process.versions, 'bun'))
+  const totalBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
+  expect(resolveLimits()).toEqual(resolveLimits({}, { heapBytes: Number.POSITIVE_INFINITY, totalBytes }))
+})
+
+it('--max-old-space-size decides if V8 reports a much larger heap, as in Node 24', () => {
+  process.execArgv.push('--max-old-space-size=256')
+  onTestFinished(() => void process.execArgv.pop())
+  expect(resolveLimits().limits).toEqual(limitsFor(256))
 })
 
 it('a heap of 2 GiB allows a million jobs of 200 bytes in one queue of either kind', () => {
