@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 setFlagsFromString('--expose-gc')
 const gc = runInNewContext('gc') as () => void
 
-async function collectGarbage(): Promise<void> {
+export async function collectGarbage(): Promise<void> {
   // A weak reference keeps its target alive until the end of the turn in which it was created or read.
   await nextTurn()
   gc()

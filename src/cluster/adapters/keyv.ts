@@ -60,7 +60,8 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
   const store = ClusterMap.storeOf(map)
   const cache = evict ? store : null
   cache?.open(CACHE)
-  const claim = (prefix: string): void => store?.claim(prefix, () => (evict ? 'cache' : 'own'))
+  const claim = (prefix: string): void =>
+    store?.claim(prefix, (entry) => (!evict ? 'own' : store.wroteAsEvictable(entry) ? 'cache' : 'legacy'))
   // Keyv sets the namespace after this function has returned.
   queueMicrotask(() => claim(prefixOf(keyv.namespace)))
   // Leave `namespace` undefined: if a store has one, Keyv 6 expects the store to keep the namespaces' keys apart.

@@ -8,6 +8,7 @@ import { checkCluster } from '../engine/check-cluster.js'
 import { ClusterMap } from '../maps/map.js'
 import type { StoreMap } from '../maps/store-map.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
+import type { EntryKind, MapEntry } from '../state/maps/entry.js'
 import { storedValue } from '../state/stored-value.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
 import { CircuitBreaker } from './circuit-breaker.js'
@@ -104,10 +105,7 @@ class Sessions {
     this.#maxSessions = maxSessions
     this.#store = ClusterMap.storeOf(this.#map)
     this.#store?.open({ budget: 'sessions', maxKeys: maxSessions })
-    // Releases without `isNew` don't record whether a session was used again, so theirs all count as used.
-    this.#store?.claim('', ({ bytes }) =>
-      (storedValue(bytes).value as Stored | null)?.isNew ? 'newSession' : 'session',
-    )
+    this.#store?.claim('', claimedKindOf)
   }
 
   async get(id: string): Promise<object | null> {
@@ -196,6 +194,14 @@ class Sessions {
     const texts = { data: JSON.stringify(data), cookie: JSON.stringify(cookie) }
     return { ...texts, until: Number.isNaN(until) ? Date.now() + this.#ttlMs : until }
   }
+}
+
+/** Returns the kind of an entry from before state version 4. The application may keep other keys in the same map. */
+function claimedKindOf({ kind, bytes }: MapEntry): EntryKind | undefined {
+  if (kind !== undefined) return undefined
+  const stored = storedValue(bytes).value as Partial<Stored> | null
+  if (typeof stored?.data !== 'string' || typeof stored.cookie !== 'string') return undefined
+  return stored.isNew ? 'newSession' : 'legacy'
 }
 
 /**

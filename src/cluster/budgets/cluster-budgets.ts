@@ -27,6 +27,8 @@ export class ClusterBudgets {
   readonly monitor: UsageMonitor
   /** The stores of this process, by the name of their map. */
   readonly stores: Map<string, StoreUse> = new Map()
+  /** The maps whose stores have yet to claim their entries from before version 4. */
+  readonly #claiming = new Set<string>()
   readonly #engine: Engine
   /** What the writes in flight add. Only counted before version 4. */
   readonly #inFlight = { bytes: 0, heapBytes: 0 }
@@ -55,8 +57,14 @@ export class ClusterBudgets {
 
   /** Asks for this process's limits. Call it right before the engine begins. */
   begin(options: KeeperOptions): void {
-    this.#keeper = new LimitKeeper(this.#engine, options)
+    this.#keeper = new LimitKeeper(this.#engine, options, () => this.#claiming.size > 0)
     this.#engine.state.checkProposal = (command) => this.#checkJobs(command)
+  }
+
+  /** Records whether the stores on this map have entries to claim, which postpones this process's limits. */
+  setClaiming(map: string, isClaiming: boolean): void {
+    if (isClaiming) this.#claiming.add(map)
+    else if (this.#claiming.delete(map)) this.#keeper?.updateSoon()
   }
 
   /**

@@ -4,9 +4,10 @@
 import { tagsOf } from '../../node/rules/member-tags.js'
 import type { Engine } from '../engine/engine.js'
 import type { LivenessOptions, Registration } from '../engine/liveness.js'
-import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
+import { type BudgetUsage, DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
 import { FOURTH_VERSION } from '../state/command-schema.js'
 import type { OwnLimits } from './own-limits.js'
+import { WARNING_RATIO } from './usage-monitor.js'
 
 export interface KeeperOptions extends OwnLimits, Pick<LivenessOptions, 'wrap'> {
   readonly isDiskless: boolean
@@ -18,17 +19,21 @@ const UPGRADE_RATIO = 0.5
 export class LimitKeeper {
   readonly #engine: Engine
   readonly #options: KeeperOptions
+  readonly #isClaiming: () => boolean
   /** The lowest limits that the members asked for at the last heartbeat. */
   #wanted: StateLimits
   #isProposing = false
   #hasWarned = false
+  /** The member that the last warning about low limits named. */
+  #namedMember: string | undefined
 
   /** Create it right before the engine begins, so that its command precedes the application's first write. */
-  constructor(engine: Engine, options: KeeperOptions) {
+  constructor(engine: Engine, options: KeeperOptions, isClaiming: () => boolean) {
     const { limits, isDiskless, isGiven } = options
     const { state, liveness } = engine
     this.#engine = engine
     this.#options = options
+    this.#isClaiming = isClaiming
     this.#wanted = isDiskless ? DEFAULT_LIMITS : limits
     const differing = LIMIT_NAMES.filter((name) => limits[name] !== DEFAULT_LIMITS[name])
     if (!isDiskless) state.ownLimits = Object.fromEntries(differing.map((name) => [name, limits[name]]))
@@ -36,8 +41,8 @@ export class LimitKeeper {
     liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY }).then(
       (registration) => {
         this.#update(registration)
-        state.events.on('raised', () => this.#updateSoon())
-        state.events.on('heard', () => this.#updateSoon())
+        state.events.on('raised', () => this.updateSoon())
+        state.events.on('heard', () => this.updateSoon())
         if (isGiven && !isDiskless) engine.upgrade.want()
       },
       () => {},
@@ -56,7 +61,7 @@ export class LimitKeeper {
     if (state.heapBytes >= this.#wanted.memoryBytes * UPGRADE_RATIO) upgrade.want()
   }
 
-  #updateSoon(): void {
+  updateSoon(): void {
     this.#engine.liveness.registered({ timeoutMs: 0 }).then(
       (registration) => this.#update(registration),
       () => {},
@@ -68,7 +73,10 @@ export class LimitKeeper {
     const limits = this.#lowest()
     this.#wanted = limits
     this.#warnIfIgnored()
+    this.#warnIfLowered()
     if (state.versionInForce < FOURTH_VERSION) return this.upgradeIfLarge()
+    // Until stores have claimed their old entries, those count as the application's and could get its writes refused.
+    if (this.#isClaiming() && state.heapBytes >= limits.memoryBytes * UPGRADE_RATIO) return
     if (this.#isProposing || LIMIT_NAMES.every((name) => limits[name] === state.limits[name])) return
     // Every process proposes the change, so that it is in the log before that process's next write. A proposal that
     // fails, or is outdated when it is applied, is corrected at the next heartbeat.
@@ -90,6 +98,26 @@ export class LimitKeeper {
     const lowest = { ...DEFAULT_LIMITS }
     for (const name of LIMIT_NAMES) lowest[name] = Math.min(...all.map((limits) => limits[name]))
     return lowest
+  }
+
+  /** Names the member whose memory limits the cluster, because nothing else would lead an operator to it. */
+  #warnIfLowered(): void {
+    const { node, logger, state } = this.#engine
+    const { memoryBytes } = this.#wanted
+    if (memoryBytes >= this.#options.limits.memoryBytes) return
+    const member = node
+      .status()
+      .configuration.members.filter((each) => each.id !== node.id)
+      .find((each) => state.processes.announcements.ofMember(each)?.limits?.memoryBytes === memoryBytes)?.id
+    if (member === undefined || member === this.#namedMember) return
+    const isNear = ({ name, bytes, maxBytes }: BudgetUsage): boolean =>
+      (name === 'memory' || name === 'sessions') && bytes >= (maxBytes ?? 0) * WARNING_RATIO
+    if (!state.usage(this.#wanted).some(isNear)) return
+    this.#namedMember = member
+    logger.warn(
+      { node: node.id, member, memoryBytes },
+      'Another member lowers the limits of the cluster, and the data is near or above them: give that member more memory or a higher limits.memoryBytes',
+    )
   }
 
   #warnIfIgnored(): void {

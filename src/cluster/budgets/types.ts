@@ -40,11 +40,11 @@ export interface Usage {
   /** The used share of the limit that is closest. It exceeds 1 if a limit was lowered below what is stored. */
   readonly ratio: number
   readonly bytes: number
-  /** Null if only the items are limited. */
+  /** Null if the bytes aren't limited. */
   readonly maxBytes: number | null
   /** The number of keys, counters, jobs or names. */
   readonly items: number
-  /** Null if only the bytes are limited. */
+  /** Null if the items aren't limited. */
   readonly maxItems: number | null
   /** How many items the cluster has evicted since this process joined it. */
   readonly evicted: number

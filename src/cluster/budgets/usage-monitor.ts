@@ -4,7 +4,7 @@ import type { BudgetName, BudgetPressure, BudgetUsage } from '../state/budgets.j
 import type { ClusterUsage, Usage } from './types.js'
 
 /** A warning is logged when a budget reaches the first ratio, and again only after it has fallen below the second. */
-const WARNING_RATIO = 0.8
+export const WARNING_RATIO = 0.8
 const RECOVERED_RATIO = 0.7
 /** Evictions and refusals are logged at most this often for each budget, in ms. */
 const LOG_INTERVAL_MS = 60_000

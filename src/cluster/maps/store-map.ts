@@ -1,7 +1,8 @@
 // Writes the entries of a session store or a cache, which have a budget of their own and may be evicted.
 //
 // From state version 4 the replicated rules evict. Before that, this process deletes the oldest entries that it wrote
-// itself. Entries from that time count as the application's until a store claims them.
+// itself. Entries from that time count as the application's until a store claims them. What an older release stored
+// is claimed as `legacy`, because it was accepted as durable.
 import type { ClusterBudgets, StoreUse } from '../budgets/cluster-budgets.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { checkName } from '../engine/check-name.js'
@@ -16,9 +17,10 @@ import { fullError, setCommandOf } from './checks.js'
 
 /** Number of keys in one `mark` command. With the longest keys it still fits the default `limits.commandBytes`. */
 const KEYS_PER_MARK = 256
+const CLAIMABLE: readonly (EntryKind | undefined)[] = [undefined, 'cache', 'legacy']
 
-/** Returns the kind that an entry should have. */
-type Classifier = (entry: MapEntry) => EntryKind
+/** Returns the kind that an entry should have, or undefined if it isn't the store's. */
+type Classifier = (entry: MapEntry) => EntryKind | undefined
 
 interface StoreWrite extends StoreUse {
   /** Whether this process may evict the entry before version 4. */
@@ -67,7 +69,13 @@ export class StoreMap {
   claim(prefix: string, classify: Classifier): void {
     if (this.#claims.has(prefix)) return
     this.#claims.set(prefix, classify)
+    this.#budgets.setClaiming(this.#name, true)
     void this.#claimAll()
+  }
+
+  /** Returns whether this process wrote the entry before version 4, as one that may be evicted. */
+  wroteAsEvictable({ key, version }: MapEntry): boolean {
+    return this.#evictable.get(key)?.version === version
   }
 
   /** Like `ReplicatedMap.set`, but evicts to make space. */
@@ -92,7 +100,7 @@ export class StoreMap {
   /** Protects a session from floods of new ones. It costs one write per session, which no request waits for. */
   markUsed(key: string): void {
     const entry = this.#table?.entries.get(key)
-    if (!this.isReplicated || entry === undefined || !mayBecome(entry.kind, 'session') || this.#marking.has(key)) return
+    if (!this.isReplicated || entry?.kind !== 'newSession' || this.#marking.has(key)) return
     this.#marking.add(key)
     // After a failure, the session's next request tries again.
     const done = (): void => void this.#marking.delete(key)
@@ -106,12 +114,13 @@ export class StoreMap {
   async #claimAll(): Promise<void> {
     if (this.#isClaiming || !this.isReplicated) return
     this.#isClaiming = true
-    this.#evictable.clear()
     try {
       for (const [prefix, classify] of this.#claims) {
         if (classify !== null) await this.#claimEntries(prefix, classify)
         this.#claims.set(prefix, null)
       }
+      this.#evictable.clear()
+      this.#budgets.setClaiming(this.#name, false)
     } catch {
       // The cluster didn't respond, and the next heartbeat starts another attempt.
     }
@@ -125,9 +134,9 @@ export class StoreMap {
     const mark = (kind: EntryKind, keys: readonly string[]): Promise<unknown> =>
       this.#engine.propose('maps', { type: 'mark', map: this.#name, keys, kind })
     for (const entry of this.#table?.entries.values() ?? []) {
-      if ((entry.kind !== undefined && entry.kind !== 'cache') || !entry.key.startsWith(prefix)) continue
+      if (!CLAIMABLE.includes(entry.kind) || !entry.key.startsWith(prefix)) continue
       const kind = classify(entry)
-      if (!mayBecome(entry.kind, kind)) continue
+      if (kind === undefined || !mayBecome(entry.kind, kind)) continue
       const keys = batches.get(kind) ?? []
       batches.set(kind, keys)
       if (keys.push(entry.key) === KEYS_PER_MARK) await mark(kind, keys.splice(0))

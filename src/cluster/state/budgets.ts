@@ -46,6 +46,7 @@ export type BudgetName =
   | 'maps'
   | 'sessions'
   | 'cache'
+  | 'legacy'
   | 'rateLimits'
   | 'jobs'
   | 'doneJobs'

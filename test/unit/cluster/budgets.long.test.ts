@@ -152,18 +152,87 @@ describe.each([
   })
 })
 
-it('entries from before version 4 come under their budgets, and new sessions are still evicted first', async () => {
-  const old = await open('a', undefined, { maxVersion: 2 })
-  await inTurn(namesOf('user', 5), (id) => old.map('sessions').set(id, { data: '{}', cookie: '{}', until: 9e12 }))
-  await inTurn(namesOf('visitor', 30), sessionsOf(old).save)
-  await inTurn(['own', ...namesOf('keyv:', 30)], (key) => old.map('cache').set(key, TEXT))
-  const cluster = await restart('a', { sessionBytes: 10_000, cacheBytes: 10_000 })
-  sessionsOf(cluster)
-  keyvStore(cluster.map('cache')).namespace = 'keyv'
+describe('entries of an older release', () => {
+  const SESSION = { data: JSON.stringify({ text: TEXT }), cookie: '{}', until: 9e12 }
+  const held = (cluster: Cluster, map: string, keys: string[]): number =>
+    keys.filter((key) => cluster.map(map).has(key)).length
+  let old: Cluster
+  beforeEach(async () => {
+    old = await open('a', undefined, { maxVersion: 2 })
+  })
+
+  it('sessions above the budget survive the upgrade, a renewal and a flood, unlike new visitors', async () => {
+    const users = namesOf('user', 30)
+    await inTurn(users, (id) => old.map('sessions').set(id, SESSION))
+    await inTurn(namesOf('visitor', 30), sessionsOf(old).save)
+    const cluster = await restart('a', { sessionBytes: 10_000 })
+    const store = sessionsOf(cluster)
+    await all.run(3 * ALIVE_MS)
+    await inTurn(users, (id) => store.get(id).then(() => store.save(id)))
+    await inTurn(namesOf('crawler', 30), store.save)
+    expect([held(cluster, 'sessions', users), held(cluster, 'sessions', namesOf('visitor', 30))]).toEqual([30, 0])
+    const { maps, sessions, legacy } = cluster.usage()
+    expect([maps.items, sessions.ratio <= 1, legacy.items]).toEqual([0, true, 30])
+  })
+
+  it.each([
+    ['a namespace', 'keyv', 1],
+    ['no namespace', undefined, 0],
+  ])("a Keyv store with %s evicts neither its own nor the application's", async (_, namespace, ownKeys) => {
+    const keys = ['own', ...namesOf('keyv:old', 30)]
+    await inTurn(keys, (key) => old.map('cache').set(key, TEXT))
+    const cluster = await restart('a', { cacheBytes: 10_000 })
+    const cache = Object.assign(keyvStore(cluster.map('cache')), { namespace })
+    await all.run(3 * ALIVE_MS)
+    await inTurn(namesOf('keyv:new', 30), (key) => cache.set(key, TEXT))
+    expect([held(cluster, 'cache', keys), await cache.has('keyv:new0')]).toEqual([31, false])
+    expect(cluster.usage().maps.items).toBe(ownKeys)
+  })
+
+  it("a session store leaves the application's keys in its map alone", async () => {
+    await inTurn(['own'], (key) => old.map('sessions').set(key, { isNew: true }))
+    const cluster = await restart('a', { sessionBytes: 10_000 })
+    const store = sessionsOf(cluster)
+    await all.run(3 * ALIVE_MS)
+    await inTurn(namesOf('crawler', 30), store.save)
+    expect([cluster.map('sessions').has('own'), cluster.usage().maps.items]).toEqual([true, 1])
+  })
+
+  it("sessions that aren't claimed yet cause no refusal of the application's writes", async () => {
+    const users = namesOf('user', 1_500)
+    await all.settled(Promise.all(users.map((id) => old.map('sessions').set(id, SESSION))))
+    await all.close('a')
+    const cluster = await open('a', { memoryBytes: 500_000 })
+    sessionsOf(cluster)
+    await inTurn(namesOf('setting', 60), (key) => cluster.map('settings').set(key, TEXT))
+    await all.run(3 * ALIVE_MS)
+    expect(cluster.usage().memory).toMatchObject({ maxBytes: 500_000, refused: 0 })
+  })
+})
+
+it('what a cache wrote before version 4 is still evicted afterwards', async () => {
+  await all.bootstrap(IDS, (id) => ({
+    limits: { cacheBytes: 10_000 },
+    ...(id === 'c' && { node: { clock: all.clock, maxVersion: 2 } }),
+  }))
+  const [first, second] = ['a', 'b'].map((id) => keyvStore(all.of(id).map('cache')))
+  await all.settled(Promise.all([first!.set('of a', TEXT), second!.set('of b', TEXT)]))
+  expect(versionOf(all.of('a'))).toBe(1)
+  await restart('c')
+  await inTurn(namesOf('page', 30), (key) => first!.set(key, TEXT))
+  expect([await first!.has('of a'), await first!.has('of b')]).toEqual([false, false])
+})
+
+it('a member with little memory logs no user out by joining, and is named when the data nears its limit', async () => {
+  await all.bootstrap(['a'])
+  const store = sessionsOf(all.of('a'))
   await all.run(3 * ALIVE_MS)
-  const { maps, sessions, cache } = cluster.usage()
-  expect([maps.items, sessions.ratio <= 1, cache.ratio <= 1]).toEqual([1, true, true])
-  expect(namesOf('user', 5).filter((id) => cluster.map('sessions').has(id))).toHaveLength(5)
+  await inTurn(namesOf('user', 30), (id) => store.save(id).then(() => store.get(id)))
+  await inTurn(namesOf('setting', 30), (key) => all.of('a').map('settings').set(key, TEXT))
+  await all.open('small', { limits: { memoryBytes: 20_000 } })
+  await all.run(6 * ALIVE_MS)
+  expect(all.of('a').usage().sessions).toMatchObject({ items: 30, maxBytes: 3_000 })
+  expect(logged('a: Another member lowers')).toHaveLength(1)
 })
 
 it('a cache that is given evict: false keeps its entries', async () => {

@@ -31,8 +31,8 @@ interface DeleteCommand {
 }
 
 /**
- * Changes the kind of entries, but neither their values nor their versions. From version 4. It affects entries that
- * have no kind yet, new sessions that become `session`, and cache entries that become `own`.
+ * Changes the kind of entries, but neither their values nor their versions. From version 4. `mayBecome` says which
+ * entries it affects.
  */
 export interface MarkCommand {
   readonly type: 'mark'

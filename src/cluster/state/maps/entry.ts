@@ -13,9 +13,10 @@ export interface MapName {
 
 /**
  * Whose an entry is: the application's, a cache's, or a session store's. A `newSession` hasn't been used again since
- * the request that created it. Snapshots store the index, so the order must not change.
+ * the request that created it. A `legacy` entry was stored for a store by a release that never evicted, so it belongs
+ * to no budget. Snapshots store the index, so the order must not change.
  */
-export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session'] as const
+export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session', 'legacy'] as const
 export type EntryKind = (typeof ENTRY_KINDS)[number]
 
 /** Memory of an entry with an expiry and its items in the indexes, excluding its key and value. Measured. */
@@ -23,6 +24,8 @@ const ENTRY_BYTES = 320
 /** Further memory of a value that is kept as an array of its own, outside the heap. Measured. */
 const ARRAY_BYTES = 200
 const LONGEST_TEXT_BYTES = 256
+/** The objects and fields of a decoded value may take this much more than its encoding, before it is held weakly. */
+const DECODED_SLACK_BYTES = 512
 
 /** Returns the estimated memory of a session or cache entry. A character of a key takes up to two bytes. */
 export function storeBytesOf(key: string, valueBytes: number): number {
@@ -96,13 +99,26 @@ export class MapEntry implements EntryFields {
 
   /** The decoded value: either frozen and shared, or a fresh copy. */
   get value(): unknown {
-    return this.#value === UNREAD ? this.#read() : this.#value
+    const value = this.#value
+    if (value === UNREAD) return this.#read()
+    return value instanceof WeakRef ? (value.deref() ?? this.#read()) : value
   }
 
   #read(): unknown {
     const { value, isFrozen } = storedValue(bytesOfKept(this.#bytes))
     // The budgets of sessions and caches don't cover decoded values.
-    if (isFrozen && (this.kind ?? 'own') === 'own') this.#value = value
+    if (!isFrozen || (this.kind ?? 'own') !== 'own') return value
+    // Many tiny objects take far more than `ownBytesOf` allows for, so the garbage collector may take those back.
+    const isBulky = structureBytesOf(value) > this.valueBytes + DECODED_SLACK_BYTES
+    this.#value = isBulky ? new WeakRef(value as object) : value
     return value
   }
+}
+
+/** Returns roughly what the objects, arrays and fields of a decoded value take in V8, without its text. */
+function structureBytesOf(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0
+  let bytes = 48
+  for (const part of Object.values(value)) bytes += 8 + structureBytesOf(part)
+  return bytes
 }

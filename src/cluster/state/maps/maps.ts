@@ -49,6 +49,7 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
   readonly #stores = { sessions: new StoreIndex(), cache: new StoreIndex() }
   /** The totals of the application's own entries. */
   readonly #own = { keys: 0, bytes: 0, heapBytes: 0 }
+  readonly #legacy = { items: 0, bytes: 0 }
   #keys = 0
   #historyLimit = HISTORY_BYTES
   /** The time of the last entry if it left a store above its budget. It only makes the leader append another entry. */
@@ -89,6 +90,7 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
     return [
       { name: 'maps', bytes, maxBytes: limits.mapBytes, items: keys, maxItems: MAP_LIMITS.keys },
       ...stores,
+      { name: 'legacy', ...this.#legacy, maxBytes: null, maxItems: null },
       countUsage('mapNames', { items: this.#tables.size, maxItems: MAP_LIMITS.maps }),
     ]
   }
@@ -146,7 +148,7 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
       if (command.type !== 'set') continue
       const { key, value } = command
       const held = this.#tables.get(command.map)?.entries.get(key)
-      const before = storeBudgetOf(held?.kind) === null ? held : undefined
+      const before = (held?.kind ?? 'own') === 'own' ? held : undefined
       if (before === undefined) more.keys += 1
       more.bytes += Math.max(0, key.length + value.length - (before?.size ?? 0))
       more.heapBytes += Math.max(0, ownBytesOf(key, value.length) - (before ? ownBytesOf(key, before.valueBytes) : 0))
@@ -249,8 +251,8 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
       const maxBytes = maxBytesOf(budget, limits)
       if (store.bytes <= maxBytes) continue
       let left = MAX_EXPIRIES_PER_ENTRY
-      this.#evict(budget, () => (store.bytes > maxBytes && left-- > 0 ? store.victimForBytes(maxBytes) : undefined))
-      if (store.bytes > maxBytes) this.#overBudgetAt = timestamp
+      this.#evict(budget, () => (left-- > 0 ? store.surplus(maxBytes) : undefined))
+      if (store.surplus(maxBytes) !== undefined) this.#overBudgetAt = timestamp
     }
   }
 
@@ -348,7 +350,10 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
     table.ownBytes += sign * ownBytesOf(key, valueBytes)
     table.storeBytes += sign * storeBytesOf(key, valueBytes)
     const budget = storeBudgetOf(kind)
-    if (budget === null) {
+    if (kind === 'legacy') {
+      this.#legacy.items += sign
+      this.#legacy.bytes += sign * storeBytesOf(key, valueBytes)
+    } else if (budget === null) {
       this.#own.keys += sign
       this.#own.bytes += sign * size
       this.#own.heapBytes += sign * ownBytesOf(key, valueBytes)
@@ -380,17 +385,20 @@ export function budgetOf(limit: MapLimit): BudgetName {
   return limit === 'keys' || limit === 'bytes' || limit === 'keysOfProcess' ? 'maps' : limit
 }
 
-/** Saving a session again doesn't count as using it again, because one request may save it several times. */
-function kindOf({ budget }: SetCommand, before: MapEntry | undefined): EntryKind {
-  if (budget !== 'sessions') return budget ?? 'own'
+function kindOf({ budget, value }: SetCommand, before: MapEntry | undefined): EntryKind {
+  if (budget === undefined) return 'own'
+  // Legacy entries have no limit, so together they may only shrink.
+  if (before?.kind === 'legacy' && value.length <= before.valueBytes) return 'legacy'
+  if (budget === 'cache') return 'cache'
+  // Saving a session again doesn't count as using it again, because one request may save it several times.
   return before === undefined || before.kind === 'newSession' ? 'newSession' : 'session'
 }
 
 /** No command can make one of the application's own entries evictable. */
 export function mayBecome(before: EntryKind | undefined, kind: EntryKind): boolean {
-  return (
-    before === undefined || (before === 'newSession' && kind === 'session') || (before === 'cache' && kind === 'own')
-  )
+  if (before === 'legacy') return kind === 'own' || kind === 'cache'
+  if (before === 'newSession') return kind === 'session'
+  return before === undefined || (before === 'cache' && kind === 'own')
 }
 
 /**

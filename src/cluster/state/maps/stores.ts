@@ -11,7 +11,7 @@ export type StoreBudget = 'sessions' | 'cache'
  */
 export const NEW_SESSION_SHARE = 0.1
 
-/** Returns the budget of an entry of this kind, or null if the entry is the application's own. */
+/** Returns the budget of an entry of this kind, or null if the entry is never evicted. */
 export function storeBudgetOf(kind: EntryKind | undefined): StoreBudget | null {
   if (kind === 'cache') return 'cache'
   return kind === 'newSession' || kind === 'session' ? 'sessions' : null
@@ -80,11 +80,24 @@ export class StoreIndex {
    * Returns the entry to evict when the budget is exceeded. It comes from the map with the most bytes on probation, so
    * that a flood on one store spares the others.
    */
-  victimForBytes(maxBytes: number, newcomer?: Newcomer): MapEntry | undefined {
-    let probationBytes = newcomer?.probationBytes ?? 0
-    for (const { probation } of this.#byMap.values()) probationBytes += probation.bytes
-    const order = probationBytes > maxBytes * NEW_SESSION_SHARE ? PROBATION_FIRST : PROTECTED_FIRST
-    return this.#fromLargest(order[0], newcomer?.before) ?? this.#fromLargest(order[1], newcomer?.before)
+  victimForBytes(maxBytes: number, { before, probationBytes }: Newcomer): MapEntry | undefined {
+    const order = this.#isProbationFull(maxBytes, probationBytes) ? PROBATION_FIRST : PROTECTED_FIRST
+    return this.#fromLargest(order[0], before) ?? this.#fromLargest(order[1], before)
+  }
+
+  /**
+   * Returns an entry to evict although no write needs its space. It is never a session that was used again, because a
+   * member with little memory lowers the limit just by joining.
+   */
+  surplus(maxBytes: number): MapEntry | undefined {
+    const hasSurplus = this.bytes > maxBytes && this.#isProbationFull(maxBytes, 0)
+    return hasSurplus ? this.#fromLargest('probation', undefined) : undefined
+  }
+
+  #isProbationFull(maxBytes: number, moreBytes: number): boolean {
+    let bytes = moreBytes
+    for (const { probation } of this.#byMap.values()) bytes += probation.bytes
+    return bytes > maxBytes * NEW_SESSION_SHARE
   }
 
   #fromLargest(name: keyof Segments, spared: MapEntry | undefined): MapEntry | undefined {

@@ -10,7 +10,8 @@ const QUEUE_RESERVE = 0.25
 /** How far an accepted write may exceed the limit on memory: small parts have a guaranteed share, and runs take some. */
 const MEMORY_EXCESS = 0.125
 
-const EVICTING: readonly BudgetName[] = ['sessions', 'cache', 'doneJobs', 'bullmqDoneJobs']
+/** Sessions are missing because those in use stay above a lowered limit. */
+const EVICTING: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs']
 
 export class BudgetChecker {
   readonly #world: CheckerWorld

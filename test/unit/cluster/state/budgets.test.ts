@@ -1,6 +1,8 @@
 // The replicated budgets of maps, sessions, caches, rate limits and memory.
 import fc from 'fast-check'
+import { msgpackCodec } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { collectGarbage } from '../../../support/live-buffers.js'
 import { BudgetReplica } from './budget-replica.js'
 
 /** What an entry with a key of three characters takes of a store's budget, and what a rate-limit counter takes. */
@@ -99,8 +101,32 @@ describe('stores', () => {
     replica.version = 4
     replica.apply(['tick'])
     replica.limit({ sessionBytes: 3 * ENTRY })
-    replica.mark('s', 'session', ...keysOf('k', 5))
+    replica.mark('s', 'newSession', ...keysOf('k', 5))
     expect([replica.keys('s'), replica.usage('maps').items]).toEqual([['k02', 'k03', 'k04'], 0])
+  })
+
+  it('a lowered limit evicts no session that was used again, and the store then stops growing', () => {
+    for (const key of keysOf('k', 20)) replica.set('s', key, SESSION)
+    replica.mark('s', 'session', ...keysOf('k', 15))
+    replica.limit({ sessionBytes: 10 * ENTRY })
+    replica.apply(['tick'])
+    expect([replica.keys('s'), replica.state.nextDue()]).toEqual([[...keysOf('k', 15), 'k19'], null])
+    for (const key of keysOf('v', 20)) replica.set('s', key, SESSION)
+    expect(replica.keys('s')).toEqual([...keysOf('k', 15), 'v19'])
+  })
+
+  it('a legacy entry stays outside the budgets until a write makes it larger, also after a restore', async () => {
+    replica = new BudgetReplica(3)
+    for (const key of ['one', 'two', 'own']) replica.set('c', key)
+    replica.version = 4
+    replica.apply(['tick'])
+    replica.mark('c', 'legacy', 'one', 'two', 'own')
+    for (const each of [await replica.twin(), replica]) {
+      each.set('c', 'one', CACHE)
+      each.set('c', 'two', { ...CACHE, value: new Uint8Array(75) })
+      each.set('c', 'own')
+      expect((['legacy', 'cache', 'maps'] as const).map((name) => each.usage(name).items)).toEqual([1, 1, 1])
+    }
   })
 })
 
@@ -115,6 +141,15 @@ describe('memory', () => {
     expect(replica.set('m', 'new')).toEqual({ type: 'full', limit: 'memory' })
     expect(replica.set('m', 'k00').type).toBe('changed')
     expect(replica.apply(['maps', 1, { type: 'delete', map: 'm', key: 'k01' }]).type).toBe('changed')
+  })
+
+  it('a decoded value that is far larger than its estimate is kept only while a reader holds it', async () => {
+    replica.set('m', 'k', { value: msgpackCodec.encode(Array.from({ length: 500 }, () => ({}))) })
+    const entry = replica.state.parts.maps.table('m')!.entries.get('k')!
+    const read = new WeakRef(entry.value as object)
+    expect(entry.value === read.deref()).toBe(true)
+    await collectGarbage()
+    expect([read.deref() === undefined, (entry.value as object[]).length]).toEqual([true, 500])
   })
 
   it('locks and once keys keep a small share when maps have filled the memory', () => {
