@@ -9,8 +9,9 @@ interface Ranked {
 }
 
 /**
- * The victim comes from the lowest ranks that together hold this share of the limiter. If it always had the lowest
- * count, then in a limiter full of higher counts each new key would evict the previous one, and no key would be limited.
+ * The victim is the oldest counter of the lowest ranks that together hold this share of the limiter, so a counter lasts
+ * until that share is newer. Otherwise, in a limiter full of higher counts, one new key could evict the previous one,
+ * and no key would be limited.
  */
 const LOW_SHARE = 0.1
 
@@ -19,7 +20,7 @@ export class RateRanks<Counter extends Ranked> {
   /** The counters that aren't blocked, by rank. The array has holes. */
   readonly #ranks: (SortedBlocks<Counter> | undefined)[] = []
 
-  /** @param compare - the order of eviction within a rank */
+  /** @param compare - the order of eviction, oldest first */
   constructor(compare: (one: Counter, other: Counter) => number) {
     this.#compare = compare
   }
@@ -41,9 +42,13 @@ export class RateRanks<Counter extends Ranked> {
    */
   victim(size: number): Counter | undefined {
     let low = 0
+    let oldest: Counter | undefined
     for (const rank of this.#ranks) {
-      low += rank?.size ?? 0
-      if (low >= size * LOW_SHARE) return rank?.first
+      const first = rank?.first
+      if (rank === undefined || first === undefined) continue
+      if (oldest === undefined || this.#compare(first, oldest) < 0) oldest = first
+      low += rank.size
+      if (low >= size * LOW_SHARE) return oldest
     }
     return undefined
   }
