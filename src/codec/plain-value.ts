@@ -59,7 +59,7 @@ export function toWellFormed(text: string): string {
 function check(value: unknown, rules: PlainValueRules, path: string, depth: number): number {
   switch (typeof value) {
     case 'string':
-      if (!isWellFormed(value)) refuse(rules, path, 'a string with half of a surrogate pair')
+      if (!isWellFormed(value)) refuse(withSurrogateAdvice(rules), path, 'a string with half of a surrogate pair')
       return isMarkedText(value) ? IRREGULAR : 0
     case 'boolean':
       return 0
@@ -92,7 +92,7 @@ function checkObject(value: object, rules: PlainValueRules, path: string, depth:
   if (keys.length > MAX_REGULAR_KEYS) found |= IRREGULAR
   for (const key of keys) {
     if (key === '__proto__') refuse(rules, path, "the key '__proto__'", 'has')
-    if (!isWellFormed(key)) refuse(rules, path, 'a key with half of a surrogate pair', 'has')
+    if (!isWellFormed(key)) refuse(withSurrogateAdvice(rules), path, 'a key with half of a surrogate pair', 'has')
     // msgpackr may call a field named `toJSON`, even if it isn't a function.
     if (key === 'toJSON' || isMarkedText(key)) found |= IRREGULAR
     const field = (value as Record<string, unknown>)[key]
@@ -123,6 +123,11 @@ export function undecodable(codec: string, data: Uint8Array): RaftError {
     'RAFT_CORRUPTION',
     `${data.byteLength} bytes are not what ${codec} encodes: they are damaged, or another codec wrote them; give all nodes the same codec`,
   )
+}
+
+/** The usual advice suggests a string, which this is already. */
+function withSurrogateAdvice(rules: PlainValueRules): PlainValueRules {
+  return { ...rules, advice: 'if the text was cut inside a character, repair it with toWellFormed()' }
 }
 
 function nameOf(value: object): string {

@@ -26,7 +26,7 @@ function describeLimit(limit: QueueLimit, { limits, parts }: ClusterState): stri
     case 'jobBytes':
       return `the unfinished and failed jobs of all queues would exceed the limit of ${limits.jobBytes} bytes${adviceOf(parts.queues.largestHolder(limit))}`
     case 'memory':
-      return `too little is left of the ${limits.memoryBytes} bytes of heap that the cluster's data may take${adviceOf(parts.queues.largestHolder(limit))}. To store more, give every process a larger heap (--max-old-space-size)`
+      return `too little is left of the ${limits.memoryBytes} bytes of heap that the cluster's data may take${adviceOf(parts.queues.largestHolder(limit))}. To store more, raise limits.memoryBytes on every member, or their heaps (--max-old-space-size) if it isn't set`
   }
 }
 

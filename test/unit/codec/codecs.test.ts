@@ -83,6 +83,7 @@ describe('msgpackCodec', () => {
     ['a symbol as a key', { [Symbol('s')]: 1 }, 'the value has a symbol as a key'],
     ['a cycle', cycle, 'a cycle'],
     ['half of a surrogate pair', { name: 'a\ud83d' }, "'name' is a string with half of a surrogate pair"],
+    ['a cut emoji, with advice that fits a string', 'a\ud83d', 'repair it with toWellFormed()'],
     ['half of a surrogate pair as a key', { ['\ud83d']: 1 }, 'a key with half of a surrogate pair'],
   ])('msgpackCodec.encode rejects %s, and reports its path', (_what, value, message) => {
     expect(refusal(() => msgpackCodec.encode(value))).toContain(message)
