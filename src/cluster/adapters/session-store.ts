@@ -166,7 +166,9 @@ class Sessions {
   async #markUsed(id: string, { isNew, ...used }: Stored): Promise<void> {
     if (this.#breaker.isTripped) return
     if (this.#store?.isReplicated) this.#store.markUsed(id)
-    else if (isNew) await this.#write(id, used, this.#map.entryOf(id)?.version).catch(() => {})
+    // Eviction goes by the last write, and a user who only reads may go days without one.
+    const needsWrite = this.#store?.isReplicated ? this.#store.isAtRisk(id, this.#maxSessions) : isNew
+    if (needsWrite) await this.#write(id, used, this.#map.entryOf(id)?.version).catch(() => {})
   }
 
   /**

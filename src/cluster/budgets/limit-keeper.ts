@@ -4,7 +4,7 @@
 import { tagsOf } from '../../node/rules/member-tags.js'
 import type { Engine } from '../engine/engine.js'
 import type { LivenessOptions, Registration } from '../engine/liveness.js'
-import { type BudgetUsage, DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
+import { type BudgetName, type BudgetUsage, DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
 import { FOURTH_VERSION } from '../state/command-schema.js'
 import type { OwnLimits } from './own-limits.js'
 import { WARNING_RATIO } from './usage-monitor.js'
@@ -15,6 +15,15 @@ export interface KeeperOptions extends OwnLimits, Pick<LivenessOptions, 'wrap'> 
 
 /** Version 4 is requested once the data takes this share of `memoryBytes`. Until then, a rollback stays possible. */
 const UPGRADE_RATIO = 0.5
+/** The budgets that each limit bounds, except those that are normally full. */
+const BUDGETS_OF: Partial<Record<keyof StateLimits, readonly BudgetName[]>> = {
+  memoryBytes: ['memory'],
+  mapBytes: ['maps'],
+  sessionBytes: ['sessions'],
+  rateLimitBytes: ['rateLimits'],
+  jobs: ['jobs', 'bullmqJobs'],
+  jobBytes: ['jobs', 'bullmqJobs'],
+}
 
 export class LimitKeeper {
   readonly #engine: Engine
@@ -100,23 +109,24 @@ export class LimitKeeper {
     return lowest
   }
 
-  /** Names the member whose memory limits the cluster, because nothing else would lead an operator to it. */
+  /** Names the member that holds a limit down, because nothing else would lead an operator to it. It may be gone. */
   #warnIfLowered(): void {
     const { node, logger, state } = this.#engine
-    const { memoryBytes } = this.#wanted
-    if (memoryBytes >= this.#options.limits.memoryBytes) return
+    const lowered = LIMIT_NAMES.filter((name) => this.#wanted[name] < this.#options.limits[name])
+    if (lowered.length === 0) return
+    const usage = state.usage(this.#wanted)
+    const limit = lowered.find((name) => usage.some((budget) => isNear(budget, name)))
+    if (limit === undefined) return
+    const value = this.#wanted[limit]
     const member = node
       .status()
       .configuration.members.filter((each) => each.id !== node.id)
-      .find((each) => state.processes.announcements.ofMember(each)?.limits?.memoryBytes === memoryBytes)?.id
+      .find((each) => state.processes.announcements.ofMember(each)?.limits?.[limit] === value)?.id
     if (member === undefined || member === this.#namedMember) return
-    const isNear = ({ name, bytes, maxBytes }: BudgetUsage): boolean =>
-      (name === 'memory' || name === 'sessions') && bytes >= (maxBytes ?? 0) * WARNING_RATIO
-    if (!state.usage(this.#wanted).some(isNear)) return
     this.#namedMember = member
     logger.warn(
-      { node: node.id, member, memoryBytes },
-      'Another member lowers the limits of the cluster, and the data is near or above them: give that member more memory or a higher limits.memoryBytes',
+      { node: node.id, member, [limit]: value },
+      'Another member lowers the limits of the cluster, and the data is near or above them: restart that member with more memory or higher limits, or exclude it if it is gone',
     )
   }
 
@@ -132,4 +142,9 @@ export class LimitKeeper {
       'The cluster allows more data than this process asks for, because processes without a disk set no limits: give it more memory, or set limits on the members with a disk',
     )
   }
+}
+
+function isNear({ name, bytes, maxBytes, items, maxItems }: BudgetUsage, limit: keyof StateLimits): boolean {
+  const [used, max] = limit === 'jobs' ? [items, maxItems] : [bytes, maxBytes]
+  return BUDGETS_OF[limit]?.includes(name) === true && max !== null && used >= max * WARNING_RATIO
 }

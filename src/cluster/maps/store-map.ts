@@ -107,6 +107,12 @@ export class StoreMap {
     this.#engine.propose('maps', { type: 'mark', map: this.#name, keys: [key], kind: 'session' }).then(done, done)
   }
 
+  /** Returns whether further logins could soon evict this session, unless it is written again. */
+  isAtRisk(key: string, maxKeys: number): boolean {
+    const entry = this.#table?.entries.get(key)
+    return entry !== undefined && this.#engine.state.parts.maps.isSessionAtRisk(entry, this.#budgets.limits, maxKeys)
+  }
+
   get #table(): MapTable | undefined {
     return this.#engine.state.parts.maps.table(this.#name)
   }

@@ -235,6 +235,32 @@ it('a member with little memory logs no user out by joining, and is named when t
   expect(logged('a: Another member lowers')).toHaveLength(1)
 })
 
+it.each([
+  ['bytes', { sessionBytes: 20_000 }, {}],
+  ['number', {}, { maxSessions: 20 }],
+])(
+  'logins beyond the limit on the %s of sessions evict an idle user, but not one who only reads',
+  async (_, limits, options) => {
+    await all.bootstrap(['a'], () => ({ limits }))
+    const store = sessionsOf(all.of('a'), options)
+    await all.run(3 * ALIVE_MS)
+    const logIn = (id: string): Promise<unknown> => store.save(id).then(() => store.get(id))
+    await inTurn(['idle', 'active'], logIn)
+    await inTurn(namesOf('user', 50), (id) => logIn(id).then(() => store.get('active')))
+    expect(['idle', 'active'].map((id) => all.of('a').map('sessions').has(id))).toEqual([false, true])
+  },
+)
+
+it('a member that is down is named if it keeps a limit from rising', async () => {
+  await all.bootstrap(IDS, () => ({ limits: { mapBytes: 2_100 } }))
+  await all.run(3 * ALIVE_MS)
+  await inTurn(namesOf('key', 4), (key) => all.of('a').map('m').set(key, TEXT))
+  await all.close('c')
+  await restart('a', { mapBytes: 10_000 })
+  await restart('b', { mapBytes: 10_000 })
+  expect(logged('b: Another member lowers')).toHaveLength(1)
+})
+
 it('a cache that is given evict: false keeps its entries', async () => {
   const first = await open('a', { cacheBytes: 10_000 })
   await all.run(3 * ALIVE_MS)

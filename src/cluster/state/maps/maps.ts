@@ -164,6 +164,10 @@ export class Maps implements StatePart<MapCommand | MarkCommand, MapAnswer> {
     return heapBytes > 0 && context?.fitsInMemory(heapBytes) === false ? 'memory' : null
   }
 
+  isSessionAtRisk(entry: MapEntry, { sessionBytes }: StateLimits, maxKeys: number): boolean {
+    return this.#stores.sessions.isAtRisk(entry, sessionBytes, maxKeys)
+  }
+
   processEnded(process: Incarnation): void {
     // Sort by version, because insertion order differs on a node that restored a snapshot.
     const owned = [...(this.#owned.get(process) ?? [])]

@@ -10,6 +10,9 @@ export type StoreBudget = 'sessions' | 'cache'
  * returning users would evict each login before the browser's next request.
  */
 export const NEW_SESSION_SHARE = 0.1
+/** Once used sessions take the first share of a store, the second share of them, the oldest, is close to eviction. */
+const CROWDED_SHARE = 0.8
+const AT_RISK_SHARE = 0.5
 
 /** Returns the budget of an entry of this kind, or null if the entry is never evicted. */
 export function storeBudgetOf(kind: EntryKind | undefined): StoreBudget | null {
@@ -92,6 +95,16 @@ export class StoreIndex {
   surplus(maxBytes: number): MapEntry | undefined {
     const hasSurplus = this.bytes > maxBytes && this.#isProbationFull(maxBytes, 0)
     return hasSurplus ? this.#fromLargest('probation', undefined) : undefined
+  }
+
+  /** Returns whether this is a used session that further logins could soon evict. No replicated rule depends on it. */
+  isAtRisk(entry: MapEntry, maxBytes: number, maxKeys: number): boolean {
+    const used = this.#byMap.get(entry.map)?.protected.entries
+    if (entry.kind !== 'session' || used === undefined) return false
+    let bytes = 0
+    for (const segments of this.#byMap.values()) bytes += segments.protected.bytes
+    if (bytes < maxBytes * CROWDED_SHARE && used.size < maxKeys * CROWDED_SHARE) return false
+    return used.countOf(({ version }) => version < entry.version) < Math.floor(used.size * AT_RISK_SHARE)
   }
 
   #isProbationFull(maxBytes: number, moreBytes: number): boolean {
