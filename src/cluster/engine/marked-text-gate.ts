@@ -7,7 +7,9 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes } from '../../values.js'
 import { FOURTH_VERSION } from '../state/command-schema.js'
-import type { Engine } from './engine.js'
+import type { Liveness, LivenessOptions } from './liveness.js'
+
+type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'logger'> & { readonly liveness: Liveness }
 
 /**
  * The fields of commands that hold a job's error text or log line, if they are strings. They lose their leading marks
@@ -18,12 +20,12 @@ const DIAGNOSTIC_FIELDS: readonly string[] = ['error', 'stack', 'failedReason', 
 const RULE = 'a key, name or id of more than 64 bytes that begins with U+FEFF (a byte order mark)'
 
 export class MarkedTextGate {
-  readonly #engine: Engine
+  readonly #engine: EngineParts
   readonly #warnings = new Set<string>()
   /** Settles when every command that waits here has passed or failed; null if none waits. */
   #last: Promise<void> | null = null
 
-  constructor(engine: Engine) {
+  constructor(engine: EngineParts) {
     this.#engine = engine
     engine.state.events.on('heard', () => engine.liveness.waiters.changed(this))
   }

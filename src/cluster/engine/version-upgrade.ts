@@ -4,14 +4,19 @@
 import { FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
 import { FOURTH_VERSION } from '../state/command-schema.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
-import type { Engine } from './engine.js'
+import type { Liveness, LivenessOptions } from './liveness.js'
+
+interface EngineParts extends Pick<LivenessOptions, 'node' | 'state'> {
+  readonly liveness: Liveness
+  propose(part: 'orders', command: typeof FOURTH_VERSION_REQUEST): Promise<unknown>
+}
 
 export class VersionUpgrade {
-  readonly #engine: Engine
+  readonly #engine: EngineParts
   #isWanted = false
   #isRequesting = false
 
-  constructor(engine: Engine) {
+  constructor(engine: EngineParts) {
     this.#engine = engine
     engine.state.events.on('heard', () => this.#requestIfDue())
   }
