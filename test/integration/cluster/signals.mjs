@@ -1,4 +1,4 @@
-// A program with `signals: true`, for signals.test.ts. It opens two clusters, and prints a line when each one's log is
+// A program with `signals: true`, for signals.long.test.ts. It opens two clusters, and prints a line when each one's log is
 // closed.
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'

@@ -1,5 +1,5 @@
 // Reads and writes while LevelDB is reopened after running out of file descriptors. Only that failure guarantees that
-// no part of the write reached the disk (H78). integration/stores/descriptors.test.ts tests this with the real LevelDB.
+// no part of the write reached the disk (H78). integration/stores/descriptors.long.test.ts tests this with the real LevelDB.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { BYTES, type LevelIterator } from '../../../src/stores/level/database.js'
 import { ReopeningLevel, type OpenedLevel } from '../../../src/stores/level/reopening-level.js'
