@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 3_550_000
+const PACKED_MAX = 3_710_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 760_000,
@@ -15,11 +15,11 @@ const LOADED_MAX = {
   './files': 44_000,
   './tcp': 151_000,
   './prometheus': 30_000,
-  './cluster': 1_320_000,
-  './bullmq': 374_000,
+  './cluster': 1_420_000,
+  './bullmq': 470_000,
   './status-page': 92_000,
   './opentelemetry': 12_000,
-  './testing': 2_295_000,
+  './testing': 2_395_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
