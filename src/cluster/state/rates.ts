@@ -48,7 +48,7 @@ export type RateAnswer =
   | { readonly type: 'crowded' }
 
 /** The result of a `draw` command, which reserves `want` consecutive request numbers starting at `first`. */
-export interface Drawn {
+interface Drawn {
   readonly type: 'drawn'
   readonly window: number
   readonly first: number
