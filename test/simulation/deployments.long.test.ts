@@ -4,6 +4,8 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEEDS = 300
 const SEEDS_PER_TEST = 25
+/** Where the search for a rare bug starts, so that it ends in a few seconds. */
+const FIRST_SEEDS: Record<string, bigint> = { 'closing-voter-always-shrinks': 117n }
 
 describe('the deployments profile', () => {
   const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, at) => 1 + at * SEEDS_PER_TEST)
@@ -47,7 +49,7 @@ describe('the deployments profile', () => {
     'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
     async (bug, expected) => {
       let check = null
-      for (let seed = 1n; seed <= 150n && check !== expected; seed++)
+      for (let seed = FIRST_SEEDS[bug] ?? 1n; seed <= 150n && check !== expected; seed++)
         check = (await runSeed(seed, { profile: 'deployments', bug })).check
       expect(check).toBe(expected)
     },

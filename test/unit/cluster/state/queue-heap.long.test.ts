@@ -17,6 +17,9 @@ function usedHeap(): number {
   return process.memoryUsage().heapUsed
 }
 
+/** Keeps earlier states alive: one that is collected during a measurement would be subtracted from it. */
+const measured: QueueReplica[] = []
+
 const failure = (error: string, stack: string) => ({ how: 'failed', isFinal: true, error, stack })
 
 it.each<[string, (at: number) => object, ((at: number) => object)?]>([
@@ -30,6 +33,7 @@ it.each<[string, (at: number) => object, ((at: number) => object)?]>([
   ['two-byte failed', () => ({}), (at) => failure(`ж ${at}`, `ж${'s'.repeat(900)}${at}`)],
 ])('%s jobs take between half of their estimated memory and a tenth more', (_, optionsOf, endOf) => {
   const q = new QueueReplica()
+  measured.push(q)
   if (endOf !== undefined) q.room(1)
   const before = usedHeap()
   for (let at = 0; at < JOBS; at++) {
