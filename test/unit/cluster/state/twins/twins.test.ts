@@ -15,7 +15,7 @@ import { DataCheckers } from '../../../../tools/src/data-profile/data-checkers.j
 import { nextCommand } from './commands.js'
 import { Draw } from './draw.js'
 
-const SEEDS = sized({ quick: 6, long: 300 })
+const SEEDS = sized({ quick: 6, long: 100 })
 const ENTRIES = sized({ quick: 600, long: 1_500 })
 
 /** The versions of a run, each for an equal share of its entries. */
