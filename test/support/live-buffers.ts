@@ -5,12 +5,21 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 setFlagsFromString('--expose-gc')
+setFlagsFromString('--allow-natives-syntax')
 const gc = runInNewContext('gc') as () => void
+/** Waits for V8's optimizing compiler. While it compiles a closure in the background, it keeps that closure's variables alive. */
+const finishOptimizing = runInNewContext('() => %FinalizeOptimization()') as () => void
+
+/** Collects everything that is unreachable, except the targets of weak references that were used in this turn. */
+export function collectGarbageNow(): void {
+  finishOptimizing()
+  gc()
+}
 
 export async function collectGarbage(): Promise<void> {
   // A weak reference keeps its target alive until the end of the turn in which it was created or read.
   await nextTurn()
-  gc()
+  collectGarbageNow()
 }
 
 export class LiveBuffers {

@@ -1,13 +1,9 @@
 // Compares the estimated size of the BullMQ state with the heap that it really takes. HEAP_REPORT=1 prints the figures.
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
+import { collectGarbageNow } from '../../support/live-buffers.js'
 import type { NewJob } from '../../../src/cluster/state/bullmq/commands.js'
 import { BullReplica, childOf } from '../cluster/state/bullmq/bull-replica.js'
 import { jobOf } from './replica.js'
-
-setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
 
 const JOBS = 10_000
 const OPTS = '{"attempts":0,"removeOnComplete":false}'
@@ -61,8 +57,8 @@ const STATES: Record<string, (replica: BullReplica) => void> = {
 }
 
 function usedHeap(): number {
-  collect()
-  collect()
+  collectGarbageNow()
+  collectGarbageNow()
   return process.memoryUsage().heapUsed
 }
 

@@ -1,19 +1,15 @@
 // Compares the queues' memory estimate with the heap that they really take.
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
+import { collectGarbageNow } from '../../../support/live-buffers.js'
 import { QueueReplica } from './queue-replica.js'
 import { bytes } from './state-replica.js'
 
 /** Just above a power of two, where a Map has the most unused space. */
 const JOBS = 17_000
 
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
-
 function usedHeap(): number {
-  collectGarbage()
-  collectGarbage()
+  collectGarbageNow()
+  collectGarbageNow()
   return process.memoryUsage().heapUsed
 }
 
