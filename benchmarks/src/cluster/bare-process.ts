@@ -4,7 +4,8 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { follow, lead, recycledFile } from './bare-node.js'
-import type { IpcResponse, IoTraceCalls } from './calls.js'
+import type { IoTraceCalls } from './calls.js'
+import { serveCalls } from './serve-calls.js'
 
 /** Request and reply of each call. */
 export interface BareCalls extends IoTraceCalls {
@@ -48,10 +49,4 @@ const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Pr
   endMoments: async () => moments.end(),
 }
 
-// A failed call crashes the process, which rejects the call in the parent.
-process.on('message', ({ number, call, request }: { number: number; call: keyof BareCalls; request: never }) => {
-  void calls[call](request).then((reply) => process.send?.({ number, reply } satisfies IpcResponse))
-})
-process.on('disconnect', () => process.exit(0))
-// Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.
-process.on('SIGINT', () => {})
+serveCalls(calls)

@@ -132,11 +132,6 @@ interface SnapshotTaken {
 }
 
 export type CallName = keyof Calls
-export interface Asked {
-  readonly number: number
-  readonly call: CallName
-  readonly request: unknown
-}
 export interface IpcResponse {
   readonly number: number
   readonly reply: unknown

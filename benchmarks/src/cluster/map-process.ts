@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { consoleLogger } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { closedLoop, type Load } from '../measure/load.js'
-import type { IpcResponse } from './calls.js'
+import { serveCalls } from './serve-calls.js'
 
 /** Request and reply of each call. */
 export interface MapCalls {
@@ -71,13 +71,4 @@ const calls: { readonly [C in keyof MapCalls]: (request: MapCalls[C][0]) => Prom
   close: () => cluster.close({ leave: true }),
 }
 
-process.on('message', ({ number, call, request }: { number: number; call: keyof MapCalls; request: never }) => {
-  calls[call](request).then(
-    (reply = null) => process.send?.({ number, reply } satisfies IpcResponse),
-    (error: unknown) => {
-      console.error(`${call} failed:`, error)
-      process.exit(1)
-    },
-  )
-})
-process.on('disconnect', () => process.exit(0))
+serveCalls(calls)

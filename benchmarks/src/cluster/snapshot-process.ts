@@ -5,10 +5,10 @@ import { writeFile } from 'node:fs/promises'
 import { RaftNode, recoverCluster, restoreBackup } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { PeakMemory } from '../measure/peak-memory.js'
-import type { IpcResponse } from './calls.js'
 import { GeneratedState } from './generated-state.js'
 import { STORAGE } from './host.js'
 import type { SnapshotCalls, SnapshotSetup } from './snapshot-calls.js'
+import { serveCalls } from './serve-calls.js'
 
 const PATIENT = { timeoutMs: 3_600_000 }
 
@@ -50,15 +50,4 @@ const calls: { readonly [C in keyof SnapshotCalls]: (request: SnapshotCalls[C][0
   stop: () => node().stop({ transferMs: 0 }),
 }
 
-process.on('message', ({ number, call, request }: { number: number; call: keyof SnapshotCalls; request: never }) => {
-  calls[call](request).then(
-    (reply = null) => process.send?.({ number, reply } satisfies IpcResponse),
-    (error: unknown) => {
-      console.error(`${call} failed:`, error)
-      process.exit(1)
-    },
-  )
-})
-process.on('disconnect', () => process.exit(0))
-// Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.
-process.on('SIGINT', () => {})
+serveCalls(calls)
