@@ -2,7 +2,7 @@
 // locks.
 import type { Engine } from '../cluster/engine/engine.js'
 import type { StateLimits } from '../cluster/state/budgets.js'
-import { THIRD_VERSION } from '../cluster/state/command-schema.js'
+import { THIRD_VERSION } from '../cluster/state/versions.js'
 import { THIRD_VERSION_REQUEST } from '../cluster/state/cluster-state.js'
 import type { Incarnation } from '../cluster/state/part.js'
 import type { BullCommand, BullRequest, JobName, Outcome, Outcomes, Refused } from '../cluster/state/bullmq/commands.js'

@@ -5,7 +5,7 @@ import { tagsOf } from '../../node/rules/member-tags.js'
 import type { Engine } from '../engine/engine.js'
 import type { LivenessOptions, Registration } from '../engine/liveness.js'
 import { type BudgetName, type BudgetUsage, DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import type { OwnLimits } from './own-limits.js'
 import { WARNING_RATIO } from './usage-monitor.js'
 

@@ -6,7 +6,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes } from '../../values.js'
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import type { Liveness, LivenessOptions } from './liveness.js'
 
 type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'logger'> & { readonly liveness: Liveness }

@@ -4,7 +4,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from './engine.js'
 import { type CommandOf, FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import type { Incarnation } from '../state/part.js'
 
 /** Initial interval between version checks, in ms. */

@@ -2,7 +2,7 @@
 // once it is in force, so only a cluster that uses such a feature requests it. The request waits until every member has
 // announced support: a version that can't be reached would also hold back the upgrades of the application's own states.
 import { FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import type { Liveness, LivenessOptions } from './liveness.js'
 

@@ -1,6 +1,6 @@
 // Retries or deletes all failed jobs of a queue. Each batch is one log entry, and the next is proposed only after it has
 // been applied, so other writes get their turn.
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import type { Batch, FailedJobsCommand } from '../state/queues/commands.js'
 import { fullError } from './full-error.js'
 import type { QueueLink } from './queue-link.js'

@@ -8,7 +8,7 @@ import {
   FOURTH_VERSION_REQUEST,
   QUEUES_VERSION_REQUEST,
 } from '../state/cluster-state.js'
-import { FOURTH_VERSION } from '../state/command-schema.js'
+import { FOURTH_VERSION } from '../state/versions.js'
 import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import { VersionGate } from '../engine/version-gate.js'

@@ -1,8 +1,5 @@
 // The budgets of the replicated state. Each kind of data has its own, so that none can starve another.
 
-/** Equal to `FOURTH_VERSION`, for the parts that the schema of commands imports. */
-export const BUDGETS_VERSION = 4
-
 /** The limits that are in force at a log entry, from state version 4. They are the same on every node. */
 export interface StateLimits {
   /** Total size of the keys and values of the application's own maps. */

@@ -7,6 +7,7 @@ import { LIMIT_NAMES } from './budgets.js'
 import { ENTRY_KINDS } from './maps/entry.js'
 import { QUEUES_VERSION } from './queues/limits.js'
 import { RATE_LIMITS } from './rates.js'
+import { FOURTH_VERSION, THIRD_VERSION } from './versions.js'
 
 type Test = (value: unknown) => boolean
 
@@ -29,10 +30,6 @@ const listOf =
 
 /** The longest duration that a command may contain, in ms: about three thousand years. */
 export const MAX_SPAN_MS = 1e14
-/** The version of the cluster's state machine that adds rate limits and BullMQ queues. */
-export const THIRD_VERSION = 3
-/** The version that adds budgets, keeps failed jobs, and corrects rules of BullMQ's queues. */
-export const FOURTH_VERSION = 4
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
 const IN_MAP = { map: text, key: text, ifVersion: optional(count) }

@@ -2,7 +2,7 @@
 // grants it to the next waiter, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a
 // separate instance.
 import { type BudgetUsage, countUsage } from './budgets.js'
-import { FOURTH_VERSION } from './command-schema.js'
+import { FOURTH_VERSION } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'

@@ -1,7 +1,8 @@
 // The replicated rate-limit counters. Processes reserve one sequence number per request, and each counter records how
 // many were reserved for a key in its current window. No number is issued twice, and none is freed when a process ends.
 // Windows expire on the replicated clock; expiry requires no action, so the leader appends no log entry for it.
-import { BUDGETS_VERSION, type BudgetUsage, countUsage, type StateLimits } from './budgets.js'
+import { type BudgetUsage, countUsage, type StateLimits } from './budgets.js'
+import { FOURTH_VERSION } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
@@ -155,7 +156,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     before: Counter | undefined,
     { index, timestamp, version, limits }: PartContext,
   ): RateAnswer {
-    const limit = version >= BUDGETS_VERSION ? givenLimit : undefined
+    const limit = version >= FOURTH_VERSION ? givenLimit : undefined
     if (before !== undefined && timestamp < before.endsAt) {
       const first = before.drawn + 1
       this.#count(before, want, limit)
@@ -166,11 +167,11 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
       this.#queueEvent('pressure', { budget: 'rateLimiters', action: 'refused', count: 1, owner: name })
       return { type: 'full' }
     }
-    if (version >= BUDGETS_VERSION && !this.#makeSpace(name, maxCountersOf(limits))) {
+    if (version >= FOURTH_VERSION && !this.#makeSpace(name, maxCountersOf(limits))) {
       this.#queueEvent('pressure', { budget: 'rateLimits', action: 'refused', count: 1, owner: name })
       return { type: 'crowded' }
     }
-    const isFull = version < BUDGETS_VERSION && this.#size >= RATE_LIMITS.counters
+    const isFull = version < FOURTH_VERSION && this.#size >= RATE_LIMITS.counters
     const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
     this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want, limit })
     return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }

@@ -2,7 +2,7 @@
 // that are exceeded, and data that starves other data.
 import type { StateLimits } from '../../cluster/state/budgets.js'
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
-import { THIRD_VERSION } from '../../cluster/state/command-schema.js'
+import { THIRD_VERSION } from '../../cluster/state/versions.js'
 import type { PartContext } from '../../cluster/state/part.js'
 import type { Queues } from '../../cluster/state/queues/queues.js'
 import { maxCountersOf } from '../../cluster/state/rates.js'

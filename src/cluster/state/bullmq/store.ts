@@ -1,7 +1,7 @@
 // Storage for the BullMQ queues. Every change goes through this class, which keeps the sorted indexes, the size totals
 // and the digest consistent. BullMQ's rules are not here but in the functions of the neighbouring files.
 import { DEFAULT_LIMITS, type StateLimits } from '../budgets.js'
-import { FOURTH_VERSION } from '../command-schema.js'
+import { FOURTH_VERSION } from '../versions.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { PartContext } from '../part.js'
 import { ENDED_JOB_BYTES, numberAfter } from '../queues/limits.js'

@@ -3,7 +3,7 @@
 import { DueQueue } from '../../../state-machines/due-queue.js'
 import { isBytes } from '../../../values.js'
 import { type BudgetName, type BudgetUsage, countUsage, type StateLimits } from '../budgets.js'
-import { FOURTH_VERSION } from '../command-schema.js'
+import { FOURTH_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { MapAnswer, MapCommand, MapLimit, MarkCommand, SetCommand } from './commands.js'

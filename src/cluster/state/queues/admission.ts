@@ -1,6 +1,6 @@
 // Decides whether a command fits the limits of the queues: the fixed ones of versions 2 and 3, or the budgets from
 // version 4. It changes nothing, so `cluster.write` can ask before it applies anything.
-import { FOURTH_VERSION } from '../command-schema.js'
+import { FOURTH_VERSION } from '../versions.js'
 import type { PartContext } from '../part.js'
 import type { AddCommand, QueueCommand, QueueLimit, ScheduleCommand } from './commands.js'
 import { heapOfJob, heapOfNewJob, heapOfSchedule, QUEUE_HEAP_BYTES } from './heap-size.js'

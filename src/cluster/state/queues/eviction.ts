@@ -1,7 +1,7 @@
 // Removes finished jobs: those past their retention time, and those that exceed a limit. Everything except the expiry
 // of done jobs is reported.
 import type { BudgetName } from '../budgets.js'
-import { FOURTH_VERSION } from '../command-schema.js'
+import { FOURTH_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext } from '../part.js'
 import { heapOfJob } from './heap-size.js'

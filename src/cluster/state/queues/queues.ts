@@ -3,7 +3,7 @@
 // wake-up can be lost. A running job stays with its process while that process is registered; the assignment has no
 // timeout, because the replicated clock may jump.
 import type { BudgetUsage, StateLimits } from '../budgets.js'
-import { FOURTH_VERSION } from '../command-schema.js'
+import { FOURTH_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'

@@ -1,7 +1,7 @@
 // Checks the budgets from state version 4. A limit may be lowered below what is stored, so the rules are about growth:
 // an accepted write stays within its budget, and a budget that evicts is back within its limit as soon as it can be.
 import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 

@@ -9,7 +9,7 @@ import {
   type JobName,
 } from '../../../../dist/cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
 

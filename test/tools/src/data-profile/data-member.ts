@@ -1,6 +1,6 @@
 // The application of one process incarnation in the `data` profile: the workloads that its release supports.
 import { bullmqBackend } from '../../../../dist/bullmq/backend.js'
-import { THIRD_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { THIRD_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { BULL_QUEUES, BullProducer } from './bull-producer.js'
 import { BullWorker } from './bull-worker.js'
 import type { DataSettings } from './data-settings.js'

@@ -1,7 +1,7 @@
 // Checks that the cluster recovers after the faults: it reaches the newest state version, and every job finishes,
 // except for parents that wait for a failed child.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { DataMember } from './data-member.js'

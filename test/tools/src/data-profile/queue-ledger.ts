@@ -1,7 +1,7 @@
 // Accounts for every job that `cluster.queue` has accepted. It compares the jobs before and after each entry: a job that
 // is gone must have been removed on request, have outlived its retention, or be a finished job whose eviction is allowed
 // and was reported.
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { QueueCommand } from '../../../../dist/cluster/state/queues/commands.js'
 import type { Job } from '../../../../dist/cluster/state/queues/job.js'
 import { RETENTION_MS } from '../../../../dist/cluster/state/queues/limits.js'

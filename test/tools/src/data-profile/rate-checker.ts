@@ -1,6 +1,6 @@
 // Checks the rate limits. It follows each key's window through the log, and counts the requests that the processes
 // admit. Only the keys that a client announces are checked, so a flood costs nothing here.
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Counter } from '../../../../dist/cluster/state/rates.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf } from './checker-world.js'

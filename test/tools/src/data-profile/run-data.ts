@@ -4,7 +4,7 @@ import { ClusterBudgets } from '../../../../dist/cluster/budgets/cluster-budgets
 import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'

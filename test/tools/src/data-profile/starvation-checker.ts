@@ -1,7 +1,7 @@
 // Checks each write that a full budget refuses, from state version 4: sessions, caches and rate limits must have no
 // part in it, and one full queue must not shut out another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
 import type { MapCommand } from '../../../../dist/cluster/state/maps/commands.js'
 import { ownBytesOf } from '../../../../dist/cluster/state/maps/entry.js'

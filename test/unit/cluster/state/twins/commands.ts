@@ -1,7 +1,8 @@
 // Random commands for every part of the cluster's state, as a process may propose them under the version in force.
 import { DEFAULT_LIMITS } from '../../../../../src/cluster/state/budgets.js'
 import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
-import { FOURTH_VERSION, isCommand } from '../../../../../src/cluster/state/command-schema.js'
+import { isCommand } from '../../../../../src/cluster/state/command-schema.js'
+import { FOURTH_VERSION } from '../../../../../src/cluster/state/versions.js'
 import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.js'
 import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
