@@ -113,6 +113,15 @@ export interface LogMarkers {
   describe(name: string): string
 }
 
+/** The folders in which state machines with a `disk` keep their state. */
+export interface StateFolders {
+  /**
+   * Resolves to the path of a state's folder, after creating it durably if needed. Called while the log is open. `name`
+   * may be a relative path, such as `shop/orders`.
+   */
+  folderOf(name: string): Promise<string>
+}
+
 /**
  * Stores a node's log and hard state durably. The node never overlaps calls, except that `read`, `compact` and
  * `noteCommitted` may run during a `write`.
@@ -157,4 +166,6 @@ export interface LogStore {
    * an election. If omitted, a restart loses both.
    */
   readonly markers?: LogMarkers | undefined
+  /** Folders for states on disk, guarded by the log's lock. If omitted, such a state must choose its own location. */
+  readonly stateFolders?: StateFolders | undefined
 }

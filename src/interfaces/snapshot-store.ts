@@ -43,7 +43,8 @@ export interface SnapshotStore {
     source?: { readonly digest: Uint8Array; readonly sizeBytes: number },
   ): Promise<SnapshotSink>
   /**
-   * Resolves to the snapshot with the highest lastIncludedIndex, regardless of commit order. Older snapshots are
+   * Resolves to the snapshot with the highest lastIncludedIndex, regardless of commit order; of two with the same
+   * index, the one that was committed later. Older snapshots are
    * deleted once no `read` of them is in progress.
    */
   latest(): Promise<StoredSnapshot | null>

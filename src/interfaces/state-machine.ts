@@ -1,5 +1,6 @@
 // The replicated state machine that an application implements. It is called sequentially, in log order.
 import type { LogIndex, SnapshotMeta, Term } from '../core/types.js'
+import type { StateDisk } from './state-disk.js'
 
 export type { SnapshotMeta } from '../core/types.js'
 
@@ -47,7 +48,7 @@ export interface StateMachine<Command = Uint8Array, Result = unknown> {
    * Applies a committed command. MUST be deterministic: no clock but `context.timestamp`, no randomness, no I/O whose
    * outcome can differ. A thrown error stops the node (`RAFT_STATE_MACHINE`); to reject a command, return a value.
    * `command` is always decoded from the log, even on the leader. After each restart, the commands that the last
-   * snapshot doesn't cover are applied again.
+   * snapshot doesn't cover are applied again, so a state machine that writes to a database needs a `disk`.
    */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   /**
@@ -87,4 +88,11 @@ export interface StateMachine<Command = Uint8Array, Result = unknown> {
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Replaces the whole state. On rejection the old state must be intact. */
   restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void>
+  /**
+   * Keeps the state on disk, so that it may exceed memory and a restart doesn't rebuild it. The state machine then gets
+   * no command that it has committed. `snapshot` is called with no uncommitted changes, and only for another node or a
+   * backup once the state is in use. A `restore` is followed by `commit` or `close` before any command.
+   * @defaultValue none: each start rebuilds the state from the snapshot and the log
+   */
+  readonly disk?: StateDisk | undefined
 }

@@ -3,7 +3,9 @@
 // supports the newer version.
 import type { LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
+import type { StateDisk } from '../interfaces/state-disk.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
+import { diskOfParts } from '../node/disks/find-disks.js'
 import { isThenable } from '../node/platform/promises.js'
 import { checkKeys, oneOf, refuse, show } from '../option-checks.js'
 import { combinedDigest } from './combined-digest.js'
@@ -29,6 +31,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   readonly parts: Parts
   readonly version: number
   readonly digest?: () => string | Promise<string>
+  readonly disk?: StateDisk
   readonly #parts: ReadonlyMap<string, Part>
   /** Log position of the last restored snapshot, or the empty position. */
   #meta: SnapshotMeta = {
@@ -47,6 +50,8 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     const all = [...this.#parts.values()]
     this.version = all.reduce((sum, { newestVersion }) => sum + newestVersion, FIRST_VERSION)
     if (all.some(({ machine }) => machine.digest !== undefined)) this.digest = () => combinedDigest(all)
+    const diskStates = new Map(all.flatMap((part) => [...part.diskStates]))
+    if (diskStates.size > 0) this.disk = diskOfParts(diskStates)
   }
 
   get wantedVersion(): number {

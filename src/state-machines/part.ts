@@ -3,6 +3,7 @@ import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
+import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -15,6 +16,8 @@ const NEW = 0
 export class Part {
   readonly name: string
   readonly machine: AnyStateMachine
+  /** The states on disk in this part. */
+  readonly diskStates: NamedDiskStates
   /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
   /**
@@ -24,7 +27,9 @@ export class Part {
 
   constructor(name: string, machine: AnyStateMachine) {
     this.name = name
-    this.machine = machine
+    const found = findDisks(machine, name)
+    this.machine = found.machine
+    this.diskStates = found.states
   }
 
   /** The newest version that this program can apply. */

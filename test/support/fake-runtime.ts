@@ -92,7 +92,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   onApplied: LogRuntime['onApplied'] = nothing
   onAppliedBatch: LogRuntime['onAppliedBatch'] = nothing
   onApplyStalled = nothing
-  checkpoint = (): null => null
+  betweenApplies = (): null => null
   onSnapshotTaken = nothing
   repairLog: PeersRuntime['repairLog'] = (_first, damage) => Promise.reject(damage)
   intercepts = (): boolean => false

@@ -79,7 +79,7 @@ export const library = [
   },
   {
     zone: 'state-machines',
-    values: [...GROUND, 'option-checks.ts', 'codec', 'node/platform'],
+    values: [...GROUND, 'option-checks.ts', 'codec', 'node/platform', 'node/disks/find-disks.ts'],
     types: ['core', 'interfaces', 'node'],
     packages: [],
     builtins: BROWSER_SAFE,

@@ -11,7 +11,14 @@ export const node = [
   folder('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
   folder('rules', { values: ['core'] }),
   folder('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
-  folder('replicated', { values: ['codec', 'node/platform', 'node/rules'], types: ['core', 'interfaces'] }),
+  folder('disks', {
+    values: ['codec', 'option-checks.ts', 'node/platform', 'node/rules'],
+    types: ['core', 'interfaces'],
+  }),
+  folder('replicated', {
+    values: ['codec', 'node/disks', 'node/platform', 'node/rules'],
+    types: ['core', 'interfaces'],
+  }),
   folder('runtime', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
   folder('log', {
     values: ['node/platform', 'node/rules'],
@@ -42,15 +49,25 @@ export const node = [
     types: ['core', 'interfaces', 'node/runtime', 'node/proposals'],
   }),
   folder('snapshots', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options', 'node/log', 'node/calls', 'node/peers'],
+    values: [
+      'core',
+      'codec',
+      'node/platform',
+      'node/rules',
+      'node/options',
+      'node/log',
+      'node/calls',
+      'node/peers',
+      'node/disks',
+    ],
     types: ['interfaces', 'node/runtime'],
   }),
   folder('recovery', {
     values: [
       ...['core', 'codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options'],
-      ...['node/replicated', 'node/peers', 'node/snapshots'],
+      ...['node/disks', 'node/replicated', 'node/peers', 'node/snapshots'],
     ],
-    types: ['interfaces'],
+    types: ['interfaces', 'node/runtime'],
   }),
   folder('driver', {
     values: [

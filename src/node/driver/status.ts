@@ -19,6 +19,9 @@ import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
 import { oneLine } from '../../values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
 import { addDeprecatedStatus } from '../rules/deprecated.js'
+import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
+import type { SnapshotFacts } from '../snapshots/snapshots.js'
+import type { DiskStateStatus } from '../snapshots/state-commits.js'
 import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import type { Standstill } from './standstill.js'
@@ -107,6 +110,10 @@ export interface RaftStatus {
    * that transferred leadership for this reason keeps listing them for another minute.
    */
   readonly largeMessagesLostTo?: readonly NodeId[] | undefined
+  /** The snapshot that this node is writing, receiving or restoring; absent if there is none. */
+  readonly snapshotProgress?: SnapshotProgress | undefined
+  /** The state machines that have a `disk`, while the node runs; absent if there are none. */
+  readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
   /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -122,7 +129,7 @@ export interface StatusFailure {
 const NO_CONFIGURATION: Configuration = Object.freeze({ members: Object.freeze([]), votersOutgoing: Object.freeze([]) })
 
 /** The inputs to a status, other than the core's state. */
-interface StatusFacts extends PeerStatusFacts {
+interface StatusFacts extends PeerStatusFacts, SnapshotFacts {
   readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
   readonly wallTimeMs: number
   readonly isReady: boolean
@@ -176,13 +183,20 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     standstill: facts.standstill ?? null,
     faultTolerance: state.role === 'leader' && !facts.hidesLeader ? leaderFaultTolerance(state, facts) : null,
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
+    ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
+    ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
   })
 }
 
 /** The status of a node that isn't running: before its start, after its stop, or because it failed. */
 export function idleStatus(
   options: FixedOptions,
-  end: { role: 'stopped' | 'failed'; explanation: string; failure: RaftError | null },
+  end: {
+    role: 'stopped' | 'failed'
+    explanation: string
+    failure: RaftError | null
+    restoring: SnapshotProgress | null
+  },
 ): RaftStatus {
   return addDeprecatedStatus<Omit<RaftStatus, 'foundingId'>>({
     id: options.id,
@@ -212,6 +226,7 @@ export function idleStatus(
     divergence: null,
     explanation: end.explanation,
     address: ownAddressOf(options),
+    ...(end.restoring && { snapshotProgress: end.restoring }),
     ...(end.failure === null ? {} : { failure: { code: end.failure.code, systemCode: systemCodeOf(end.failure) } }),
   })
 }

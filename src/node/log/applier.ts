@@ -137,7 +137,7 @@ export class Applier {
     try {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
-      this.#checkpoint()
+      this.#betweenApplies()
       // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
       // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
       // timeout.
@@ -242,13 +242,13 @@ export class Applier {
     this.#appliedBytes += entry.data.length
     this.#runtime.onApplied(entry.index, entry.term, result)
     if (this.#isReadDue()) this.#runReads()
-    this.#checkpoint()
+    this.#betweenApplies()
   }
 
-  /** Gives a snapshot the chance to start between two applies. */
-  #checkpoint(): void {
+  /** Gives a snapshot or a commit the chance to start. */
+  #betweenApplies(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
-    const held = this.#runtime.checkpoint()
+    const held = this.#runtime.betweenApplies()
     if (held === null) return
     this.#work.isHeld = true
     void held.then(() => {

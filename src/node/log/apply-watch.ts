@@ -73,6 +73,8 @@ export class ApplyWatch {
   #describe({ index, time, work }: Wait): string {
     const tookMs = Math.round(time.tookMs(this.#runtime.clock.now()))
     if (work.isApplying) return `the state machine has been applying entry ${index} for ${tookMs} ms`
+    if (work.isHeld && this.#runtime.options.stateMachine.disks?.committing)
+      return `entry ${index} has been waiting for ${tookMs} ms for a state on disk to finish its commit`
     if (work.isHeld)
       return `the state machine has been preparing a snapshot for ${tookMs} ms, and entry ${index} waits for that`
     if (work.isFetching)

@@ -126,10 +126,14 @@ export function isDueImmediately(
  */
 export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
   if (isDueImmediately(policy, since)) return true
-  const { entries, bytes, snapshotBytes, ms } = since
-  const isWorthIt = bytes + entries * ENTRY_COST_BYTES >= snapshotBytes
+  const { entries, bytes, ms } = since
   const enough = ms < SOON.ms && !policy.isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries
-  return isWorthIt && (entries >= enough || bytes >= policy.everyBytes)
+  return isLogAsLarge(since) && (entries >= enough || bytes >= policy.everyBytes)
+}
+
+/** Whether replaying the log since the last snapshot costs as much as restoring that snapshot. */
+export function isLogAsLarge({ entries, bytes, snapshotBytes }: Omit<SinceSnapshot, 'ms'>): boolean {
+  return bytes + entries * ENTRY_COST_BYTES >= snapshotBytes
 }
 
 /**

@@ -7,12 +7,18 @@ import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../
 import { isRaftError, RaftError } from '../../errors.js'
 import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { RaftStorage, StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { takeCheckpointHeader } from '../disks/checkpoint-header.js'
+import { DiskStates } from '../disks/disk-states.js'
+import { findDisks } from '../disks/find-disks.js'
+import { ChunkBuffer } from '../platform/peekable-stream.js'
+import { DISK_RULES } from '../rules/disk-rules.js'
 import { randomId } from '../peers/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
 import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../rules/markers.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
-import { checkKeys, refuse, show } from '../../option-checks.js'
+import { checkKeys, checkMethods, refuse, show } from '../../option-checks.js'
 import {
   checkBeginning,
   checkConfigurations,
@@ -29,6 +35,7 @@ import {
   positionOf,
   storedConfiguration,
 } from './stored-log.js'
+import { checkStates, openStates, refuseDamagedState } from './stored-states.js'
 
 /** Options of `recoverCluster`. */
 export interface RecoverClusterOptions extends RaftStorage {
@@ -36,6 +43,12 @@ export interface RecoverClusterOptions extends RaftStorage {
   member: MemberSpec
   /** Returns what the result would be, and changes nothing. @defaultValue false */
   dryRun?: boolean | undefined
+  /**
+   * A new instance of the node's state machine, required if it has a `disk`; for `openCluster`, pass `combine(states)`.
+   * Its states are opened, checked against the log and closed, also with `dryRun`.
+   * @defaultValue none
+   */
+  stateMachine?: AnyStateMachine | undefined
 }
 
 /** The initial state of a recovered cluster. */
@@ -52,7 +65,7 @@ export interface RecoveredCluster {
   readonly previous: Configuration
 }
 
-const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'dryRun']
+const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'dryRun', 'stateMachine']
 const EMPTY_CONFIGURATION: Configuration = { members: [], votersOutgoing: [] }
 
 /**
@@ -75,6 +88,9 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   if (typeof dryRun !== 'boolean') refuse(`dryRun is ${show(dryRun)}: use true or false`)
   const member = resolveMember(options.member, 'recoverCluster')
   if (member.suffrage !== 'voter') refuse(`member '${member.id}' is a learner: the only member must be a voter`)
+  if (options.stateMachine !== undefined)
+    checkMethods('stateMachine', options.stateMachine, ['apply', 'snapshot', 'restore'])
+  const disks = options.stateMachine && new DiskStates(findDisks(options.stateMachine).states, DISK_RULES)
   const orUnfit = (error: unknown): never => {
     throw isRaftError(error, 'RAFT_CORRUPTION') ? unusableSurvivorError(member.id, error) : error
   }
@@ -83,7 +99,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
     .catch((error: unknown) => closeSnapshotsAndThrow(options, error))
     .catch(orUnfit)
   try {
-    const survivor = await survey({ logStore, snapshotStore }, log, member.id).catch(orUnfit)
+    const survivor = await survey({ logStore, snapshotStore, disks }, log, member.id).catch(orUnfit)
     if (!dryRun) await takeOver(options, { ...survivor, member })
     return survivor.found
   } finally {
@@ -104,6 +120,11 @@ function unusableSurvivorError(id: string, cause: RaftError): RaftError {
   )
 }
 
+/** The survivor's stores, and its states on disk if the state machine was given. */
+interface Stores extends RaftStorage {
+  readonly disks: DiskStates | undefined
+}
+
 /** The state read from the stores of the surviving node that the cluster is recovered from. */
 interface Survivor {
   readonly found: RecoveredCluster
@@ -119,12 +140,14 @@ interface Survivor {
  * Reads the surviving node's stores and runs every check that startup would. Damage must be found now, because once
  * this node has taken over, no other survivor can be used instead.
  */
-async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promise<Survivor> {
+async function survey(storage: Stores, log: RestoredLog, id: string): Promise<Survivor> {
   const identity = identityOf(log, id)
   checkTerms(log)
   checkConfigurations(log)
-  const snapshot = (await intactSnapshot(storage, log))?.meta ?? null
+  const stored = await intactSnapshot(storage, log)
+  const snapshot = stored?.meta ?? null
   if (snapshot === null) checkRestoreEnded(log)
+  await surveyStates(storage, log, stored)
   const newest = log.configurations.at(-1)
   const configuration = newest === undefined ? (snapshot?.configuration ?? null) : storedConfiguration(newest)
   checkBeginning(log, configuration)
@@ -140,6 +163,41 @@ async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promi
   if (replacedBy === null) await checkEntriesAfter(snapshot, { logStore: storage.logStore, log })
   const timestamp = replacedBy?.lastIncludedTimestamp ?? (await lastTimestamp(storage, log, snapshot))
   return { found, identity, currentTerm: log.hardState.currentTerm, lastTimestamp: timestamp, replacedBy }
+}
+
+async function surveyStates(
+  { logStore, disks }: Stores,
+  log: RestoredLog,
+  snapshot: StoredSnapshot | null,
+): Promise<void> {
+  const omitted = snapshot === null ? [] : await omittedFrom(snapshot)
+  if (disks === undefined) {
+    await refuseDamagedState(logStore)
+    if (omitted.length === 0) return
+    refuse(
+      `this node keeps the state '${omitted[0]}' on disk, which must be checked too: give a new instance as the option stateMachine`,
+    )
+  }
+  try {
+    await openStates(disks, logStore, log)
+    disks.require(omitted, snapshot?.meta.lastIncludedIndex ?? 0)
+    checkStates(disks, log, snapshot?.meta ?? null)
+  } catch (error) {
+    // The first error is the one that explains the refusal.
+    await disks.close().catch(() => undefined)
+    throw error
+  }
+  await disks.close()
+}
+
+/** Returns the names of the states on disk that a checkpoint omits; none for a full snapshot. */
+async function omittedFrom(snapshot: StoredSnapshot): Promise<readonly string[]> {
+  const pieces = new ChunkBuffer(snapshot.read(), 'the snapshot')
+  try {
+    return await takeCheckpointHeader(pieces)
+  } finally {
+    await pieces.close()
+  }
 }
 
 function identityOf({ identity, hardState }: RestoredLog, id: string): StoreIdentity {

@@ -29,6 +29,9 @@ import {
 import { KNOWN_COMMIT_MARKER, type KnownCommit, readKnownCommit, refuseAfterConflict } from '../rules/markers.js'
 import { isCoveredBySnapshot, reportRepair } from '../snapshots/log-repair.js'
 import { restore } from '../snapshots/restore-state.js'
+import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
+import type { RunningOptions } from '../runtime/runtime.js'
+import { closeStates, commitRestored, openStates, settleStates } from './stored-states.js'
 
 export interface Recovered {
   readonly restored: RestoredState
@@ -39,13 +42,22 @@ export interface Recovered {
   readonly snapshotBytes: number
 }
 
+/** The owner of a start. */
+interface StartHooks {
+  /** Called after each wait. Throws if the start was cancelled. */
+  readonly check: () => void
+  readonly onProgress: (progress: SnapshotProgress | null) => void
+}
+
 /**
- * Opens both stores and restores the state machine. `check` is called after each wait and throws if the start was cancelled.
+ * Opens both stores and the states on disk, and restores the state machine.
  * @throws RaftError RAFT_IDENTITY, RAFT_VERSION, RAFT_CORRUPTION, RAFT_STATE_MACHINE, RAFT_INVARIANT (after a history
  * conflict), or what the stores throw
  */
-export async function recover(options: FixedOptions, internals: Internals, check: () => void): Promise<Recovered> {
+export async function recover(options: RunningOptions, internals: Internals, hooks: StartHooks): Promise<Recovered> {
   const { logStore } = options
+  const { disks } = options.stateMachine
+  const { check } = hooks
   const opened = await logStore
     .open({ mayDiscard: (index, damage) => mayDiscard(options, index, damage) })
     .catch((error: unknown) => closeSnapshotsAndThrow(options, error))
@@ -57,9 +69,11 @@ export async function recover(options: FixedOptions, internals: Internals, check
     const recorded = await readKnownCommit(logStore.markers)
     checkTerms(opened)
     checkConfigurations(opened)
-    const latest = await restoreLatest(options, opened, check)
+    if (disks !== null) await openStates(disks, logStore, opened)
+    const latest = await restoreLatest(options, opened, hooks)
     const snapshot = latest?.meta ?? null
     if (snapshot === null) checkRestoreEnded(opened)
+    if (disks !== null) await settleStates(disks, { logStore, log: opened, snapshot })
     const resetTo = snapshot === null || holds(opened, snapshot) ? null : positionOf(snapshot)
     if (options.healing.checksLog && resetTo === null)
       await checkEntriesAfter(snapshot, { logStore, log: opened, check })
@@ -69,6 +83,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     const identity = identityAtStart(options, { identity: opened.identity, configuration: known }, internals.makeId)
     await logStore.write(resetTo === null ? { identity } : { resetTo, identity })
     check()
+    if (disks !== null) await commitRestored(disks, identity, snapshot)
     const log = resetTo === null ? opened : logAfterReset(opened, resetTo)
     const logTime = await lastTimestamp(options, log, snapshot)
     const knownCommit = await unlessRecovered(recorded, options, log)
@@ -80,6 +95,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     const stored = { ...restoredState(log, snapshot), ...storedCommitIndex(logStore, log, snapshot) }
     const restored = {
       ...stored,
+      ...(disks && { commitIndex: disks.rules.commitIndexAtStart(stored.commitIndex ?? 0, disks.index) }),
       logTime,
       configuration: base,
       leasePromiseMs,
@@ -88,6 +104,7 @@ export async function recover(options: FixedOptions, internals: Internals, check
     }
     return { restored, identity, snapshot, snapshotBytes: latest?.sizeBytes ?? 0 }
   } catch (error) {
+    if (disks !== null) await closeStates(disks, options)
     await closeStores(options)
     throw error
   }
@@ -171,14 +188,15 @@ function restoredState(
 async function restoreLatest(
   options: FixedOptions,
   log: RestoredLog,
-  check: () => void,
+  { check, onProgress }: StartHooks,
 ): Promise<StoredSnapshot | null> {
   const snapshot = await unlessDamaged(options, log, () => options.snapshotStore.latest())
   check()
   checkPosition(log, snapshot)
   if (snapshot === null) return null
   checkMeta(log, snapshot.meta)
-  const restored = await unlessDamaged(options, log, () => restore(options, snapshot, 'the node does not start'))
+  const context = { consequence: 'the node does not start', onProgress }
+  const restored = await unlessDamaged(options, log, () => restore(options, snapshot, context))
   check()
   return restored
 }

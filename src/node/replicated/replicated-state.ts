@@ -4,6 +4,10 @@ import type { Configuration, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
+import { prependCheckpointHeader, takeCheckpointHeader } from '../disks/checkpoint-header.js'
+import { lostDiskError } from '../disks/disk-errors.js'
+import { DiskStates } from '../disks/disk-states.js'
+import { findDisks } from '../disks/find-disks.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { ChunkBuffer } from '../platform/peekable-stream.js'
 import { isThenable } from '../platform/promises.js'
@@ -29,15 +33,21 @@ const NOTHING = new Uint8Array(0)
 
 export class ReplicatedState implements StateMachine<unknown, unknown> {
   readonly apply: (command: unknown, context: ApplyContext) => unknown
+  /** The states that are kept on disk; null if there are none. */
+  readonly disks: DiskStates | null
+  /** Whether the snapshot that was restored last omitted them. */
+  hasRestoredCheckpoint = false
   readonly #parts: ReplicatedStateParts
   readonly #sessions: SessionTable
   /** The state machine version that applies to the next entry. */
   #version: number = FIRST_VERSION
 
   constructor(parts: ReplicatedStateParts) {
-    this.#parts = parts
+    const { machine, states } = findDisks(parts.stateMachine)
+    this.#parts = { ...parts, stateMachine: machine }
+    this.disks = states.size === 0 ? null : new DiskStates(states, parts.rules)
     this.#sessions = new SessionTable(parts.rules)
-    this.apply = (command, context) => parts.stateMachine.apply(command, context)
+    this.apply = (command, context) => machine.apply(command, context)
   }
 
   /** The newest state machine version that this program supports. */
@@ -130,15 +140,38 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
       : prependSessions(records, chunks)
   }
 
+  /**
+   * Streams a checkpoint: a snapshot without the states on disk. Its first chunk waits for `isDurable`, which resolves
+   * once they have committed its index.
+   */
+  checkpoint(
+    context: SnapshotContext,
+    isDurable: Promise<void>,
+  ): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
+    const names = this.disks?.omitFrom(context.signal) ?? []
+    const chunks = this.snapshot(context)
+    return isThenable(chunks)
+      ? chunks.then((given) => prependCheckpointHeader(names, given, isDurable))
+      : prependCheckpointHeader(names, chunks, isDurable)
+  }
+
   /** Restores the sessions and the state machine. If this rejects, the sessions are unchanged. */
-  async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+  restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    return this.disks?.restoring(() => this.#restore(chunks, meta)) ?? this.#restore(chunks, meta)
+  }
+
+  async #restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     const before = this.#version
     this.#changeVersion(this.#parts.rules.versionOfSnapshot(meta.configuration), meta.lastIncludedIndex)
     const pieces = new ChunkBuffer(chunks, 'the snapshot')
     try {
+      const omitted = await takeCheckpointHeader(pieces)
+      if (this.disks === null && omitted[0] !== undefined) throw lostDiskError(omitted[0])
+      this.disks?.require(omitted, meta.lastIncludedIndex)
       const records = await takeSessions(pieces)
       await this.#parts.stateMachine.restore(pieces.rest(), meta)
       this.#sessions.replace(records)
+      this.hasRestoredCheckpoint = omitted.length > 0
     } catch (error) {
       this.#version = before
       throw error
@@ -148,7 +181,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   }
 
   #keep(session: LiveSession, sequence: number, { index, term }: LogEntry, result: unknown): unknown {
-    const { type, data } = encodeResult(this.#parts.resultCodec, result)
+    const encoded = encodeResult(this.#parts.resultCodec, result)
+    const { type, data } = this.disks?.keep({ index, ...encoded }) ?? encoded
     const reply = this.#sessions.answered(session, { sequence, index, term, type, data })
     // If the result can't be encoded, attach the raw value, so that a caller waiting on this node still gets it, as it
     // would without a session.

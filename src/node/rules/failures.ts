@@ -69,10 +69,16 @@ export function transportError(error: unknown): RaftError {
 /** Maximum depth to which the `cause` chain is searched. */
 const MAX_CAUSES = 8
 
+/** Returns an error followed by its causes. */
+export function causesOf(error: unknown): readonly Error[] {
+  const chain: Error[] = []
+  for (let at = error; isError(at) && chain.length < MAX_CAUSES; at = at.cause) chain.push(at)
+  return chain
+}
+
 /** The system error code of the failure, such as ENOSPC; null if there is none. */
 export function systemCodeOf(failure: RaftError): string | null {
-  let at = failure.cause
-  for (let depth = 0; isError(at) && depth < MAX_CAUSES; depth++, at = at.cause) {
+  for (const at of causesOf(failure.cause)) {
     const { code } = at as { readonly code?: unknown }
     if (typeof code === 'string' && /^E[A-Z0-9]+$/.test(code)) return code
     // LevelDB errors carry only the operating system's message and not its code, so match the text.

@@ -1,4 +1,4 @@
-// The two markers that a node keeps next to its log, so that a restart destroys no evidence of lost entries (H131):
+// The markers that a node keeps next to its log, so that a restart destroys no evidence of lost or damaged data (H131):
 // their names, their texts, and how they are read at startup.
 import { termAt } from '../../core/log-trail.js'
 import { RULES } from '../../core/rules.js'
@@ -11,6 +11,8 @@ import { CONFLICT_ADVICE } from './failures.js'
 export const CONFLICT_MARKER = 'history-conflict'
 /** Exists while this node lacks entries that it knows to be committed. Its text is a `KnownCommit` as JSON. */
 export const KNOWN_COMMIT_MARKER = 'known-commit'
+/** Exists once a state on disk was found damaged. Its text describes the damage. */
+export const DAMAGED_STATE_MARKER = 'damaged-state'
 
 /** The part of a store's `LogMarkers` that startup uses. */
 interface StoredMarkers {

@@ -4,6 +4,7 @@
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
+import { DISK_RULES, type DiskRules } from './disk-rules.js'
 
 /**
  * Why a call ends early. `innerCall` means that the call was made from inside an `apply` that is now hung, possibly
@@ -26,13 +27,13 @@ export interface ApplierWork {
   readonly isApplying: boolean
   /** Whether the next entries to apply are being read from the log store. */
   readonly isFetching: boolean
-  /** The state machine is preparing a snapshot. */
+  /** The state machine is preparing a snapshot, or must finish a commit first. */
   readonly isHeld: boolean
   /** Number of queries whose promises haven't settled. */
   readonly queryCount: number
 }
 
-export interface NodeRules {
+export interface NodeRules extends DiskRules {
   /**
    * Returns the bytes of a command to keep in the log. They are copied, because the codec may return the caller's own
    * buffer (H96).
@@ -56,7 +57,7 @@ export interface NodeRules {
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
   applicable(commitIndex: LogIndex, persistedIndex: LogIndex): LogIndex
-  /** Whether an entry may be applied now: one at a time, never during a query or a checkpoint (H52, H76, H130). */
+  /** Whether an entry may be applied now: one at a time, never during a query or while held (H52, H76, H130). */
   mayApply(work: ApplierWork): boolean
   /**
    * Whether a read query may start now. Queries run only between two applies, and must not starve the next apply
@@ -128,6 +129,7 @@ export interface NodeRules {
 }
 
 export const NODE_RULES: NodeRules = Object.freeze({
+  ...DISK_RULES,
   keepEncoded: (encoded: Uint8Array, copy = (bytes: Uint8Array) => new Uint8Array(bytes)) => copy(encoded),
   isOwnEntry: (callTerm: Term, entryTerm: Term) => callTerm === entryTerm,
   outcomeOfEnded: (stage: ProposalStage) => (stage === 'waiting' ? 'rejected' : 'unknown'),

@@ -76,7 +76,7 @@ export interface LogRuntime extends NodeRuntime {
   /** Called when an entry has been waiting too long to be applied. */
   onApplyStalled(): void
   /** Called between two applies. The next apply waits for the promise, which never rejects; null if it doesn't have to wait. */
-  checkpoint(): Promise<void> | null
+  betweenApplies(): Promise<void> | null
 }
 
 /** Read queries that are each waiting for a log index to be applied before they can run. */

@@ -169,7 +169,9 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     const { signal } = this.#abort
     const index = await this.#readIndex(signal)
     this.#stage = 'snapshot'
-    await snapshotter.take({ signal, timeoutMs: NO_DEADLINE }, index)
+    const isFull = this.#runtime.rules.needsFullSnapshot('backup')
+    if (isFull) void this.idle.then(snapshotter.full.use())
+    await snapshotter.take({ signal, timeoutMs: NO_DEADLINE }, index, isFull)
     this.#stage = 'chunks'
     const { reader, meta } = await this.#open(index)
     try {

@@ -40,6 +40,8 @@ interface Beginning {
 }
 
 export class LogRetention {
+  /** Size of the snapshot that a peer would get, if that isn't the latest one. Infinity while it is being written. */
+  bytesForPeers = 0
   readonly #runtime: RetentionRuntime
   readonly #trailing: LogTail
   readonly #forPeers: LogTail
@@ -53,7 +55,8 @@ export class LogRetention {
   /** Called after each entry. @param snapshotBytes - size of the latest snapshot */
   onApplied(applied: Applied, snapshotBytes: number): void {
     this.#trailing.extend(applied, trailingBytesOf(this.#runtime.settings.snapshot, snapshotBytes))
-    this.#forPeers.extend(applied, Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes))
+    const limitBytes = Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes, 2 * this.bytesForPeers)
+    this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : MAX_BYTES_KEPT_FOR_PEERS)
   }
 
   /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
@@ -86,9 +89,10 @@ class LogTail {
     return (this.#samples[0] as Applied).appliedIndex
   }
 
-  extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number): void {
+  /** @param scaleBytes - the limit that determines the sampling resolution */
+  extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number, scaleBytes = limitBytes): void {
     const samples = this.#samples
-    if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > limitBytes / SAMPLES_PER_LIMIT)
+    if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > scaleBytes / SAMPLES_PER_LIMIT)
       samples.push({ appliedIndex, appliedBytes })
     while (appliedBytes - (samples[0] as Applied).appliedBytes > limitBytes) samples.shift()
   }

@@ -4,39 +4,49 @@ import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { StateCorruption } from '../disks/disk-errors.js'
 import { storeError } from '../rules/failures.js'
 import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
+import type { SnapshotProgress } from './snapshot-progress.js'
 
 /** Duration after which a restore is logged as slow, in ms. */
 const SLOW_RESTORE_MS = 20_000
 
+interface RestoreContext {
+  /** What happens to the node on failure, for the error message. */
+  readonly consequence: string
+  /** Called at the start and after each chunk, and with null at the end. */
+  readonly onProgress: (progress: SnapshotProgress | null) => void
+}
+
 /**
- * Restores the state machine from the snapshot. `consequence` describes what happens to the node on failure, for the
- * error message.
+ * Restores the state machine from the snapshot.
  * @throws RaftError RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the store throws
  */
 export async function restore(
   options: Pick<FixedOptions, 'id' | 'stateMachine' | 'clock' | 'logger'>,
   snapshot: StoredSnapshot,
-  consequence: string,
+  { consequence, onProgress }: RestoreContext,
 ): Promise<StoredSnapshot> {
   const { meta } = snapshot
   const { stateMachine } = options
-  const watched = new WatchedChunks(snapshot)
-  const slowWarning = warnOfSlowness(options, meta)
+  const watched = new WatchedChunks(snapshot, onProgress)
+  const slowWarning = warnOfSlowness(options, watched)
   try {
     await stateMachine.restore(watched.chunks(), structuredClone(meta))
   } catch (error) {
     await watched.close()
     if (watched.failure !== null) throw watched.failure
-    if (isRaftError(error, 'RAFT_VERSION')) throw error
+    if (isRaftError(error, 'RAFT_VERSION') || error instanceof StateCorruption) throw error
     throw restoreError({ meta, consequence }, textOf(error), error)
   } finally {
     slowWarning.end()
+    onProgress(null)
   }
   const hadFailed = watched.failure !== null
   await watched.readToEnd()
+  onProgress(null)
   if (watched.failure === null) return snapshot
   // The state machine may have accepted a partial or corrupt snapshot, so no entry can safely be applied to it.
   const what = hadFailed
@@ -51,13 +61,14 @@ export async function restore(
  */
 function warnOfSlowness(
   { id, clock, logger }: Pick<FixedOptions, 'id' | 'clock' | 'logger'>,
-  { lastIncludedIndex: index }: SnapshotMeta,
+  watched: WatchedChunks,
 ): { end(): void } {
   const beganAt = clock.now()
   const lineAfter = (ms: number): Timer => {
     return clock.schedule(clock.now() + ms, () => {
       const tookMs = Math.round(clock.now() - beganAt)
-      logger.warn({ node: id, index, tookMs }, 'Slow snapshot restore, still in progress')
+      const { index, doneBytes, totalBytes } = watched.progress
+      logger.warn({ node: id, index, tookMs, doneBytes, totalBytes }, 'Slow snapshot restore, still in progress')
       timer = lineAfter(2 * ms)
     })
   }
@@ -68,11 +79,17 @@ function warnOfSlowness(
 /** The chunks of a snapshot, and whether the store failed to read them. */
 class WatchedChunks {
   failure: RaftError | null = null
+  progress: SnapshotProgress
   readonly #iterator: AsyncIterator<Uint8Array>
+  readonly #onProgress: RestoreContext['onProgress']
   #isAtEnd = false
 
-  constructor(snapshot: StoredSnapshot) {
+  constructor(snapshot: StoredSnapshot, onProgress: RestoreContext['onProgress']) {
+    const { meta, sizeBytes: totalBytes } = snapshot
+    this.progress = { activity: 'restoring', index: meta.lastIncludedIndex, doneBytes: 0, totalBytes }
+    this.#onProgress = onProgress
     this.#iterator = snapshot.read()[Symbol.asyncIterator]()
+    onProgress(this.progress)
   }
 
   async *chunks(): AsyncGenerator<Uint8Array> {
@@ -96,7 +113,11 @@ class WatchedChunks {
     if (this.#isAtEnd) return null
     try {
       const { done, value } = await this.#iterator.next()
-      if (done !== true) return value
+      if (done !== true) {
+        this.progress = { ...this.progress, doneBytes: this.progress.doneBytes + value.length }
+        this.#onProgress(this.progress)
+        return value
+      }
     } catch (error) {
       this.failure = storeError(error)
     }

@@ -9,25 +9,33 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pend
 /** Maximum number of pending calls to `takeSnapshot`. */
 export const MAX_SNAPSHOT_CALLS = 1_024
 
+/** The snapshot that a call waits for. */
+export interface WantedSnapshot {
+  /** The lowest index that it may have. */
+  readonly index: LogIndex
+  /** Whether it must include the states on disk. */
+  readonly isFull: boolean
+}
+
 /** One call to `takeSnapshot`. */
 class SnapshotCall extends PendingCall<SnapshotMeta> {
-  readonly wantedIndex: LogIndex
+  readonly wanted: WantedSnapshot
   readonly #remove: (call: SnapshotCall) => void
 
   constructor(
     calls: PendingCalls,
     options: ResolvedCallOptions,
-    wanted: { readonly index: LogIndex; readonly remove: (call: SnapshotCall) => void },
+    { remove, ...wanted }: WantedSnapshot & { readonly remove: (call: SnapshotCall) => void },
   ) {
     super(calls, options)
-    this.wantedIndex = wanted.index
-    this.#remove = wanted.remove
+    this.wanted = wanted
+    this.#remove = remove
   }
 
   override endError(reason: EndReason, cause: unknown): RaftError {
     const { code, how } = earlyEnd(reason)
     const fate = reason === 'stopped' ? '' : '; it may still be taken'
-    const text = `${how} while waiting for a snapshot of index ${this.wantedIndex} or later${fate}`
+    const text = `${how} while waiting for a snapshot of index ${this.wanted.index} or later${fate}`
     return new RaftError(code, endText(text, reason, cause), { cause })
   }
 
@@ -45,10 +53,10 @@ export class SnapshotCalls {
   }
 
   /**
-   * Registers a call that waits for a snapshot covering `wantedIndex`.
+   * Registers a call that waits for a snapshot.
    * @throws RaftError RAFT_OVERLOADED if too many calls are waiting
    */
-  add(options: ResolvedCallOptions, wantedIndex: LogIndex): SnapshotCall {
+  add(options: ResolvedCallOptions, wanted: WantedSnapshot): SnapshotCall {
     if (this.#calls.size >= MAX_SNAPSHOT_CALLS) {
       throw new RaftError(
         'RAFT_OVERLOADED',
@@ -56,20 +64,26 @@ export class SnapshotCalls {
       )
     }
     const remove = (settled: SnapshotCall) => void this.#calls.delete(settled)
-    const call = new SnapshotCall(this.#pending, options, { index: wantedIndex, remove })
+    const call = new SnapshotCall(this.#pending, options, { ...wanted, remove })
     if (!call.isSettled) this.#calls.add(call)
     return call
   }
 
   /** Whether a snapshot at `index` would satisfy a pending call. */
   isWanted(index: LogIndex): boolean {
-    for (const { wantedIndex } of this.#calls) if (wantedIndex <= index) return true
+    for (const { wanted } of this.#calls) if (wanted.index <= index) return true
+    return false
+  }
+
+  /** Whether only a full snapshot at `index` would. */
+  isFullWanted(index: LogIndex): boolean {
+    for (const { wanted } of this.#calls) if (wanted.isFull && wanted.index <= index) return true
     return false
   }
 
   /** Removes and returns the calls that a snapshot at `index` satisfies. The caller settles them. */
-  take(index: LogIndex): readonly SnapshotCall[] {
-    const answered = [...this.#calls].filter((call) => call.wantedIndex <= index)
+  take(index: LogIndex, isFull: boolean): readonly SnapshotCall[] {
+    const answered = [...this.#calls].filter(({ wanted }) => wanted.index <= index && (isFull || !wanted.isFull))
     for (const call of answered) this.#calls.delete(call)
     return answered
   }

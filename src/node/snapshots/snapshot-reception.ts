@@ -11,6 +11,7 @@ import { storeError } from '../rules/failures.js'
 import { ignore } from '../platform/promises.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
+import type { SnapshotProgress } from './snapshot-progress.js'
 
 /**
  * Maximum number of chunks queued for the disk. A sender has fewer than this in flight, and resends any that are
@@ -42,6 +43,16 @@ export class SnapshotReception {
   constructor(runtime: SnapshotsRuntime, installation: Installation) {
     this.#runtime = runtime
     this.#installation = installation
+  }
+
+  /** Null if no snapshot is being received, or the log has overtaken it. */
+  get progress(): SnapshotProgress | null {
+    if (this.#transfer === null) return null
+    const { meta, sink, sizeBytes: totalBytes } = this.#transfer
+    const index = meta.lastIncludedIndex
+    return index > this.#runtime.state.commitIndex
+      ? { activity: 'receiving', index, doneBytes: sink.writtenBytes, totalBytes }
+      : null
   }
 
   /** Queues received snapshot chunks for writing, in arrival order. Drops those that don't fit in the queue. */

@@ -78,7 +78,12 @@ export class SnapshotStreams {
       span?.end(error)
       this.#onUnsent(asked, error)
     }
-    const stream = new SnapshotStream(this.#runtime, asked, { peers: this.#peers, span, onFailed })
+    const stream = new SnapshotStream(this.#runtime, asked, {
+      peers: this.#peers,
+      snapshotter: this.#snapshotter,
+      span,
+      onFailed,
+    })
     this.#streams.set(to, stream)
     const running = stream.run().then(() => void this.#running.delete(running))
     this.#running.add(running)
@@ -102,6 +107,7 @@ const NOTHING = new Uint8Array(0)
 
 interface SnapshotStreamContext {
   readonly peers: Peers
+  readonly snapshotter: Snapshotter
   /** Null if tracing is off. */
   readonly span: Span | null
   /** Called when the snapshot can't be sent and the stream has ended. */
@@ -146,6 +152,8 @@ class SnapshotStream {
   /** Number of probes sent since the peer's last response. */
   #unansweredCount = 0
   #isEnded = false
+  /** Ends the wait for a full snapshot. */
+  readonly #abort = new AbortController()
   #wake: (() => void) | null = null
   #timer: Timer | null = null
 
@@ -168,7 +176,13 @@ class SnapshotStream {
   /** Sends chunks until the stream is ended or fails. Never rejects. */
   async run(): Promise<void> {
     let reader: ChunkReader | null = null
+    const { snapshotter } = this.#context
+    const release = snapshotter.full.use()
     try {
+      if (!snapshotter.full.isLatestFull && this.#runtime.rules.needsFullSnapshot('transfer')) {
+        const untilEnded = { signal: this.#abort.signal, timeoutMs: Number.POSITIVE_INFINITY }
+        await snapshotter.take(untilEnded, snapshotter.snapshotIndex, true)
+      }
       const snapshot = await this.#runtime.options.snapshotStore.latest()
       if (!this.isCurrent) return
       if (snapshot === null) throw new RaftError('RAFT_CORRUPTION', 'the snapshot store holds no snapshot')
@@ -180,6 +194,7 @@ class SnapshotStream {
       if (!this.#isEnded) this.#context.onFailed(storeError(error))
     } finally {
       this.end()
+      release()
       await reader?.close()
     }
   }
@@ -208,6 +223,7 @@ class SnapshotStream {
   /** Ends the stream. Idempotent. */
   end(): void {
     this.#isEnded = true
+    this.#abort.abort()
     this.span?.end()
     this.#timer?.cancel()
     this.#wake?.()

@@ -13,9 +13,10 @@ import { ignore, isThenable } from '../platform/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import { isBytes, kindOf } from '../../values.js'
 import { SnapshotPace } from './snapshot-pace.js'
+import type { SnapshotProgress } from './snapshot-progress.js'
 
 interface SnapshotPlan {
-  readonly stateMachine: StateMachine<unknown, unknown>
+  readonly stateMachine: Pick<StateMachine<unknown, unknown>, 'snapshot'>
   readonly store: SnapshotStore
   readonly meta: SnapshotMeta
   readonly clock: Clock
@@ -27,7 +28,7 @@ type FirstChunk = Promise<IteratorResult<Uint8Array, unknown>>
 
 export class SnapshotWriting {
   /** The next `apply` waits for this promise; null if the state machine returned synchronously. Never rejects. */
-  readonly checkpoint: Promise<void> | null
+  readonly captured: Promise<void> | null
   readonly #plan: SnapshotPlan
   /** Aborted when the snapshot is abandoned, so that no wait for the state machine outlives the node. */
   readonly #abort = new AbortController()
@@ -36,6 +37,7 @@ export class SnapshotWriting {
   /** Measures how long the state machine is taking to produce the next chunk; null while no chunk is awaited. */
   #wait: AwakeWait | null = null
   #longestWaitMs = 0
+  #writtenBytes = 0
   #reason: RaftError = new RaftError('RAFT_STOPPED', 'the node stopped while it took a snapshot')
 
   /** Calls the state machine's `snapshot` synchronously. */
@@ -54,14 +56,14 @@ export class SnapshotWriting {
           return this.#pull(chunks)
         })
         this.#first = first.then(({ chunk }) => chunk)
-        this.checkpoint = unlessAborted(first, signal).then(ignore, ignore)
+        this.captured = unlessAborted(first, signal).then(ignore, ignore)
       } else {
         this.#first = this.#pull(asked).chunk
-        this.checkpoint = null
+        this.captured = null
       }
     } catch (error) {
       this.#first = Promise.reject(error as Error)
-      this.checkpoint = null
+      this.captured = null
     }
     this.#first.catch(ignore)
   }
@@ -69,6 +71,15 @@ export class SnapshotWriting {
   /** The longest time that the state machine has taken for a chunk, in ms. */
   get longestWaitMs(): number {
     return this.#longestWaitMs
+  }
+
+  get progress(): SnapshotProgress {
+    return {
+      activity: 'writing',
+      index: this.#plan.meta.lastIncludedIndex,
+      doneBytes: this.#writtenBytes,
+      totalBytes: null,
+    }
   }
 
   /** Returns how long the current chunk has been awaited, in ms; 0 if none is. Call it once per turn. */
@@ -94,7 +105,8 @@ export class SnapshotWriting {
         const { value } = chunk
         if (!isBytes(value)) throw new Error(`it gave ${kindOf(value)} where a Uint8Array belongs`)
         await this.#ofStore(() => open.write(value))
-        await throttle.afterChunk(value.length)
+        this.#writtenBytes += value.length
+        await throttle.afterChunk(this.#writtenBytes)
         this.#abort.signal.throwIfAborted()
         chunk = await this.#ofMachine(this.#next())
       }
@@ -156,7 +168,6 @@ class Throttle {
   readonly #nextTurn: (turn: () => void) => void
   readonly #pace: SnapshotPace
   #sliceEndsAt: number
-  #writtenBytes = 0
 
   constructor({ clock, applied }: Pick<SnapshotPlan, 'clock' | 'applied'>) {
     const now = clock.now()
@@ -167,10 +178,9 @@ class Throttle {
   }
 
   /** Returns a promise to wait for, or null if the next chunk may follow immediately. */
-  afterChunk(bytes: number): Promise<void> | null {
-    this.#writtenBytes += bytes
+  afterChunk(writtenBytes: number): Promise<void> | null {
     const now = this.#clock.now()
-    const restMs = this.#pace.restMs(now, this.#writtenBytes)
+    const restMs = this.#pace.restMs(now, writtenBytes)
     if (restMs > 0) return this.#break((resume) => void this.#clock.schedule(now + restMs, resume))
     // Yield once per time slice, or a state machine and a store that always resolve immediately would starve other
     // work.
@@ -206,8 +216,14 @@ function storeFailure(error: unknown): RaftError {
 export async function commitNewest(store: Pick<SnapshotStore, 'latest'>, sink: SnapshotSink): Promise<StoredSnapshot> {
   const committed = await sink.commit()
   const index = committed.meta.lastIncludedIndex
-  const newest = (await store.latest())?.meta.lastIncludedIndex ?? 0
-  if (newest === index) return committed
+  const latest = await store.latest()
+  const newest = latest?.meta.lastIncludedIndex ?? 0
+  if (latest !== null && newest === index) {
+    // A checkpoint and a full snapshot may have the same index.
+    if (committed.digest.every((byte, at) => byte === latest.digest[at])) return committed
+    const text = `the snapshot of index ${index} was stored, but the snapshot store returns an earlier one of that index`
+    throw new RaftError('RAFT_STORAGE', `${text}: of two with the same index, latest() must return the later one`)
+  }
   throw new RaftError(
     'RAFT_CORRUPTION',
     `the snapshot of index ${index} was stored, but a restart would begin with that of index ${newest}, which could not be ` +

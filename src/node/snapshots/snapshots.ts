@@ -12,9 +12,11 @@ import type { Component, SnapshotsRuntime } from '../runtime/runtime.js'
 import { Backups } from './backups.js'
 import { InstallSnapshot } from './install-snapshot.js'
 import { LogRepair } from './log-repair.js'
+import type { SnapshotProgress } from './snapshot-progress.js'
 import { SnapshotReception } from './snapshot-reception.js'
 import { SnapshotStreams } from './snapshot-streams.js'
 import { type LatestSnapshot, Snapshotter } from './snapshotter.js'
+import { type DiskStateStatus, StateCommits } from './state-commits.js'
 
 interface SnapshotsContext {
   readonly log: NodeLog
@@ -23,7 +25,17 @@ interface SnapshotsContext {
   readonly latest: LatestSnapshot
 }
 
+/** The figures about snapshots and states on disk that `status()` reports. */
+export interface SnapshotFacts {
+  /** Size of the latest snapshot in bytes; 0 if there is none. */
+  readonly snapshotBytes: number
+  readonly snapshotProgress?: SnapshotProgress | undefined
+  readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
+}
+
 export class Snapshots implements Component {
+  /** Null without states on disk. */
+  readonly #commits: StateCommits | null
   readonly #snapshotter: Snapshotter
   readonly #streams: SnapshotStreams
   readonly #installation: InstallSnapshot
@@ -32,7 +44,9 @@ export class Snapshots implements Component {
   readonly #repair: LogRepair
 
   constructor(runtime: SnapshotsRuntime, { log, calls, peers, latest }: SnapshotsContext) {
-    const snapshotter = new Snapshotter(runtime, log, calls, latest)
+    const { disks } = runtime.options.stateMachine
+    this.#commits = disks === null ? null : new StateCommits(runtime, log, disks)
+    const snapshotter = new Snapshotter(runtime, { log, calls, latest, commits: this.#commits })
     this.#snapshotter = snapshotter
     this.#streams = new SnapshotStreams(runtime, peers, snapshotter)
     this.#installation = new InstallSnapshot(runtime, log, snapshotter)
@@ -41,14 +55,19 @@ export class Snapshots implements Component {
     this.#repair = new LogRepair(runtime, snapshotter)
   }
 
-  /** Size of the latest snapshot in bytes; 0 if there is none. */
-  get latestBytes(): number {
-    return this.#snapshotter.latestBytes
+  get facts(): SnapshotFacts {
+    return {
+      snapshotBytes: this.#snapshotter.latestBytes,
+      snapshotProgress:
+        this.#installation.progress ?? this.#reception.progress ?? this.#snapshotter.progress ?? undefined,
+      statesOnDisk: this.#commits?.status,
+    }
   }
 
   /** Starts the timers. */
   begin(): void {
     this.#snapshotter.begin()
+    this.#commits?.begin()
   }
 
   /**
@@ -70,11 +89,11 @@ export class Snapshots implements Component {
   }
 
   /**
-   * Starts a snapshot if one is due. Called between two applies; the next apply waits for the returned promise, unless
-   * it is null.
+   * Starts a snapshot or a commit if one is due. Called between two applies; the next apply waits for the returned
+   * promise, unless it is null.
    */
-  checkpoint(): Promise<void> | null {
-    return this.#snapshotter.checkpoint()
+  betweenApplies(): Promise<void> | null {
+    return this.#snapshotter.betweenApplies() ?? this.#commits?.betweenApplies() ?? null
   }
 
   /** Processes the snapshot transfers in an Output, both outgoing and incoming. */
@@ -93,6 +112,7 @@ export class Snapshots implements Component {
   endTurn(): void {
     this.#snapshotter.endTurn()
     this.#streams.endUnwanted()
+    this.#commits?.endTurn()
   }
 
   /** Handles a change of the snapshot policy from `before`. */
@@ -100,10 +120,11 @@ export class Snapshots implements Component {
     this.#snapshotter.onPolicy(before)
   }
 
-  close(): void {
+  close(failure?: unknown): void {
     this.#snapshotter.close()
     this.#streams.close()
     this.#reception.close()
+    this.#commits?.close(failure)
   }
 
   async idle(): Promise<void> {
@@ -113,6 +134,7 @@ export class Snapshots implements Component {
       this.#reception.idle(),
       this.#backups.idle(),
       this.#repair.idle(),
+      this.#commits?.idle(),
     ])
   }
 }

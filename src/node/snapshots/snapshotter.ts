@@ -11,8 +11,18 @@ import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { Calls } from '../calls/calls.js'
-import { canWait, isDueImmediately, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
+import {
+  canWait,
+  isDueImmediately,
+  isDueBySize,
+  isLogAsLarge,
+  type ResolvedSnapshotPolicy,
+} from '../options/snapshot-policy.js'
 import { BlockingSnapshots } from './blocking-snapshots.js'
+import { FullSnapshots } from './full-snapshots.js'
+import type { SnapshotProgress } from './snapshot-progress.js'
+import type { StateCommits } from './state-commits.js'
+import { snapshotSource } from './snapshot-source.js'
 import { SnapshotCalls } from './snapshot-calls.js'
 import { isStaggered, SnapshotStagger } from './snapshot-stagger.js'
 import { SnapshotWriting } from './snapshot-writing.js'
@@ -47,11 +57,20 @@ export interface LatestSnapshot {
   readonly snapshotBytes: number
 }
 
+interface SnapshotterContext {
+  readonly log: Applied
+  readonly calls: Pick<Calls, 'pending' | 'transfers'>
+  readonly latest: LatestSnapshot
+  /** Null without states on disk. */
+  readonly commits: StateCommits | null
+}
+
 type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes'>
 
 /** Details of a durable snapshot, in addition to its metadata. */
 interface Taken {
   readonly sizeBytes: number
+  readonly isFull: boolean
   /** Total payload applied since startup when this snapshot began, in bytes. */
   readonly bytes: number
   readonly beganAt: number
@@ -59,6 +78,8 @@ interface Taken {
 }
 
 export class Snapshotter {
+  readonly full: FullSnapshots
+  readonly #commits: StateCommits | null
   readonly #runtime: SnapshotsRuntime
   readonly #log: Applied
   readonly #retention: LogRetention
@@ -91,14 +112,13 @@ export class Snapshotter {
   #isPaused = false
   /** Set while the latest snapshot is known to be damaged and must be replaced. */
   #isReplacing = false
+  /** Set while a snapshot that is due waits for the states on disk. */
+  #isDeferred = false
   #isClosed = false
 
-  constructor(
-    runtime: SnapshotsRuntime,
-    log: Applied,
-    calls: Pick<Calls, 'pending' | 'transfers'>,
-    latest: LatestSnapshot,
-  ) {
+  constructor(runtime: SnapshotsRuntime, { log, calls, latest, commits }: SnapshotterContext) {
+    this.full = new FullSnapshots(runtime)
+    this.#commits = commits
     this.#runtime = runtime
     this.#log = log
     this.#latest = latest.snapshot
@@ -123,6 +143,10 @@ export class Snapshotter {
     return this.#latestBytes
   }
 
+  get progress(): SnapshotProgress | null {
+    return this.#writing?.progress ?? null
+  }
+
   /** Starts the timers. */
   begin(): void {
     this.#armInterval()
@@ -131,13 +155,14 @@ export class Snapshotter {
   /**
    * Resolves with a snapshot that covers at least `index`, by default the applied index. If nothing has been applied
    * yet, waits for the first entry.
+   * @param isFull - whether it must include the states on disk; the caller must then hold `full.use()`
    * @throws RaftError RAFT_OVERLOADED
    */
-  take(options: ResolvedCallOptions, index: LogIndex = this.#log.appliedIndex): Promise<SnapshotMeta> {
+  take(options: ResolvedCallOptions, index: LogIndex = this.#log.appliedIndex, isFull = false): Promise<SnapshotMeta> {
     const wanted = Math.max(1, index)
-    const call = this.#calls.add(options, wanted)
+    const call = this.#calls.add(options, { index: wanted, isFull })
     // Don't return the latest snapshot if it is known to be damaged and is about to be replaced.
-    const held = this.#isReplacing ? null : this.#latest
+    const held = this.#isReplacing || (isFull && !this.full.isLatestFull) ? null : this.#latest
     if (held !== null && held.lastIncludedIndex >= wanted) call.resolve(structuredClone(held))
     else this.#runtime.wake()
     return call.promise
@@ -147,7 +172,7 @@ export class Snapshotter {
    * Starts a snapshot if one is due. Called between two applies. The next apply waits for the returned promise, which
    * never rejects; null means that applying may continue immediately.
    */
-  checkpoint(): Promise<void> | null {
+  betweenApplies(): Promise<void> | null {
     this.#retention.onApplied(this.#log, this.#latestBytes)
     return this.#isDue() ? this.#begin() : null
   }
@@ -187,6 +212,7 @@ export class Snapshotter {
   /** Records the size of a snapshot from the leader that is now in the store. */
   received(sizeBytes: number): void {
     this.#latestBytes = sizeBytes
+    this.full.stored(sizeBytes, 'leader')
   }
 
   /** Makes a snapshot from the leader the latest one, and resolves the pending calls that it satisfies. */
@@ -195,7 +221,7 @@ export class Snapshotter {
     this.#bytesAtLatest = this.#log.appliedBytes
     this.#blocking.reset()
     this.#armInterval()
-    for (const call of this.#calls.take(meta.lastIncludedIndex)) call.resolve(structuredClone(meta))
+    for (const call of this.#calls.take(meta.lastIncludedIndex, true)) call.resolve(structuredClone(meta))
     this.resume()
   }
 
@@ -220,9 +246,21 @@ export class Snapshotter {
 
   #isDue(): boolean {
     if (this.#isClosed || this.#isPaused || this.#writing !== null) return false
-    const urgency = this.#urgency()
+    const isOfOtherKind = this.#commits !== null && this.#isOtherKindNeeded()
+    const urgency = isOfOtherKind ? 'now' : this.#urgency()
     if (urgency === 'none' || !isConfigurationKnownAt(this.#runtime.state, this.#log.appliedIndex)) return false
-    return this.#blocking.mayBegin(urgency === 'soon')
+    this.#isDeferred = this.#commits?.maySnapshot === false
+    if (this.#isDeferred) return false
+    // A leader that handed over before the snapshot for a transfer would make each successor do the same.
+    return isOfOtherKind || this.#blocking.mayBegin(urgency === 'soon')
+  }
+
+  /** Whether a checkpoint must give way to a full snapshot or the reverse, even if nothing has been applied since. */
+  #isOtherKindNeeded(): boolean {
+    const { full } = this
+    if (this.#latest === null) return false
+    if (!full.isLatestFull) return this.#calls.isFullWanted(this.#log.appliedIndex)
+    return full.holdsCopy && !full.isCopyNeeded && this.#runtime.state.now >= this.#notBefore
   }
 
   /** Whether a follower with the same policy could be taking a snapshot, or is about to. */
@@ -244,6 +282,8 @@ export class Snapshotter {
     const entries = applied - this.snapshotIndex
     const { policy, share } = this.#stagger.after(this.snapshotIndex)
     const bytes = appliedBytes - this.#bytesAtLatest
+    // Whatever the thresholds, a copy of the states on disk is rewritten only once the log has grown as large.
+    if (this.full.holdsCopy && !isLogAsLarge({ entries, bytes, snapshotBytes: this.#latestBytes })) return 'none'
     // Fast path for most entries, which avoids reading the clock.
     if (!this.#isIntervalOver && entries < policy.everyEntries && bytes < policy.everyBytes) {
       // The call that asked for a snapshot may have ended, or the threshold may have risen.
@@ -255,7 +295,7 @@ export class Snapshotter {
     // because the retry of a failed snapshot may be due even if no further entry arrives.
     const isNewTurn = applied === this.#checkedIndex
     this.#checkedIndex = applied
-    const isExact = this.#isIntervalOver || isDueImmediately(policy, { entries, bytes })
+    const isExact = this.#isIntervalOver || this.#isDeferred || isDueImmediately(policy, { entries, bytes })
     if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return 'none'
     const now = clock.now()
     if (now < this.#notBefore) return 'none'
@@ -276,11 +316,15 @@ export class Snapshotter {
   }
 
   #begin(): Promise<void> | null {
-    const { stateMachine, snapshotStore: store, clock, spans } = this.#runtime.options
+    const { snapshotStore: store, clock, spans } = this.#runtime.options
+    const isFull = this.full.isNextFull
+    const stateMachine = snapshotSource(this.#runtime, this.#commits, isFull)
     const meta = snapshotMeta(this.#runtime.state, this.#log)
     const bytes = this.#log.appliedBytes
     const forgettable = this.#retention.forgettable(this.#log, this.#latestBytes)
     this.#blocking.began(clock.now())
+    this.full.began(isFull)
+    this.#retainForPeers(isFull ? Number.POSITIVE_INFINITY : this.full.fullBytes)
     const writing = new SnapshotWriting({ stateMachine, store, meta, clock, applied: this.#log })
     this.#writing = writing
     const beganAt = clock.now()
@@ -289,17 +333,26 @@ export class Snapshotter {
       (sizeBytes) => {
         span?.end()
         this.#chunkTimeoutMs = Math.min(Math.max(CHUNK_TIMEOUT_MS, 2 * writing.longestWaitMs), MAX_CHUNK_TIMEOUT_MS)
-        this.#onTaken(meta, { sizeBytes, bytes, beganAt, forgettable })
+        this.#onTaken(meta, { sizeBytes, isFull, bytes, beganAt, forgettable })
       },
       (error: RaftError) => {
         span?.end(error)
         this.#onFailed(error, meta)
       },
     )
-    return writing.checkpoint
+    return writing.captured
   }
 
-  #onTaken(meta: SnapshotMeta, { sizeBytes, bytes, beganAt, forgettable }: Taken): void {
+  /** A peer needs the log from the moment that its snapshot began, when the size of that isn't known yet. */
+  #retainForPeers(fullBytes: number): void {
+    if (this.#commits === null) return
+    this.#retention.bytesForPeers = this.#runtime.rules.snapshotBytesForPeers({
+      latestBytes: this.#latestBytes,
+      fullBytes,
+    })
+  }
+
+  #onTaken(meta: SnapshotMeta, { sizeBytes, isFull, bytes, beganAt, forgettable }: Taken): void {
     this.#writing = null
     if (this.#isClosed) return
     this.#blocking.ended(true)
@@ -309,9 +362,11 @@ export class Snapshotter {
     this.#bytesAtLatest = bytes
     this.#latestBytes = sizeBytes
     this.#beganAt = beganAt
+    if (isFull) this.full.stored(sizeBytes, 'local')
+    this.#retainForPeers(this.full.fullBytes)
     this.#armInterval()
     const { lastIncludedIndex } = meta
-    const answered = this.#calls.take(lastIncludedIndex)
+    const answered = this.#calls.take(lastIncludedIndex, isFull)
     this.#runtime.nodeLogger.onSnapshot(meta, sizeBytes)
     this.#runtime.onSnapshotTaken(meta, () => {
       for (const call of answered) call.resolve(structuredClone(meta))
@@ -324,6 +379,7 @@ export class Snapshotter {
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
     this.#blocking.ended(false)
+    this.#retainForPeers(this.full.fullBytes)
     // Don't retry while paused: this snapshot was abandoned to install one from the leader, which will satisfy the
     // pending `takeSnapshot` calls.
     if (this.#isClosed || this.#isPaused) return
@@ -334,7 +390,7 @@ export class Snapshotter {
     this.#retry?.cancel()
     this.#retry = clock.schedule(this.#notBefore, () => this.#runtime.wake())
     this.#runtime.nodeLogger.onSnapshotFailed(error, retryMs)
-    for (const call of this.#calls.take(lastIncludedIndex)) call.reject(error)
+    for (const call of this.#calls.take(lastIncludedIndex, true)) call.reject(error)
     this.#runtime.wake()
   }
 

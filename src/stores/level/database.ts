@@ -1,7 +1,7 @@
 // The part of an abstract-level database that the log store uses, and its byte encoding options. It is a structural
 // type, because `Level` itself is not assignable to AbstractLevel<any, ...> under exactOptionalPropertyTypes.
 
-import type { LogMarkers, LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogOpenOptions, StateFolders, StorePlace } from '../../interfaces/log-store.js'
 
 /** Options that encode keys and values as bytes, regardless of the database's default encodings. */
 export interface BytesOptions {
@@ -66,6 +66,8 @@ export interface LevelDatabase {
   readonly storePlace?: StorePlace | undefined
   /** The log's markers, passed on to the node. Optional. */
   readonly markers?: LogMarkers | undefined
+  /** The folders for states on disk, passed on to the node. Optional. */
+  readonly stateFolders?: StateFolders | undefined
   /** Called instead of `open` on a database that acts on the options of `LogStore.open`. Optional. */
   openLog?(options: LogOpenOptions): Promise<void>
   /** Resolves to the database's size on disk, in bytes. Optional. */

@@ -3,11 +3,12 @@
 // from the same process fails but releases the lock, and files that another process is writing look corrupt.
 import { Level } from 'level'
 import { RaftError } from '../../errors.js'
-import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, sizeOfFiles, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
+import { stateFoldersIn } from '../files/state-folders.js'
 import { CountedBatch } from './counted-batch.js'
 import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
@@ -21,6 +22,7 @@ export class LevelDirectory implements LevelDatabase {
   readonly location: string
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }
   readonly markers: LogMarkers
+  readonly stateFolders: StateFolders
   readonly #lock: DirectoryLock
   readonly #options: JournalWriterOptions
   #level: ReopeningLevel | null = null
@@ -32,6 +34,7 @@ export class LevelDirectory implements LevelDatabase {
     this.#options = options
     this.#lock = new DirectoryLock(logFolder(location, 'level'))
     this.markers = new MarkerFiles(logFolder(location, 'level'), this.#lock)
+    this.stateFolders = stateFoldersIn(location, this.#lock)
   }
 
   get storePlace(): DirectoryLock {

@@ -11,6 +11,7 @@ import type {
   LogStore,
   LogWrite,
   RestoredLog,
+  StateFolders,
   StorePlace,
 } from '../../interfaces/log-store.js'
 import { damaged, refused } from '../files/failures.js'
@@ -92,6 +93,10 @@ export class LevelLogStore implements LogStore {
 
   get markers(): LogMarkers | undefined {
     return this.#database.markers
+  }
+
+  get stateFolders(): StateFolders | undefined {
+    return this.#database.stateFolders
   }
 
   /**

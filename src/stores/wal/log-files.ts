@@ -1,7 +1,7 @@
 // The minimal file system interface that the append-only log needs: a few operations on files in one directory. It lets
 // the simulator substitute its own file system and inject a crash at any operation.
 
-import type { LogMarkers, LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
+import type { LogMarkers, LogOpenOptions, StateFolders, StorePlace } from '../../interfaces/log-store.js'
 
 /** One directory, which belongs to one log at a time. */
 export interface LogFiles {
@@ -11,6 +11,8 @@ export interface LogFiles {
   readonly storePlace?: StorePlace | undefined
   /** The log's markers, passed on to the node. */
   readonly markers?: LogMarkers | undefined
+  /** The folders for states on disk, passed on to the node. */
+  readonly stateFolders?: StateFolders | undefined
   /**
    * Creates the directory if it is missing and the options allow it, and locks it. Rejects with RAFT_LOCKED if another
    * store holds the lock.

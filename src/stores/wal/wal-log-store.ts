@@ -10,6 +10,7 @@ import type {
   LogStore,
   LogWrite,
   RestoredLog,
+  StateFolders,
   StorePlace,
 } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
@@ -85,6 +86,10 @@ export class WalLogStore implements LogStore {
 
   get markers(): LogMarkers | undefined {
     return this.#files.markers
+  }
+
+  get stateFolders(): StateFolders | undefined {
+    return this.#files.stateFolders
   }
 
   /**

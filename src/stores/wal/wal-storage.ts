@@ -1,12 +1,13 @@
 // All of a node's storage in one directory: the log in append-only files, and snapshots next to it. This file only
 // defines the directory layout.
 import { join } from 'node:path'
-import type { LogOpenOptions } from '../../interfaces/log-store.js'
+import type { LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { checkKeys } from '../../option-checks.js'
 import { directoryOption } from '../files/directory.js'
 import { FileSnapshotStore } from '../files/index.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
+import { stateFoldersIn } from '../files/state-folders.js'
 import { DirectoryFiles } from './directory-files.js'
 import { WalLogStore, type WalLogStoreOptions } from './wal-log-store.js'
 
@@ -17,11 +18,13 @@ const SNAPSHOTS = 'snapshots'
 
 /** The log's files within a storage directory. Locking fails if the directory already holds a LevelDB log. */
 class StorageFiles extends DirectoryFiles {
+  readonly stateFolders: StateFolders
   readonly #storage: string
 
   constructor(storage: string) {
     super(logFolder(storage, 'wal'))
     this.#storage = storage
+    this.stateFolders = stateFoldersIn(storage, this.storePlace)
   }
 
   override async lock(options?: LogOpenOptions): Promise<void> {

@@ -1,0 +1,47 @@
+// The contract of a state machine that keeps its state on disk. The node decides when to commit and tracks the index,
+// so the application never computes, compares or skips one.
+import type { LogIndex } from '../core/types.js'
+
+/** What `StateDisk.open` is given. */
+export interface StateOpenContext {
+  /**
+   * An existing folder for this state alone, next to the log and under its lock. Undefined if the log store has no
+   * directory, as with `memoryStorage()`; a state that needs a folder throws then.
+   */
+  readonly folder: string | undefined
+  /**
+   * Reports damage that was found outside `apply`, `snapshot`, `digest` and `commit`, for example by a query. The node
+   * stops with RAFT_CORRUPTION, and doesn't start on this state again.
+   */
+  readonly reportCorruption: (error: unknown) => void
+}
+
+/** What `StateDisk.commit` stores together with the changes. */
+export interface StateCommit {
+  /** The last applied entry. It rises with each commit. */
+  readonly index: LogIndex
+  /** The library's record of this commit, including the results of session commands. Store it unchanged under `index`. */
+  readonly receipt: Uint8Array
+  /** Receipts up to and including this index may be deleted. It is always below `index`. */
+  readonly keepAfter: LogIndex
+}
+
+/**
+ * Keeps a state machine's state on disk. Nothing that `apply` or `restore` does may survive a crash before `commit`, so
+ * they change a write buffer or an open transaction. Queries must see those changes. Each method may be synchronous.
+ */
+export interface StateDisk {
+  /**
+   * Opens the state of the last commit, and returns all stored receipts, in any order; none for a new state. Called
+   * before any other method of the state machine, and possibly again after `close`.
+   */
+  open(context: StateOpenContext): readonly Uint8Array[] | Promise<readonly Uint8Array[]>
+  /**
+   * Stores the receipt and all changes up to this call atomically, and resolves once they would survive a power cut.
+   * One runs at a time, about every 100 ms while commands arrive. Applies and queries continue in the meantime, and
+   * their changes belong to the next commit. A rejection stops the node, and is never retried.
+   */
+  commit(commit: StateCommit): void | Promise<void>
+  /** Drops uncommitted changes and releases the state. Also called after a failed `open`. */
+  close(): void | Promise<void>
+}

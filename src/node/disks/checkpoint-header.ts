@@ -1,0 +1,66 @@
+// The header of a checkpoint, a snapshot that omits the states on disk and never leaves its node. The header names
+// those states. It begins like version 2 of the session table, so that older releases refuse it with RAFT_VERSION
+// instead of restoring an empty state.
+import { ByteReader, ByteWriter } from '../../codec/binary.js'
+import { RaftError } from '../../errors.js'
+import type { ChunkBuffer } from '../platform/peekable-stream.js'
+
+/** "HRSTSESS" in ASCII, and the version. */
+const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53, 2)
+/** Magic (9), length of the names (4). */
+const FIXED_BYTES = 13
+/** Sanity limit, far above the names of any real program. */
+const MAX_NAMES_BYTES: number = 1024 * 1024
+/** No name of a part contains it. */
+const SEPARATOR = ' '
+
+/**
+ * Streams the header, once `isDurable` has resolved, and then `chunks`. Their iterator is created together with this
+ * one, so that they capture the state before another entry is applied (H52).
+ */
+export function prependCheckpointHeader(
+  names: readonly string[],
+  chunks: AsyncIterable<Uint8Array>,
+  isDurable: Promise<void>,
+): AsyncIterable<Uint8Array> {
+  return {
+    [Symbol.asyncIterator]() {
+      const inner = chunks[Symbol.asyncIterator]()
+      let isFirst = true
+      return {
+        async next() {
+          if (!isFirst) return await inner.next()
+          isFirst = false
+          await isDurable
+          return { value: encodeHeader(names) }
+        },
+        return: async () => (await inner.return?.()) ?? { done: true, value: undefined },
+      }
+    },
+  }
+}
+
+/**
+ * Reads the header, and returns the names of the omitted states; none for a full snapshot.
+ * @throws RaftError RAFT_CORRUPTION; what the stream throws
+ */
+export async function takeCheckpointHeader(pieces: ChunkBuffer): Promise<readonly string[]> {
+  if (!(await pieces.has(MAGIC.length)) || !pieces.peek(MAGIC.length).every((byte, at) => byte === MAGIC[at])) return []
+  const length = (await pieces.has(FIXED_BYTES))
+    ? new ByteReader(pieces.peek(FIXED_BYTES).subarray(MAGIC.length), 'A checkpoint').uint32('length')
+    : 0
+  if (length === 0 || length > MAX_NAMES_BYTES || !(await pieces.has(FIXED_BYTES + length)))
+    throw new RaftError('RAFT_CORRUPTION', 'the header of the checkpoint is damaged')
+  const names = new TextDecoder().decode(pieces.peek(FIXED_BYTES + length).subarray(FIXED_BYTES))
+  pieces.drop(FIXED_BYTES + length)
+  return names.split(SEPARATOR)
+}
+
+function encodeHeader(names: readonly string[]): Uint8Array {
+  const text = new TextEncoder().encode(names.join(SEPARATOR))
+  const writer = new ByteWriter(new Uint8Array(FIXED_BYTES + text.length), 0)
+  writer.raw(MAGIC)
+  writer.uint32(text.length)
+  writer.raw(text)
+  return writer.bytes
+}

@@ -1,0 +1,75 @@
+// The errors of states on disk, and how corruption is told from other failures of an application's database.
+import type { LogIndex } from '../../core/types.js'
+import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { hasCode } from '../../values.js'
+import { causesOf, CORRUPTION_ADVICE } from '../rules/failures.js'
+
+/** The primary result codes with which SQLite reports a damaged file: SQLITE_CORRUPT and SQLITE_NOTADB. */
+const SQLITE_CORRUPTION = [11, 26]
+
+/** A state on disk is damaged or doesn't match its log. Unlike other errors of a state machine, that is no bug in it. */
+export class StateCorruption extends RaftError {
+  /** @param problem - worded to follow the name of the state */
+  constructor(name: string, problem: string, cause?: unknown) {
+    const text = `the state '${name}' on disk ${problem}: ${CORRUPTION_ADVICE}`
+    super('RAFT_CORRUPTION', text, cause === undefined ? {} : { cause })
+  }
+}
+
+/** Whether an error, or one of its causes, reports damaged data: from the application, LevelDB or SQLite. */
+export function isCorruption(error: unknown): boolean {
+  return causesOf(error).some((each) => {
+    if (hasCode(each, 'RAFT_CORRUPTION', 'LEVEL_CORRUPTION', 'SQLITE_CORRUPT', 'SQLITE_NOTADB')) return true
+    // `node:sqlite` has one code for all errors. The low byte of `errcode` is the primary result code.
+    const { errcode = 0 } = each as { readonly errcode?: number }
+    return hasCode(each, 'ERR_SQLITE_ERROR') && SQLITE_CORRUPTION.includes(errcode & 0xff)
+  })
+}
+
+export function damagedError(name: string, cause: unknown): StateCorruption {
+  return cause instanceof StateCorruption ? cause : new StateCorruption(name, `is damaged (${textOf(cause)})`, cause)
+}
+
+export function openError(name: string, cause: unknown): RaftError {
+  if (isCorruption(cause)) return damagedError(name, cause)
+  // Level reports the reason only in the cause.
+  const reason = causesOf(cause).map(textOf).join(': ') || textOf(cause)
+  const text = `the state '${name}' on disk can't be opened, so the node does not start: ${reason}`
+  return new RaftError(isRaftError(cause) ? cause.code : 'RAFT_STORAGE', text, { cause })
+}
+
+export function commitError(name: string, index: LogIndex, cause: unknown): RaftError {
+  if (isCorruption(cause)) return damagedError(name, cause)
+  return new RaftError(
+    'RAFT_STORAGE',
+    `the state '${name}' on disk could not commit index ${index}: ${textOf(cause)}; the node stops, because a failed commit is never ` +
+      'tried again: fix the cause, then restart; the log still has every entry that the state lacks',
+    { cause },
+  )
+}
+
+export function foreignStateError(name: string, index: LogIndex, hasLog: boolean): RaftError {
+  const problem = hasLog
+    ? "was written next to another log: another node's, another cluster's, or one that was replaced"
+    : 'has lost its log'
+  return new RaftError(
+    'RAFT_IDENTITY',
+    `the state '${name}' on disk, at index ${index}, ${problem}; nothing was changed: put back the log and the state that belong ` +
+      'together, or move the state away to start without it; keep, copy and wipe the two only together',
+  )
+}
+
+export function lostDiskError(name: string): RaftError {
+  return new RaftError(
+    'RAFT_VERSION',
+    `the state '${name}' is kept on disk, and this program has no state machine of that name with a \`disk\`: start the program that ` +
+      'has one; its data is intact. To continue without, remove the member and add it again with an empty directory, or restore a backup',
+  )
+}
+
+export function notOpenError(): RaftError {
+  return new RaftError(
+    'RAFT_INVALID_OPTION',
+    'this state is kept on disk, and no running node has opened it: a wrapper around a combined state machine must pass its `disk` on unchanged',
+  )
+}

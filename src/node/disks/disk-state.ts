@@ -1,0 +1,231 @@
+// Wraps one state machine that has a `disk`. After a restart its state may be ahead of everything in memory, so it is
+// spared the commands and the snapshot that it already holds, and their results come from its receipts. The wrapper
+// never decides when to commit.
+import type { LogIndex } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
+import type { LogPosition } from '../../interfaces/log-store.js'
+import type { StateDisk } from '../../interfaces/state-disk.js'
+import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
+import { isBytes, kindOf } from '../../values.js'
+import { isThenable } from '../platform/promises.js'
+import type { DiskRules } from '../rules/disk-rules.js'
+import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
+import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
+
+type Machine = StateMachine<unknown, unknown>
+type Chunks = AsyncIterable<Uint8Array>
+
+/** What a state needs from the node that has opened it. */
+export interface DiskOwner {
+  readonly rules: DiskRules
+  /** Whether the snapshot with this signal omits the states that are in use. */
+  omitsFrom(signal: AbortSignal): boolean
+  /** Stops the node. */
+  fail(error: RaftError): void
+}
+
+/** What a commit records besides the changes. */
+export interface CommitPlan extends LogPosition {
+  readonly storeId: string
+  readonly keepAfter: LogIndex
+}
+
+export class DiskState implements Machine {
+  readonly digest?: NonNullable<Machine['digest']>
+  readonly #inner: Machine
+  readonly #disk: StateDisk
+  #owner: DiskOwner | null = null
+  #name = ''
+  #index: LogIndex = 0
+  #committedIndex: LogIndex = 0
+  #isDirty = false
+  /** Index of the last command that was addressed to this state, whether or not it was skipped. */
+  #addressedAt: LogIndex = 0
+  /** Results for the next receipt. */
+  #results: KeptResult[] = []
+  /** Results from the receipts that `open` found, until the replay has passed them. */
+  #storedResults = new Map<LogIndex, KeptResult>()
+
+  constructor(inner: Machine, disk: StateDisk) {
+    this.#inner = inner
+    this.#disk = disk
+    if (inner.digest !== undefined) this.digest = (context) => this.#watched(() => inner.digest?.(context) ?? '')
+  }
+
+  get version(): number | undefined {
+    return this.#inner.version
+  }
+
+  get wantedVersion(): number | undefined {
+    return this.#inner.wantedVersion
+  }
+
+  /** The state holds everything up to here: the last commit that began, or the snapshot that was restored since. */
+  get index(): LogIndex {
+    return this.#index
+  }
+
+  /** Index of the last commit that completed. */
+  get committedIndex(): LogIndex {
+    return this.#committedIndex
+  }
+
+  /** Whether the state has changed since the last commit began. */
+  get isDirty(): boolean {
+    return this.#isDirty
+  }
+
+  /** Whether a command or a snapshot has ever reached it. Until then snapshots include it, so older programs can read them. */
+  get isUsed(): boolean {
+    return this.#index > 0 || this.#isDirty
+  }
+
+  /** Whether the state is exactly that of `index`: it holds no later entry, and none is being applied. */
+  isAt(index: LogIndex): boolean {
+    return this.#index <= index && (!this.#isDirty || this.#addressedAt <= index)
+  }
+
+  /** Opens the state of the last commit, and returns its receipts, oldest first. @throws RaftError */
+  async open(name: string, folder: string | undefined, owner: DiskOwner): Promise<readonly Receipt[]> {
+    if (this.#owner !== null) {
+      const text = `the state '${name}' is open in another node: stop that node first, or give each node its own state machine`
+      throw new RaftError('RAFT_LOCKED', text)
+    }
+    this.#name = name
+    this.#owner = owner
+    const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
+    let receipts: readonly Receipt[]
+    try {
+      receipts = decodeAll(await this.#disk.open({ folder, reportCorruption }))
+    } catch (error) {
+      throw openError(name, error)
+    }
+    this.#moveTo(receipts.at(-1)?.index ?? 0)
+    this.#committedIndex = this.#index
+    this.#addressedAt = 0
+    this.#storedResults = new Map(receipts.flatMap(({ results }) => results.map((each) => [each.index, each])))
+    return receipts
+  }
+
+  beforePropose(command: unknown, context: { readonly version: number }): unknown {
+    // Refuse here, because the entry would stop every node that applies it.
+    this.#requireOwner()
+    return this.#inner.beforePropose === undefined ? command : this.#inner.beforePropose(command, context)
+  }
+
+  readonly apply = (command: unknown, context: ApplyContext): unknown => {
+    const { rules } = this.#requireOwner()
+    this.#addressedAt = context.index
+    if (rules.holdsCommand(context.index, this.#index)) return undefined
+    this.#isDirty = true
+    return this.#watched(() => this.#inner.apply(command, context))
+  }
+
+  /**
+   * Returns the result that a session keeps for the command that was just applied: `result`, or the original one if
+   * this state skipped the command.
+   * @throws RaftError RAFT_CORRUPTION if no receipt has it
+   */
+  keep(result: KeptResult): KeptResult {
+    if (this.#addressedAt !== result.index) return result
+    const { rules } = this.#requireOwner()
+    if (!rules.holdsCommand(result.index, this.#index)) {
+      if (rules.keepsResultsInReceipts()) this.#results.push(result)
+      return result
+    }
+    const stored = this.#storedResults.get(result.index)
+    if (stored !== undefined) return stored
+    const error = new StateCorruption(this.#name, `holds entry ${result.index}, but no receipt has its result`)
+    this.#owner?.fail(error)
+    throw error
+  }
+
+  /** Makes the state durable as of the plan's position, at which it must be. Calls the disk synchronously. @throws RaftError */
+  async commit({ index, term, storeId, keepAfter }: CommitPlan): Promise<void> {
+    const receipt = encodeReceipt({ after: this.#index, index, term, storeId, results: this.#results })
+    this.#moveTo(index)
+    try {
+      // The state's index lives in its last receipt, so that one is never expendable.
+      await this.#disk.commit({ index, receipt, keepAfter: Math.min(keepAfter, index - 1) })
+    } catch (error) {
+      throw commitError(this.#name, index, error)
+    }
+    this.#committedIndex = index
+  }
+
+  snapshot(context: SnapshotContext): Chunks | Promise<Chunks> {
+    if (this.#requireOwner().omitsFrom(context.signal) && this.isUsed) return noChunks()
+    const given = this.#watched(() => this.#inner.snapshot(context))
+    return isThenable(given) ? given.then((chunks) => this.#watchedChunks(chunks)) : this.#watchedChunks(given)
+  }
+
+  async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
+    if (this.#requireOwner().rules.holdsSnapshot(meta.lastIncludedIndex, this.#index)) return
+    await this.#inner.restore(chunks, meta)
+    this.#moveTo(meta.lastIncludedIndex)
+    this.#isDirty = true
+  }
+
+  /** Closes the disk if `owner` has opened it or tried to. Uncommitted changes are dropped. */
+  async close(owner: DiskOwner): Promise<void> {
+    if (this.#owner !== owner) return
+    try {
+      await this.#disk.close()
+    } finally {
+      this.#owner = null
+    }
+  }
+
+  #moveTo(index: LogIndex): void {
+    this.#index = index
+    this.#isDirty = false
+    this.#results = []
+    this.#storedResults.clear()
+  }
+
+  #requireOwner(): DiskOwner {
+    if (this.#owner === null) throw notOpenError()
+    return this.#owner
+  }
+
+  /** Runs a call of the state machine, and stops the node if it finds the state damaged. */
+  #watched<T>(call: () => T): T {
+    const owner = this.#owner
+    const onError = (error: unknown): never => {
+      if (isCorruption(error)) owner?.fail(damagedError(this.#name, error))
+      throw error
+    }
+    try {
+      const result = call()
+      return isThenable(result) ? (Promise.resolve(result).catch(onError) as T) : result
+    } catch (error) {
+      return onError(error)
+    }
+  }
+
+  #watchedChunks(chunks: Chunks): Chunks {
+    // Pass anything else on, so that the caller reports it.
+    if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function') return chunks
+    return {
+      [Symbol.asyncIterator]: () => {
+        const inner = chunks[Symbol.asyncIterator]()
+        return {
+          next: () => this.#watched(() => inner.next()),
+          return: async () => (await inner.return?.()) ?? { done: true, value: undefined },
+        }
+      },
+    }
+  }
+}
+
+function decodeAll(given: unknown): readonly Receipt[] {
+  const wrong: unknown = Array.isArray(given) ? given.findIndex((each) => !isBytes(each)) : null
+  if (wrong !== -1) {
+    const what = Array.isArray(given) ? `an array with ${kindOf(given[wrong as number])}` : kindOf(given)
+    const text = `disk.open returned ${what}: return the stored receipts as an array of Uint8Array, empty for a new state`
+    throw new RaftError('RAFT_STATE_MACHINE', text)
+  }
+  return (given as Uint8Array[]).map(decodeReceipt).sort((one, other) => one.index - other.index)
+}
+
+async function* noChunks(): AsyncGenerator<Uint8Array> {}

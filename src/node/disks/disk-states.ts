@@ -1,0 +1,209 @@
+// All states on disk of one node. Opens them, checks that they belong to its log, and commits them together, one round
+// at a time. The first failure is final. When to commit is decided in `snapshots/state-commits.ts`.
+import type { LogIndex } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
+import type { LogPosition, StateFolders } from '../../interfaces/log-store.js'
+import { ignore } from '../platform/promises.js'
+import type { DiskRules } from '../rules/disk-rules.js'
+import { foreignStateError, lostDiskError, StateCorruption } from './disk-errors.js'
+import type { DiskOwner, DiskState } from './disk-state.js'
+import type { NamedDiskStates } from './find-disks.js'
+import type { KeptResult, Receipt } from './receipt.js'
+
+/** The log that the states belong to. */
+interface OwningLog {
+  /** Null for a new store. */
+  readonly storeId: string | null
+  readonly folders: StateFolders | undefined
+}
+
+/** What the node has found in its other stores. */
+interface Found {
+  readonly snapshotIndex: LogIndex
+  readonly lastIndex: LogIndex
+  holds(position: LogPosition): boolean
+}
+
+export class DiskStates implements DiskOwner {
+  readonly rules: DiskRules
+  /** Id of the log store, for the receipts. Set before the first commit. */
+  storeId = ''
+  /** Receipts up to this index are no longer needed. */
+  keepAfter: LogIndex = 0
+  /** Total size of the results that went into receipts since startup, in bytes. */
+  resultBytes = 0
+  readonly #named: NamedDiskStates
+  readonly #all: readonly DiskState[]
+  /** What `open` found, until it has been checked. */
+  readonly #receipts = new Map<string, readonly Receipt[]>()
+  #committing: Promise<void> | null = null
+  #failure: RaftError | null = null
+  #onFailure: (error: RaftError) => void = ignore
+  /** The signal of the checkpoint that was begun last. */
+  #checkpoint: AbortSignal | null = null
+  #isRestoring = false
+
+  constructor(named: NamedDiskStates, rules: DiskRules) {
+    this.rules = rules
+    this.#named = named
+    this.#all = [...named.values()]
+  }
+
+  get isUsed(): boolean {
+    return this.#all.some(isUsed)
+  }
+
+  get isDirty(): boolean {
+    return this.#all.some(isDirty)
+  }
+
+  get isRestoring(): boolean {
+    return this.#isRestoring
+  }
+
+  /** The round of commits in progress, which never rejects; null if there is none. */
+  get committing(): Promise<void> | null {
+    return this.#committing
+  }
+
+  get failure(): RaftError | null {
+    return this.#failure
+  }
+
+  /** The index of the state that is furthest ahead. */
+  get index(): LogIndex {
+    return this.#all.reduce((most, { index }) => Math.max(most, index), 0)
+  }
+
+  get committedIndexes(): readonly { readonly name: string; readonly committedIndex: LogIndex }[] {
+    return [...this.#named].map(([name, { committedIndex }]) => ({ name, committedIndex }))
+  }
+
+  /** Call `close` afterwards, also if this rejects. @throws RaftError RAFT_IDENTITY if a state belongs to another log */
+  async open({ storeId, folders }: OwningLog): Promise<void> {
+    for (const [name, state] of this.#named) {
+      const receipts = await state.open(name, await folders?.folderOf(name), this)
+      if (!receipts.every((receipt) => this.rules.isOwnReceipt(receipt.storeId, storeId)))
+        throw foreignStateError(name, state.index, storeId !== null)
+      this.#receipts.set(name, receipts)
+    }
+  }
+
+  /** Checks the states that a checkpoint omits. @throws RaftError RAFT_VERSION, RAFT_CORRUPTION */
+  require(names: readonly string[], checkpointIndex: LogIndex): void {
+    for (const name of names) if (!this.#named.has(name)) throw lostDiskError(name)
+    for (const name of names) {
+      const index = this.#named.get(name)?.index ?? 0
+      if (index >= checkpointIndex) continue
+      const found = index === 0 ? 'is empty' : `ends at index ${index}`
+      const cause = 'it was deleted or replaced by an older copy, or its commits are not durable'
+      throw new StateCorruption(name, `${found}, but had committed index ${checkpointIndex} (${cause})`)
+    }
+  }
+
+  /**
+   * Checks that the log holds the entries by which a state is ahead of the snapshot, and that none of those commits is
+   * missing, as when a database silently drops a damaged record of its journal.
+   * @throws RaftError RAFT_CORRUPTION
+   */
+  check({ snapshotIndex, lastIndex, holds }: Found): void {
+    for (const [name, receipts] of this.#receipts) {
+      let previous: LogIndex | null = null
+      for (const receipt of receipts) {
+        if (receipt.index <= snapshotIndex || receipt.index === previous) continue
+        if (!holds(receipt)) throw new StateCorruption(name, aheadText(receipt, lastIndex))
+        const follows = previous === null ? receipt.after <= snapshotIndex : receipt.after === previous
+        if (!follows && this.rules.checksReceiptChain())
+          throw new StateCorruption(name, `has lost the commit of index ${receipt.after}, or its receipt`)
+        previous = receipt.index
+      }
+    }
+    this.#receipts.clear()
+  }
+
+  /** Returns the result that a session keeps for the command that was just applied. @throws RaftError RAFT_CORRUPTION */
+  keep(result: KeptResult): KeptResult {
+    this.resultBytes += result.data.length
+    return this.#all.reduce((kept, state) => state.keep(kept), result)
+  }
+
+  /** Begins to commit the states that have changed. Call it between two applies, with the position of the last one. */
+  commitChanges(position: LogPosition): Promise<void> {
+    return this.#commit(position, isDirty)
+  }
+
+  /** Like `commitChanges`, but brings every state in use to `position`. @throws RaftError if a commit fails */
+  async commitAll(position: LogPosition): Promise<void> {
+    await this.#commit(position, (state) => state.isDirty || (state.isUsed && state.index < position.index))
+    if (this.#failure !== null) throw this.#failure
+  }
+
+  /** Omits the states in use from the snapshot with this signal, and returns their names. */
+  omitFrom(signal: AbortSignal): readonly string[] {
+    this.#checkpoint = signal
+    return [...this.#named].filter(([, state]) => state.isUsed).map(([name]) => name)
+  }
+
+  omitsFrom(signal: AbortSignal): boolean {
+    // During a restore, `combine` copies its parts in order to roll back. A state on disk does so by not committing.
+    return this.#isRestoring || signal === this.#checkpoint
+  }
+
+  /** Runs a restore once the commit in progress has ended. @throws what `restore` throws, or the failure of a commit */
+  async restoring(restore: () => Promise<void>): Promise<void> {
+    this.#isRestoring = true
+    try {
+      await this.#committing
+      if (this.#failure !== null) throw this.#failure
+      await restore()
+    } finally {
+      this.#isRestoring = false
+    }
+  }
+
+  /** Registers the listener for the first failure, which may have happened already. */
+  onFailure(listener: (error: RaftError) => void): void {
+    this.#onFailure = listener
+    if (this.#failure !== null) listener(this.#failure)
+  }
+
+  fail(error: RaftError): void {
+    if (this.#failure !== null) return
+    this.#failure = error
+    this.#onFailure(error)
+  }
+
+  /** Waits for the commit in progress, and closes every state even if one fails. @throws the first error */
+  async close(): Promise<void> {
+    await this.#committing
+    const results = await Promise.allSettled(this.#all.map((state) => state.close(this)))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+  }
+
+  #commit({ index, term }: LogPosition, isDue: (state: DiskState) => boolean): Promise<void> {
+    if (this.#committing !== null) throw new RaftError('RAFT_INVARIANT', 'a state on disk commits twice at a time')
+    if (this.#failure !== null) return Promise.resolve()
+    const plan = { index: this.rules.indexOfCommit(index), term, storeId: this.storeId, keepAfter: this.keepAfter }
+    const onFailed = (error: RaftError): void => {
+      if (this.rules.stopsAfterFailedCommit()) this.fail(error)
+    }
+    const due = this.#all.filter((state) => isDue(state) && state.isAt(index))
+    this.#committing = Promise.all(due.map((state) => state.commit(plan).catch(onFailed))).then(() => {
+      this.#committing = null
+    })
+    return this.#committing
+  }
+}
+
+function isUsed(state: DiskState): boolean {
+  return state.isUsed
+}
+
+function isDirty(state: DiskState): boolean {
+  return state.isDirty
+}
+
+function aheadText({ index, term }: Receipt, lastIndex: LogIndex): string {
+  const log = index > lastIndex ? `ends at index ${lastIndex}` : 'has another entry there'
+  return `holds entry ${index} of term ${term}, but the log ${log} (the log was replaced by an older copy, or has lost entries)`
+}

@@ -1,0 +1,76 @@
+// The format of a receipt: the library's record of one commit of a state on disk. It says which entries the commit
+// covers and which log they came from, and carries the results that sessions keep. Those commands don't run again
+// after a restart, so their results can come from nowhere else.
+import { ByteReader, ByteWriter } from '../../codec/binary.js'
+import { portableCrc32 } from '../../codec/portable-crc32.js'
+import type { LogIndex, Term } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
+
+const FORMAT = 1
+/** Format (1), three numbers (24), length of the store id (4), result count (4), checksum (4). */
+const FIXED_BYTES = 37
+/** Index (8), type (1), length (4). */
+const RESULT_BYTES = 13
+const CHECKSUM_BYTES = 4
+const TYPES = ['none', 'value', 'unencodable'] as const
+
+/** The encoded result of a session's command. */
+export interface KeptResult {
+  readonly index: LogIndex
+  readonly type: (typeof TYPES)[number]
+  readonly data: Uint8Array
+}
+
+export interface Receipt {
+  /** Index of the previous commit, or of the snapshot that was restored since; 0 if there is neither. */
+  readonly after: LogIndex
+  /** The last applied entry. */
+  readonly index: LogIndex
+  readonly term: Term
+  readonly storeId: string
+  readonly results: readonly KeptResult[]
+}
+
+export function encodeReceipt({ after, index, term, storeId, results }: Receipt): Uint8Array {
+  const id = new TextEncoder().encode(storeId)
+  const sizeBytes = results.reduce((sum, { data }) => sum + RESULT_BYTES + data.length, FIXED_BYTES + id.length)
+  const writer = new ByteWriter(new Uint8Array(sizeBytes), 0)
+  writer.uint8(FORMAT)
+  for (const number of [after, index, term]) writer.integer(number)
+  writer.uint32(id.length)
+  writer.raw(id)
+  writer.uint32(results.length)
+  for (const result of results) {
+    writer.integer(result.index)
+    writer.uint8(TYPES.indexOf(result.type))
+    writer.uint32(result.data.length)
+    writer.raw(result.data)
+  }
+  writer.uint32(portableCrc32(writer.bytes.subarray(0, -CHECKSUM_BYTES)))
+  return writer.bytes
+}
+
+/** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+export function decodeReceipt(bytes: Uint8Array): Receipt {
+  const body = bytes.subarray(0, -CHECKSUM_BYTES)
+  const reader = new ByteReader(body, 'A receipt')
+  const checksum = new ByteReader(bytes.subarray(-CHECKSUM_BYTES), 'A receipt').uint32('checksum')
+  if (checksum !== portableCrc32(body)) reader.fail('it fails its checksum')
+  const format = reader.uint8('format')
+  if (format !== FORMAT)
+    throw new RaftError(
+      'RAFT_VERSION',
+      `a receipt has format ${format}, not ${FORMAT}: start the release that wrote it`,
+    )
+  const [after, index, term] = [reader.integer('after'), reader.integer('index'), reader.integer('term')]
+  const storeId = new TextDecoder().decode(reader.copy(reader.uint32('length of the store id'), 'store id'))
+  const count = reader.uint32('count')
+  reader.need(count * RESULT_BYTES, 'results')
+  const results = Array.from({ length: count }, () => ({
+    index: reader.integer('index'),
+    type: TYPES[reader.uint8('type')] ?? reader.fail('the type of a result is unknown'),
+    data: reader.copy(reader.uint32('length'), 'data'),
+  }))
+  reader.end()
+  return { after, index, term, storeId, results }
+}

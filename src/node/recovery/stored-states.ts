@@ -1,0 +1,85 @@
+// Opens the states on disk next to their log and checks that the two belong together, for a start and for
+// `recoverCluster`. Also keeps the marker that stops a damaged state from being used again.
+import { RaftError, textOf } from '../../errors.js'
+import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { StateCorruption } from '../disks/disk-errors.js'
+import type { DiskStates } from '../disks/disk-states.js'
+import type { FixedOptions } from '../options/options.js'
+import { CORRUPTION_ADVICE, damageText } from '../rules/failures.js'
+import { DAMAGED_STATE_MARKER } from '../rules/markers.js'
+import { holds, positionOf } from './stored-log.js'
+
+/** Call `disks.close` afterwards, also if this rejects. @throws RaftError RAFT_CORRUPTION, RAFT_IDENTITY, RAFT_STORAGE */
+export async function openStates(disks: DiskStates, logStore: LogStore, log: RestoredLog): Promise<void> {
+  await refuseDamagedState(logStore)
+  await disks.open({ storeId: log.identity?.storeId ?? null, folders: logStore.stateFolders })
+}
+
+/** Checks the states against the log that follows `snapshot`. @throws RaftError RAFT_CORRUPTION */
+export function checkStates(disks: DiskStates, log: RestoredLog, snapshot: SnapshotMeta | null): void {
+  // A log that doesn't continue the snapshot is about to be discarded.
+  const isContinued = snapshot === null || holds(log, snapshot)
+  disks.check({
+    snapshotIndex: snapshot?.lastIncludedIndex ?? 0,
+    lastIndex: log.lastIndex,
+    holds: ({ index, term }) => isContinued && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }),
+  })
+}
+
+/** Checks the states once `snapshot` is restored, or the log has replaced a damaged one. @throws RaftError */
+export async function settleStates(
+  disks: DiskStates,
+  { logStore, log, snapshot }: { logStore: LogStore; log: RestoredLog; snapshot: SnapshotMeta | null },
+): Promise<void> {
+  if (snapshot === null && disks.isDirty) {
+    // A state was restored before the damage showed. Closing it drops that.
+    await disks.close()
+    await openStates(disks, logStore, log)
+  }
+  checkStates(disks, log, snapshot)
+}
+
+/** Makes the states durable that were restored from `snapshot`. @throws RaftError if a commit fails */
+export async function commitRestored(
+  disks: DiskStates,
+  { storeId }: StoreIdentity,
+  snapshot: SnapshotMeta | null,
+): Promise<void> {
+  disks.storeId = storeId
+  if (snapshot !== null) await disks.commitChanges(positionOf(snapshot))
+  if (disks.failure !== null) throw disks.failure
+}
+
+/** Closes the states, before the log whose lock guards them. Logs what fails, and never rejects. */
+export async function closeStates(
+  disks: DiskStates,
+  { id, logger, logStore }: Pick<FixedOptions, 'id' | 'logger' | 'logStore'>,
+): Promise<void> {
+  await markDamagedState(disks, logStore).catch((error: unknown) => {
+    logger.error({ node: id, reason: textOf(error) }, 'Damaged state not recorded: keep this node off')
+  })
+  await disks.close().catch((error: unknown) => {
+    logger.error({ node: id, part: 'states on disk', reason: textOf(error) }, 'Closing failed')
+  })
+}
+
+/**
+ * Records that a state was found damaged, if so. A start doesn't read the state, so the node would otherwise fail at the
+ * same entry again, or lead without being able to send a snapshot.
+ */
+async function markDamagedState({ failure }: DiskStates, { markers }: LogStore): Promise<void> {
+  if (!(failure instanceof StateCorruption)) return
+  if (markers === undefined) throw new Error('the log store has no markers')
+  await markers.write(DAMAGED_STATE_MARKER, `${damageText(failure)}\n`)
+}
+
+/** @throws RaftError RAFT_CORRUPTION if a state on disk was found damaged earlier, or what the store throws */
+export async function refuseDamagedState({ markers }: LogStore): Promise<void> {
+  const text = (await markers?.read(DAMAGED_STATE_MARKER)) ?? null
+  if (markers === undefined || text === null) return
+  throw new RaftError(
+    'RAFT_CORRUPTION',
+    `when this node last ran, ${text.trim()}: ${CORRUPTION_ADVICE}; if the state is intact after all, delete ${markers.describe(DAMAGED_STATE_MARKER)}`,
+  )
+}

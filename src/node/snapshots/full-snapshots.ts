@@ -1,0 +1,87 @@
+// Decides whether a node with states on disk holds a checkpoint or a full snapshot. Only a full one may leave the node.
+// It is a second copy of the state, so it is written when a transfer or a backup needs it, and replaced by a checkpoint
+// soon afterwards. While no state on disk is in use, every snapshot is full.
+import { heardAt } from '../../core/progress.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** A full snapshot is kept for this many election timeouts after its last use, so that a broken transfer can resume. */
+export const FULL_SNAPSHOT_KEPT_TIMEOUTS = 20
+
+export class FullSnapshots {
+  readonly #runtime: NodeRuntime
+  #isLatestFull: boolean
+  #fullBytes = 0
+  /** Transfers and backups in progress. */
+  #userCount = 0
+  #keptUntil = Number.NEGATIVE_INFINITY
+
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
+    this.#isLatestFull = !runtime.options.stateMachine.hasRestoredCheckpoint
+  }
+
+  /** Whether the latest snapshot is full, and no checkpoint is being written to replace it. */
+  get isLatestFull(): boolean {
+    return this.#isLatestFull
+  }
+
+  /** Size of the last full snapshot since startup; 0 if there was none. */
+  get fullBytes(): number {
+    return this.#fullBytes
+  }
+
+  /** Whether a snapshot that began now would be full. */
+  get isNextFull(): boolean {
+    return this.#userCount > 0 || !this.#hasDiskStates
+  }
+
+  /** Whether the latest snapshot duplicates the states on disk. */
+  get holdsCopy(): boolean {
+    return this.#isLatestFull && this.#hasDiskStates
+  }
+
+  /** Whether that copy may still be needed. The log after it is kept for as long. */
+  get isCopyNeeded(): boolean {
+    return this.#userCount > 0 || this.#runtime.state.now < this.#keptUntil || this.#isPeerCatchingUp
+  }
+
+  /** Makes every snapshot full until the returned function is called. */
+  use(): () => void {
+    this.#userCount += 1
+    return () => {
+      this.#userCount -= 1
+      this.#keep()
+    }
+  }
+
+  /** Called when a local snapshot begins. A failed checkpoint may have become the store's latest snapshot anyway. */
+  began(isFull: boolean): void {
+    if (!isFull) this.#isLatestFull = false
+  }
+
+  /** Called when a full snapshot has been stored. A received one has served its purpose once it is restored. */
+  stored(sizeBytes: number, origin: 'local' | 'leader'): void {
+    this.#isLatestFull = true
+    this.#fullBytes = sizeBytes
+    if (origin === 'local' && this.#hasDiskStates) this.#keep()
+  }
+
+  get #hasDiskStates(): boolean {
+    return this.#runtime.options.stateMachine.disks?.isUsed === true
+  }
+
+  /** Whether a live peer needs entries that a checkpoint could let the log compact. */
+  get #isPeerCatchingUp(): boolean {
+    const { state, settings } = this.#runtime
+    for (const progress of state.progress.values()) {
+      const isLive = state.now - heardAt(state, progress) < settings.electionTimeoutMs
+      if (isLive && progress.matchIndex < state.commitIndex - settings.snapshot.trailingEntries) return true
+    }
+    return false
+  }
+
+  #keep(): void {
+    const { state, settings } = this.#runtime
+    this.#keptUntil = state.now + FULL_SNAPSHOT_KEPT_TIMEOUTS * settings.electionTimeoutMs
+  }
+}

@@ -1,0 +1,14 @@
+// How far a node has come with a snapshot, for `status()`.
+import type { LogIndex } from '../../core/types.js'
+
+/** The progress of the snapshot that a node is working on. */
+export interface SnapshotProgress {
+  /** `writing` its own state, `receiving` the leader's, or `restoring` one into the state machine, also during `start`. */
+  readonly activity: 'writing' | 'receiving' | 'restoring'
+  /** The last log index that the snapshot covers. */
+  readonly index: LogIndex
+  /** Bytes written, received or restored so far. */
+  readonly doneBytes: number
+  /** Size of the snapshot; null while it is being written. */
+  readonly totalBytes: number | null
+}

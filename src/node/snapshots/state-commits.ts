@@ -1,0 +1,134 @@
+// Decides when the states on disk commit. A commit begins only between two applies, so a disk always holds exactly the
+// entries up to one index. Applying continues during a commit, up to a limit. No proposal waits for one, because the log
+// makes it durable. A failed commit or a damaged state stops the node.
+import { termAt } from '../../core/log-trail.js'
+import type { LogIndex } from '../../core/types.js'
+import type { LogPosition } from '../../interfaces/log-store.js'
+import type { DiskStates } from '../disks/disk-states.js'
+import type { NodeLog } from '../log/node-log.js'
+import { ENTRY_COST_BYTES } from '../options/snapshot-policy.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** A state on disk, as `status()` reports it. */
+export interface DiskStateStatus {
+  /** The name of the part in `combine` or in `states` of `openCluster`, such as `shop/orders` if nested; otherwise `main`. */
+  readonly name: string
+  /** Index of its last commit; 0 if there was none. It stays behind `lastApplied` while no command is for this state. */
+  readonly committedIndex: LogIndex
+  /** How long the last round of commits took, or the one in progress if that has taken longer, in ms. */
+  readonly commitMs: number
+}
+
+type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedBytes'>
+
+export class StateCommits {
+  readonly #runtime: NodeRuntime
+  readonly #log: Applied
+  readonly #disks: DiskStates
+  /** When the states were last seen without uncommitted changes, and the bytes applied until then. */
+  #clean: { at: number; bytes: number }
+  /** The round of commits that is being timed. */
+  #round: { readonly beganAt: number; isReported: boolean } | null = null
+  #lastCommitMs = 0
+  #closing: Promise<void> | null = null
+
+  constructor(runtime: NodeRuntime, log: Applied, disks: DiskStates) {
+    this.#runtime = runtime
+    this.#log = log
+    this.#disks = disks
+    this.#clean = { at: runtime.state.now, bytes: this.#appliedBytes }
+  }
+
+  get status(): readonly DiskStateStatus[] {
+    const runningMs = this.#round === null ? 0 : this.#runtime.clock.now() - this.#round.beganAt
+    const commitMs = Math.max(this.#lastCommitMs, runningMs)
+    return this.#disks.committedIndexes.map((state) => ({ ...state, commitMs }))
+  }
+
+  begin(): void {
+    this.#disks.onFailure((error) => this.#runtime.fail(error))
+  }
+
+  /** Whether a snapshot may begin now. It begins with a commit, and needs all parts at the applied index. */
+  get maySnapshot(): boolean {
+    const disks = this.#disks
+    return disks.committing === null && this.#runtime.rules.maySnapshotAt(this.#log.appliedIndex, disks.index)
+  }
+
+  /** Commits every state in use at the applied index, for a snapshot. @throws RaftError if a commit fails */
+  commitAll(): Promise<void> {
+    return this.#timed((position) => this.#disks.commitAll(position))
+  }
+
+  /** Begins a commit if one is due. Called between two applies; the next apply waits for the promise, unless it is null. */
+  betweenApplies(): Promise<void> | null {
+    const { state, rules } = this.#runtime
+    const { committing, isDirty } = this.#disks
+    if (!isDirty) {
+      this.#markClean()
+      return null
+    }
+    const uncommitted = { ms: state.now - this.#clean.at, bytes: this.#appliedBytes - this.#clean.bytes }
+    if (committing !== null) return rules.awaitsCommit(uncommitted) ? committing : null
+    if (rules.isCommitDue(uncommitted)) void this.#timed((position) => this.#disks.commitChanges(position))
+    return null
+  }
+
+  /** Reports a commit that takes as long as a stalled apply. Applying may still continue, so nothing else would. */
+  endTurn(): void {
+    const { options, settings, state } = this.#runtime
+    const round = this.#round
+    if (round === null || round.isReported || state.now - round.beganAt < settings.applyStallMs) return
+    round.isReported = true
+    const tookMs = Math.round(state.now - round.beganAt)
+    options.logger.warn({ node: options.id, tookMs }, 'Slow commit of a state on disk, still in progress')
+  }
+
+  /** After a regular stop, commits what is left, so that the next start has nothing to apply again. */
+  close(failure: unknown): void {
+    if (failure !== undefined || this.#disks.isRestoring) return
+    this.#closing = this.#commitLast()
+  }
+
+  /** Never rejects. */
+  async idle(): Promise<void> {
+    await this.#closing
+    await this.#disks.committing
+  }
+
+  async #commitLast(): Promise<void> {
+    // Always wait, because the node may have been stopped from within `apply` or `commit`.
+    await this.#disks.committing
+    await this.#disks.committing
+    if (this.#disks.isDirty) await this.#timed((position) => this.#disks.commitChanges(position))
+  }
+
+  /** Results count too, because they stay in memory until the commit. */
+  get #appliedBytes(): number {
+    return this.#log.appliedBytes + this.#log.appliedIndex * ENTRY_COST_BYTES + this.#disks.resultBytes
+  }
+
+  #markClean(): void {
+    this.#clean.at = this.#runtime.state.now
+    this.#clean.bytes = this.#appliedBytes
+  }
+
+  #timed(commit: (position: LogPosition) => Promise<void>): Promise<void> {
+    const { state, clock, rules } = this.#runtime
+    const { appliedIndex } = this.#log
+    const bounds = { snapshotIndex: state.snapshotIndex, appliedIndex, isLogComplete: state.log.baseIndex === 0 }
+    this.#disks.keepAfter = rules.receiptsKeptAfter(bounds)
+    this.#markClean()
+    const round = { beganAt: clock.now(), isReported: false }
+    this.#round = round
+    const committed = commit({ index: appliedIndex, term: termAt(state.log, appliedIndex) ?? 0 })
+    const onEnd = (): void => {
+      if (this.#round === round) this.#round = null
+      this.#lastCommitMs = clock.now() - round.beganAt
+      // A snapshot or the next commit may be waiting for this one.
+      if (!this.#runtime.isClosed) this.#runtime.wake()
+    }
+    committed.then(onEnd, onEnd)
+    return committed
+  }
+}
