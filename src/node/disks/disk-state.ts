@@ -18,8 +18,8 @@ type Chunks = AsyncIterable<Uint8Array>
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
   readonly rules: DiskRules
-  /** Whether the snapshot with this signal omits the states that are in use. */
-  omitsFrom(signal: AbortSignal): boolean
+  /** Whether the snapshot with this signal omits a state. */
+  omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
   /** Stops the node. */
   fail(error: RaftError): void
 }
@@ -154,7 +154,7 @@ export class DiskState implements Machine {
   }
 
   snapshot(context: SnapshotContext): Chunks | Promise<Chunks> {
-    if (this.#requireOwner().omitsFrom(context.signal) && this.isUsed) return noChunks()
+    if (this.#requireOwner().omitsFrom(context.signal, this.isUsed)) return noChunks()
     const given = this.#watched(() => this.#inner.snapshot(context))
     return isThenable(given) ? given.then((chunks) => this.#watchedChunks(chunks)) : this.#watchedChunks(given)
   }

@@ -50,7 +50,7 @@ export class DiskStates implements DiskOwner {
   }
 
   get isUsed(): boolean {
-    return this.#all.some(isUsed)
+    return this.#all.some((state) => state.isUsed)
   }
 
   get isDirty(): boolean {
@@ -144,9 +144,9 @@ export class DiskStates implements DiskOwner {
     return [...this.#named].filter(([, state]) => state.isUsed).map(([name]) => name)
   }
 
-  omitsFrom(signal: AbortSignal): boolean {
+  omitsFrom(signal: AbortSignal, isUsed: boolean): boolean {
     // During a restore, `combine` copies its parts in order to roll back. A state on disk does so by not committing.
-    return this.#isRestoring || signal === this.#checkpoint
+    return this.#isRestoring || (isUsed && signal === this.#checkpoint)
   }
 
   /** Runs a restore once the commit in progress has ended. @throws what `restore` throws, or the failure of a commit */
@@ -193,10 +193,6 @@ export class DiskStates implements DiskOwner {
     })
     return this.#committing
   }
-}
-
-function isUsed(state: DiskState): boolean {
-  return state.isUsed
 }
 
 function isDirty(state: DiskState): boolean {

@@ -283,7 +283,12 @@ export class Snapshotter {
     const { policy, share } = this.#stagger.after(this.snapshotIndex)
     const bytes = appliedBytes - this.#bytesAtLatest
     // Whatever the thresholds, a copy of the states on disk is rewritten only once the log has grown as large.
-    if (this.full.holdsCopy && !isLogAsLarge({ entries, bytes, snapshotBytes: this.#latestBytes })) return 'none'
+    if (
+      this.#commits !== null &&
+      this.full.holdsCopy &&
+      !isLogAsLarge({ entries, bytes, snapshotBytes: this.#latestBytes })
+    )
+      return 'none'
     // Fast path for most entries, which avoids reading the clock.
     if (!this.#isIntervalOver && entries < policy.everyEntries && bytes < policy.everyBytes) {
       // The call that asked for a snapshot may have ended, or the threshold may have risen.

@@ -93,3 +93,15 @@ describe('LogRetention', () => {
     },
   )
 })
+
+test('LogRetention keeps the log for peers from the start of a full snapshot, and then by its size', () => {
+  const MIB = 1024 * 1024
+  const runtime = { settings: { snapshot: resolveSnapshotPolicy({}) }, rules: NODE_RULES }
+  const retention = new LogRetention(runtime, { snapshotIndex: 0, logBytes: 0 })
+  const after = (count: number) => ({ appliedIndex: count, appliedBytes: count * 4 * MIB })
+  retention.bytesForPeers = Number.POSITIVE_INFINITY
+  for (let count = 1; count <= 200; count++) retention.onApplied(after(count), 1_000)
+  expect(retention.forgettable(after(200), 1_000).expendableIndex).toBe(0)
+  retention.bytesForPeers = 200 * MIB
+  expect(retention.forgettable(after(200), 1_000).expendableIndex).toBe(100)
+})

@@ -18,11 +18,16 @@ it('a slow restore is logged after 20 s, then at doubling intervals until it fin
     async *snapshot() {},
     restore: () => new Promise<void>((resolve) => (finish = resolve)),
   }
-  const restored = restore({ id: 'a', clock, logger, stateMachine }, snapshot, 'nothing')
+  const restored = restore({ id: 'a', clock, logger, stateMachine }, snapshot, {
+    consequence: 'nothing',
+    onProgress: nothing,
+  })
   await clock.run(19_999)
   expect(lines).toEqual([])
   await clock.run(60_000)
-  expect(lines).toEqual([20_000, 60_000].map((tookMs) => ({ node: 'a', index: 7, tookMs })))
+  expect(lines).toEqual(
+    [20_000, 60_000].map((tookMs) => ({ node: 'a', index: 7, tookMs, doneBytes: 0, totalBytes: 0 })),
+  )
   finish()
   expect(await restored).toBe(snapshot)
   await settle()

@@ -1,0 +1,104 @@
+// `openCluster` with a state on disk, over TCP and with real files: its folder, and what becomes of a damaged one.
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { rm, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { MemoryNetwork, RaftNode, type StateDisk } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+import { expect, it, onTestFinished } from 'vitest'
+import { freeAddresses } from '../../support/free-addresses.js'
+import { SILENT } from '../../support/fake-runtime.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { Counter } from '../../unit/node/disks/disk-cluster.js'
+
+const PATIENT = { timeoutMs: 60_000 }
+
+/** Keeps its total and its receipts in one file. */
+class FileCounter extends Counter {
+  folder = ''
+  reportCorruption = (_error: unknown): void => undefined
+  #receipts: number[][] = []
+
+  readonly disk: StateDisk = {
+    open: ({ folder, reportCorruption }) => {
+      Object.assign(this, { folder, reportCorruption })
+      const file = join(this.folder, 'state')
+      ;[this.total, this.#receipts] = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : [0, []]
+      return this.#receipts.map((receipt) => Uint8Array.from(receipt))
+    },
+    commit: ({ receipt }) => {
+      this.#receipts.push([...receipt])
+      writeFileSync(join(this.folder, 'next'), JSON.stringify([this.total, this.#receipts]))
+      renameSync(join(this.folder, 'next'), join(this.folder, 'state'))
+    },
+    close() {},
+  }
+}
+
+async function threeProcesses() {
+  const directory = tempDirectory('helios-states-')
+  const [a = '', b = '', c = ''] = await freeAddresses(3)
+  const start = async (id: string) => {
+    const [data, memory] = [new FileCounter(), new Counter()]
+    const node = { logger: SILENT, snapshot: { trailingEntries: 0 } }
+    const secret = 'known to the processes of these tests'
+    const cluster = await openCluster({ id, members: { a, b, c }, directory, secret, node, states: { data, memory } })
+    cluster.node.on('fatal', () => undefined)
+    onTestFinished(() => cluster.close())
+    return { cluster, data, memory }
+  }
+  const all = await Promise.all([start('a'), start('b'), start('c')])
+  await Promise.all(all.map(({ cluster }) => cluster.sync(PATIENT)))
+  await all[0].cluster.state('data').propose(100, PATIENT)
+  await all[0].cluster.state('memory').propose(1, PATIENT)
+  for (const { cluster } of all) await cluster.sync(PATIENT).then(() => cluster.node.takeSnapshot(PATIENT))
+  return { directory, start, c: all[2] }
+}
+
+it('a restarted process finds its state in its own folder, and does not restore it', async () => {
+  const { directory, start, c } = await threeProcesses()
+  await c.cluster.close()
+  const { cluster, data, memory } = await start('c')
+  await cluster.sync(PATIENT)
+  expect([data.folder, data.total, memory.total]).toEqual([join(directory, 'node-c', 'states', 'data'), 100, 1])
+  expect([data.calls, data.applied]).toEqual([[], []])
+})
+
+it.each(['reports damage', 'was deleted'])(
+  'a process whose state %s sets its folder aside and rejoins',
+  async (fault) => {
+    const { directory, start, c } = await threeProcesses()
+    if (fault === 'reports damage') c.data.reportCorruption(new Error('a value fails its checksum'))
+    await c.cluster.close()
+    if (fault === 'was deleted') await rm(c.data.folder, { recursive: true })
+    const { cluster, data, memory } = await start('c')
+    await cluster.node.ready(PATIENT)
+    await cluster.sync(PATIENT)
+    expect([data.total, memory.total, data.calls[0]]).toEqual([100, 1, 'restore'])
+    expect(existsSync(join(directory, 'node-c.damaged-1', 'states', 'data'))).toBe(true)
+  },
+)
+
+it.each([walStorage, levelStorage])('the lock of %o keeps a second node from opening the state', async (storage) => {
+  const directory = tempDirectory('helios-states-')
+  const make = (stateMachine: FileCounter) => {
+    const bootstrap = [{ id: 'a', address: 'a' }]
+    const transport = new MemoryNetwork().transport('a')
+    const node = new RaftNode({
+      id: 'a',
+      bootstrap,
+      transport,
+      logger: SILENT,
+      stateMachine,
+      ...storage({ directory }),
+    })
+    onTestFinished(() => node.stop())
+    return node
+  }
+  const [first, second] = [new FileCounter(), new FileCounter()]
+  await make(first).start()
+  await expect(make(second).start()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+  expect([first.folder, second.folder]).toEqual([join(directory, 'states', 'main'), ''])
+  expect((await stat(first.folder)).mode & 0o777).toBe(0o700)
+})

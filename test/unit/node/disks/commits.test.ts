@@ -1,0 +1,150 @@
+// When states on disk commit, and what a failed commit or a damaged state does to the node.
+import { buffer } from 'node:stream/consumers'
+import { RaftError } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import {
+  COMMIT_BYTES,
+  COMMIT_INTERVAL_MS,
+  DISK_RULES,
+  MAX_REPLAYABLE_ENTRIES,
+} from '../../../../src/node/rules/disk-rules.js'
+import { committedIndex, DiskCluster, gate } from './disk-cluster.js'
+
+describe('commits of states on disk', () => {
+  it('a changed state commits once per interval at the applied index, and an unchanged one does not', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.add(a, 'x', 1)
+    const { index } = await cluster.add(a, 'x', 2)
+    await cluster.clock.run(COMMIT_INTERVAL_MS / 2)
+    expect(a.x.commits).toEqual([])
+    await cluster.clock.run(10 * COMMIT_INTERVAL_MS)
+    expect([a.x.commits.map((commit) => commit.index), a.y.commits, cluster.disk().x.total]).toEqual([[index], [], 3])
+    expect(a.node.status().statesOnDisk).toEqual([
+      { name: 'x', committedIndex: index, commitMs: 0 },
+      { name: 'y', committedIndex: 0, commitMs: 0 },
+    ])
+  })
+
+  it('commands are applied during a commit until the limit is reached, and the stall names the commit', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    const slow = gate()
+    a.x.onCommit = slow.wait
+    await cluster.add(a, 'x', 1)
+    await cluster.until(() => a.x.commits.length === 1)
+    for (let count = 0; count < 8; count++) await cluster.add(a, 'x', new Uint8Array(COMMIT_BYTES / 8))
+    const held = a.node.propose({ part: 'x', command: 1 }, { timeoutMs: 60_000 })
+    await cluster.until(() => a.node.status().explanation !== null)
+    expect([a.x.total, a.x.commits.length, committedIndex(a, 'x')]).toEqual([9, 1, 0])
+    expect(a.node.status().explanation).toMatch(/for a state on disk to finish its commit/)
+    expect(cluster.lines).toContain('Slow commit of a state on disk, still in progress')
+    slow.release()
+    expect((await cluster.settled(held)).result).toBe(10)
+  })
+
+  it('a failed commit stops the node and is not repeated, and a restart loses nothing', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    a.x.onCommit = () => Promise.reject(Object.assign(new Error('no space'), { code: 'ENOSPC' }))
+    await cluster.add(a, 'x', 5)
+    await cluster.until(() => a.fatal.length > 0)
+    expect(a.node.status().failure).toEqual({ code: 'RAFT_STORAGE', systemCode: 'ENOSPC' })
+    expect(a.fatal[0]?.message).toMatch(/the state 'x' on disk could not commit index \d+: no space/)
+    await cluster.stop(a)
+    expect(a.x.calls).toEqual(['open', 'commit', 'close'])
+    expect(await cluster.totals(await cluster.start())).toEqual([5, 0, 0])
+  })
+
+  it('a regular stop commits what is left, and then closes the state', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.add(a, 'x', 5)
+    await cluster.stop(a)
+    expect([a.x.calls, cluster.disk().x.total]).toEqual([['open', 'commit', 'close'], 5])
+  })
+
+  it('a stop during an asynchronous apply commits nothing, because the state is between two indexes', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.add(a, 'x', 5)
+    a.x.onApply = gate().wait
+    a.node.propose({ part: 'x', command: 1 }).catch(() => undefined)
+    await cluster.until(() => a.x.total === 6)
+    await cluster.stop(a)
+    expect(a.x.commits).toEqual([])
+    expect(await cluster.totals(await cluster.start())).toEqual([6, 0, 0])
+  })
+
+  it('an apply that throws commits nothing of its changes', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.add(a, 'x', 5)
+    a.x.onApply = () => Promise.reject(new Error('a bug'))
+    await expect(cluster.add(a, 'x', 1)).rejects.toThrow()
+    await cluster.stop(a)
+    expect([a.fatal[0]?.code, a.x.commits]).toEqual(['RAFT_STATE_MACHINE', []])
+  })
+
+  it('receipts are kept while the log could replace a damaged snapshot, up to a limit', () => {
+    const keptAfter = (snapshotIndex: number, isLogComplete: boolean) =>
+      DISK_RULES.receiptsKeptAfter({ snapshotIndex, appliedIndex: snapshotIndex + 5, isLogComplete })
+    const limit = MAX_REPLAYABLE_ENTRIES
+    expect([keptAfter(7, false), keptAfter(limit, true), keptAfter(limit + 1, true)]).toEqual([7, 0, limit + 1])
+  })
+
+  it('receipts that a checkpoint covers are released, but never the last one', async () => {
+    const cluster = new DiskCluster(['a'], { snapshot: { trailingEntries: 0 } })
+    const a = await cluster.start()
+    for (const amount of [1, 2]) await cluster.addDurably(a, 'x', amount)
+    await cluster.settled(a.node.takeSnapshot())
+    const index = await cluster.addDurably(a, 'x', 3)
+    expect([...cluster.disk().x.receipts.keys()]).toEqual([index])
+  })
+})
+
+describe('a state on disk that turns out to be damaged', () => {
+  const coded = (code: string, more = {}) => Object.assign(new Error('bad block'), { code, ...more })
+  const damage = new RaftError('RAFT_CORRUPTION', 'bad block')
+
+  it.each([
+    ['apply, reported by the application', 'onApply', damage],
+    ['apply, reported by LevelDB', 'onApply', new Error('get failed', { cause: coded('LEVEL_CORRUPTION') })],
+    ['apply, reported by node:sqlite', 'onApply', coded('ERR_SQLITE_ERROR', { errcode: 779 })],
+    ['commit', 'onCommit', damage],
+    ['snapshot', 'onSnapshot', damage],
+    ['a query', null, damage],
+  ] as const)('in %s stops the node, and keeps it from starting again', async (_, hook, error) => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.addDurably(a, 'x', 1)
+    if (hook === null) a.x.context?.reportCorruption(error)
+    else {
+      a.x[hook] = () => {
+        throw error
+      }
+      await cluster.add(a, 'x', 1).catch(() => undefined)
+      if (hook === 'onSnapshot') await cluster.settled(buffer(a.node.backup())).catch(() => undefined)
+    }
+    await cluster.until(() => a.fatal.length > 0)
+    expect(a.fatal).toMatchObject([
+      { code: 'RAFT_CORRUPTION', message: expect.stringContaining("the state 'x' on disk is damaged") },
+    ])
+    const next = cluster.make()
+    await expect(next.node.start()).rejects.toMatchObject({
+      code: 'RAFT_CORRUPTION',
+      message: expect.stringMatching(/when this node last ran, the state 'x' on disk is damaged .*damaged-state/),
+    })
+    expect(next.x.calls).toEqual([])
+  })
+
+  it('a constraint error of SQLite is a failure of the state machine, and leaves no marker', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    a.x.onApply = () => Promise.reject(coded('ERR_SQLITE_ERROR', { errcode: 1555 }))
+    await cluster.add(a, 'x', 1).catch(() => undefined)
+    await cluster.stop(a)
+    expect(a.fatal[0]?.code).toBe('RAFT_STATE_MACHINE')
+    expect(await cluster.totals(await cluster.start())).toEqual([1, 0, 0])
+  })
+})
