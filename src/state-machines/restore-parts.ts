@@ -46,7 +46,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       const reader = new SectionReader(pieces, isLast)
       const part = parts.get(section.name)
       // Restoring its initial state would put a new part on disk into use, after which no older program could start.
-      if (part !== undefined && (section.version > 0 || part.diskStates.size === 0)) {
+      if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
         const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
         // Nothing can fail after the last part is restored, so it never needs to be rolled back.

@@ -47,6 +47,8 @@ export interface DiskRules {
   needsFullSnapshot(purpose: 'transfer' | 'backup'): boolean
   /** The snapshot size that limits the log kept for peers. A peer receives the full snapshot, not the checkpoint. */
   snapshotBytesForPeers(sizes: { readonly latestBytes: number; readonly fullBytes: number }): number
+  /** The log that is kept for peers however small the snapshot is, in bytes. The simulator lowers it. */
+  leastBytesForPeers(defaultBytes: number): number
   /** The commit index at startup. What a state holds is committed, and reads wait until the rest has caught up. */
   commitIndexAtStart(recordedIndex: LogIndex, stateIndex: LogIndex): LogIndex
   /** Whether a receipt was written next to this log. */
@@ -69,6 +71,7 @@ export const DISK_RULES: DiskRules = {
   maySnapshotAt: (appliedIndex, stateIndex) => appliedIndex >= stateIndex,
   needsFullSnapshot: () => true,
   snapshotBytesForPeers: ({ latestBytes, fullBytes }) => Math.max(latestBytes, fullBytes),
+  leastBytesForPeers: (defaultBytes) => defaultBytes,
   commitIndexAtStart: (recordedIndex, stateIndex) => Math.max(recordedIndex, stateIndex),
   isOwnReceipt: (receiptStoreId, storeId) => receiptStoreId === storeId,
   checksReceiptChain: () => true,

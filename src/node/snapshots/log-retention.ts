@@ -28,7 +28,7 @@ interface Applied {
 interface RetentionRuntime {
   /** The settings are read on every use, because they can be reconfigured. */
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
-  readonly rules: Pick<NodeRules, 'compactableIndex'>
+  readonly rules: Pick<NodeRules, 'compactableIndex' | 'leastBytesForPeers'>
 }
 
 /** The state of the stores at startup. */
@@ -55,8 +55,9 @@ export class LogRetention {
   /** Called after each entry. @param snapshotBytes - size of the latest snapshot */
   onApplied(applied: Applied, snapshotBytes: number): void {
     this.#trailing.extend(applied, trailingBytesOf(this.#runtime.settings.snapshot, snapshotBytes))
-    const limitBytes = Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes, 2 * this.bytesForPeers)
-    this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : MAX_BYTES_KEPT_FOR_PEERS)
+    const leastBytes = this.#runtime.rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
+    const limitBytes = Math.max(leastBytes, 2 * snapshotBytes, 2 * this.bytesForPeers)
+    this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : leastBytes)
   }
 
   /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
