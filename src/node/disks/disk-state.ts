@@ -160,10 +160,15 @@ export class DiskState implements Machine {
   }
 
   async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
-    if (this.#requireOwner().rules.holdsSnapshot(meta.lastIncludedIndex, this.#index)) return
-    await this.#inner.restore(chunks, meta)
+    if (this.#requireOwner().rules.holdsSnapshot(meta.lastIncludedIndex, this.#index)) {
+      // A snapshot's damage shows at its end. Unless this call fails then, the sessions and the other parts keep it.
+      for await (const _ of chunks);
+      return
+    }
+    // Recorded first, so that a state whose restore has failed is closed, rather than used or committed.
     this.#moveTo(meta.lastIncludedIndex)
     this.#isDirty = true
+    await this.#inner.restore(chunks, meta)
   }
 
   /** Closes the disk if `owner` has opened it or tried to. Uncommitted changes are dropped. */

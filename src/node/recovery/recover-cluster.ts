@@ -180,8 +180,15 @@ async function surveyStates(
   }
   try {
     await openStates(disks, logStore, log)
-    disks.require(omitted, snapshot?.meta.lastIncludedIndex ?? 0)
-    checkStates(disks, log, snapshot?.meta ?? null)
+    if (disks.failure !== null) throw disks.failure
+    let meta = snapshot?.meta ?? null
+    try {
+      disks.require(omitted, meta?.lastIncludedIndex ?? 0)
+    } catch (error) {
+      // As at startup, a complete log rebuilds a state that is older than the checkpoint.
+      meta = nullWhereReplayed(log)(error)
+    }
+    checkStates(disks, log, meta)
   } catch (error) {
     // The first error is the one that explains the refusal.
     await disks.close().catch(() => undefined)

@@ -6,7 +6,9 @@ import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { StateCorruption } from '../disks/disk-errors.js'
 import { checkNotAbandoned, identityAtStart, isStillBootstrapping } from '../peers/store-identity.js'
+import { damageText } from '../rules/failures.js'
 import type { Internals } from '../rules/internals.js'
 import type { FixedOptions } from '../options/options.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -210,7 +212,9 @@ async function unlessDamaged<T>(
     return await read()
   } catch (error) {
     if (!isReplacedByLog(error, log)) throw error
-    logger.warn({ node: id, reason: error.message }, 'Snapshot damaged, replaying the whole log')
+    if (error instanceof StateCorruption)
+      logger.warn({ node: id, reason: damageText(error) }, 'State on disk unusable, trying to replay the whole log')
+    else logger.warn({ node: id, reason: error.message }, 'Snapshot damaged, replaying the whole log')
     return null
   }
 }

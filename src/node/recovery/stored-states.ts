@@ -33,7 +33,7 @@ export async function settleStates(
   { logStore, log, snapshot }: { logStore: LogStore; log: RestoredLog; snapshot: SnapshotMeta | null },
 ): Promise<void> {
   if (snapshot === null && disks.isDirty) {
-    // A state was restored before the damage showed. Closing it drops that.
+    // A state's restore had begun when the damage showed. Closing it drops that.
     await disks.close()
     await openStates(disks, logStore, log)
   }

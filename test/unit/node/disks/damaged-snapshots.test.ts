@@ -1,0 +1,109 @@
+// A start, or `recoverCluster`, that finds the snapshot or a state unusable while the log may still replace it.
+import { combine, RaftError, recoverCluster } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { Counter, DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
+
+const member = { id: 'a', address: 'a:1' }
+
+/** Makes the latest snapshot fail its digest, which shows only after its last chunk. */
+async function damageSnapshot(cluster: DiskCluster): Promise<void> {
+  const { snapshotStore } = cluster.disk().storage
+  const stored = (await snapshotStore.latest())!
+  const { meta, sizeBytes, digest } = stored
+  async function* read(): AsyncGenerator<Uint8Array> {
+    yield* stored.read()
+    throw new RaftError('RAFT_CORRUPTION', 'it fails its digest')
+  }
+  snapshotStore.latest = async () => ({ meta, sizeBytes, digest, read })
+}
+
+/** A stopped node with a checkpoint and a log that begins at index 1. */
+async function stoppedWithWholeLog(): Promise<DiskCluster> {
+  const cluster = new DiskCluster()
+  const a = await cluster.start()
+  await cluster.add(a, 'x', 7)
+  await cluster.settled(a.node.takeSnapshot())
+  await cluster.stop(a)
+  return cluster
+}
+
+describe('a damaged snapshot next to a state on disk', () => {
+  /** A node whose last part is on disk, so that nothing in memory reads the end of the snapshot. */
+  async function stoppedWithDamage(
+    options = {},
+  ): Promise<{ cluster: DiskCluster; parts: { memory: Counter; x: DiskCounter } }> {
+    const cluster = new DiskCluster(['a'], options)
+    const makeParts = () => ({ memory: new Counter(), x: new DiskCounter(cluster.disk().x) })
+    const a = await cluster.start('a', { stateMachine: combine(makeParts()) })
+    for (const part of ['memory', 'x']) await cluster.add(a, part, 7)
+    await cluster.settled(a.node.takeSnapshot())
+    await cluster.clock.run(100)
+    await cluster.stop(a)
+    await damageSnapshot(cluster)
+    return { cluster, parts: makeParts() }
+  }
+
+  it('is replaced by the log, although the state skips its section', async () => {
+    const { cluster, parts } = await stoppedWithDamage()
+    const { node } = await cluster.start('a', { stateMachine: combine(parts) })
+    await cluster.settled(node.read(() => undefined))
+    expect([parts.memory.total, parts.x.total, parts.x.applied]).toEqual([7, 7, []])
+  })
+
+  it('is reported as corruption, not as a fault of the state machine, if the log is compacted', async () => {
+    const { cluster, parts } = await stoppedWithDamage({ snapshot: { trailingEntries: 0 } })
+    const starting = cluster.start('a', { stateMachine: combine(parts) })
+    await expect(starting).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+  })
+
+  it('leaves nothing of a restore that it interrupted, because the state is closed before the replay', async () => {
+    const cluster = new DiskCluster()
+    const before = await cluster.start('a', { stateMachine: new Counter() })
+    await cluster.settled(before.node.propose(7))
+    await cluster.settled(before.node.takeSnapshot())
+    await cluster.stop(before)
+    await damageSnapshot(cluster)
+    const state = new DiskCounter(new Medium())
+    // Like a restore within an open transaction, which `close` rolls back.
+    state.restore = async (chunks) => {
+      for await (const chunk of chunks) state.total += chunk.length
+    }
+    const { node } = await cluster.start('a', { stateMachine: state })
+    expect((await cluster.settled(node.read(() => state.total))).value).toBe(7)
+  })
+})
+
+describe('a state on disk that was wiped while the log begins at index 1', () => {
+  it('is rebuilt from the log, and the warning does not blame the snapshot', async () => {
+    const cluster = await stoppedWithWholeLog()
+    cluster.disk().x = new Medium()
+    expect(await cluster.totals(await cluster.start())).toEqual([7, 0, 0])
+    expect(cluster.lines.filter((line) => line.includes('whole log'))).toEqual([
+      'State on disk unusable, trying to replay the whole log',
+    ])
+  })
+
+  it('is accepted by recoverCluster, as by a start', async () => {
+    const cluster = await stoppedWithWholeLog()
+    cluster.disk().x = new Medium()
+    const { storage, x } = cluster.disk()
+    await recoverCluster({ ...storage, member, stateMachine: combine({ x: new DiskCounter(x) }) })
+    expect(await cluster.totals(await cluster.start())).toEqual([7, 0, 0])
+  })
+})
+
+describe('a state on disk that reports damage while it opens', () => {
+  it('is refused by recoverCluster, because no node could start on it', async () => {
+    const { storage, x } = (await stoppedWithWholeLog()).disk()
+    const state = new DiskCounter(x)
+    const open = state.disk.open.bind(state.disk)
+    state.disk.open = (context) => {
+      context.reportCorruption(new Error('a page fails its checksum'))
+      return open(context)
+    }
+    await expect(recoverCluster({ ...storage, member, stateMachine: combine({ x: state }) })).rejects.toMatchObject({
+      code: 'RAFT_CORRUPTION',
+      message: expect.stringMatching(/can't continue alone.*a page fails its checksum/),
+    })
+  })
+})
