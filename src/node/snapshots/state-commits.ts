@@ -46,7 +46,12 @@ export class StateCommits {
   }
 
   begin(): void {
-    this.#disks.onFailure((error) => this.#runtime.fail(error))
+    this.#disks.onFailure((error) => {
+      if (!this.#runtime.isClosed) return this.#runtime.fail(error)
+      // A closed node ignores failures, such as that of its last commit.
+      const { id, logger } = this.#runtime.options
+      logger.error({ node: id, code: error.code, reason: error.message }, 'Raft node failed while it stopped')
+    })
   }
 
   /** Whether a snapshot may begin now. It begins with a commit, and needs all parts at the applied index. */
