@@ -10,6 +10,8 @@ export const FULL_SNAPSHOT_KEPT_TIMEOUTS = 20
 export class FullSnapshots {
   readonly #runtime: NodeRuntime
   #isLatestFull: boolean
+  /** Whether the last snapshot that is known to be stored is full. */
+  #isStoredFull: boolean
   #fullBytes = 0
   /** Transfers and backups in progress. */
   #userCount = 0
@@ -18,6 +20,7 @@ export class FullSnapshots {
   constructor(runtime: NodeRuntime) {
     this.#runtime = runtime
     this.#isLatestFull = !runtime.options.stateMachine.hasRestoredCheckpoint
+    this.#isStoredFull = this.#isLatestFull
   }
 
   /** Whether the latest snapshot is full, and no checkpoint is being written to replace it. */
@@ -37,7 +40,7 @@ export class FullSnapshots {
 
   /** Whether the latest snapshot duplicates the states on disk. */
   get holdsCopy(): boolean {
-    return this.#isLatestFull && this.#hasDiskStates
+    return this.#isStoredFull && this.#hasDiskStates
   }
 
   /** Whether that copy may still be needed. The log after it is kept for as long. */
@@ -62,8 +65,14 @@ export class FullSnapshots {
   /** Called when a full snapshot has been stored. A received one has served its purpose once it is restored. */
   stored(sizeBytes: number, origin: 'local' | 'leader'): void {
     this.#isLatestFull = true
+    this.#isStoredFull = true
     this.#fullBytes = sizeBytes
     if (origin === 'local' && this.#hasDiskStates) this.#keep()
+  }
+
+  /** Called when a checkpoint has been stored. */
+  replaced(): void {
+    this.#isStoredFull = false
   }
 
   get #hasDiskStates(): boolean {

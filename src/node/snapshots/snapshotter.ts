@@ -100,6 +100,8 @@ export class Snapshotter {
   #chunkTimeoutMs = CHUNK_TIMEOUT_MS
   /** Earliest clock time at which the policy may trigger another snapshot. */
   #notBefore = Number.NEGATIVE_INFINITY
+  /** Whether the last snapshot that failed was a full one. */
+  #hasFullFailed = false
   /** Whether the policy's `everyMs` interval has elapsed. */
   #isIntervalOver = false
   /** The applied index at the last policy check. */
@@ -255,12 +257,17 @@ export class Snapshotter {
     return isOfOtherKind || this.#blocking.mayBegin(urgency === 'soon')
   }
 
+  /** A failed full snapshot delays no checkpoint, or a peer that keeps asking for one would prevent every compaction. */
+  get #retryAt(): number {
+    return this.#hasFullFailed && !this.full.isNextFull ? Number.NEGATIVE_INFINITY : this.#notBefore
+  }
+
   /** Whether a checkpoint must give way to a full snapshot or the reverse, even if nothing has been applied since. */
   #isOtherKindNeeded(): boolean {
     const { full } = this
     if (this.#latest === null) return false
-    if (!full.isLatestFull) return this.#calls.isFullWanted(this.#log.appliedIndex)
-    return full.holdsCopy && !full.isCopyNeeded && this.#runtime.state.now >= this.#notBefore
+    if (!full.isLatestFull && this.#calls.isFullWanted(this.#log.appliedIndex)) return true
+    return full.holdsCopy && !full.isCopyNeeded && this.#runtime.state.now >= this.#retryAt
   }
 
   /** Whether a follower with the same policy could be taking a snapshot, or is about to. */
@@ -276,7 +283,7 @@ export class Snapshotter {
   #urgency(): Urgency {
     const { settings, clock } = this.#runtime
     const { appliedIndex: applied, appliedBytes } = this.#log
-    if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#notBefore ? 'now' : 'none'
+    if (this.#isReplacing) return applied >= this.snapshotIndex && clock.now() >= this.#retryAt ? 'now' : 'none'
     if (applied <= this.snapshotIndex) return 'none'
     if (this.#calls.isWanted(applied)) return 'now'
     const entries = applied - this.snapshotIndex
@@ -303,7 +310,7 @@ export class Snapshotter {
     const isExact = this.#isIntervalOver || this.#isDeferred || isDueImmediately(policy, { entries, bytes })
     if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return 'none'
     const now = clock.now()
-    if (now < this.#notBefore) return 'none'
+    if (now < this.#retryAt) return 'none'
     // Handing over appends a no-op, which must not make the next leader hand over in turn.
     if (this.#blocking.isBlockingLeader && this.#areOnlyNoops(entries, bytes)) return 'none'
     // An explicit `everyEntries` keeps the voters apart by fixed indexes. Waiting for a turn would let them drift.
@@ -342,6 +349,7 @@ export class Snapshotter {
       },
       (error: RaftError) => {
         span?.end(error)
+        this.#hasFullFailed = isFull
         this.#onFailed(error, meta)
       },
     )
@@ -368,6 +376,7 @@ export class Snapshotter {
     this.#latestBytes = sizeBytes
     this.#beganAt = beganAt
     if (isFull) this.full.stored(sizeBytes, 'local')
+    else this.full.replaced()
     this.#retainForPeers(this.full.fullBytes)
     this.#armInterval()
     const { lastIncludedIndex } = meta

@@ -1,0 +1,38 @@
+// A checkpoint and a full snapshot fail for different reasons, and the failure of one must not prevent the other.
+import { buffer } from 'node:stream/consumers'
+import { describe, expect, it } from 'vitest'
+import { DiskCluster } from './disk-cluster.js'
+
+const LARGE_BYTES = 100_000
+
+describe('a failed snapshot of states on disk', () => {
+  it('does not keep a leader from compacting its log while a follower waits for a full one', async () => {
+    const cluster = new DiskCluster(['a', 'b', 'c'], { snapshot: { trailingEntries: 0, everyEntries: 5 } })
+    const runs = [await cluster.start('a'), await cluster.start('b')]
+    await cluster.until(() => runs.some(({ node }) => node.status().role === 'leader'))
+    const leader = runs.find(({ node }) => node.status().role === 'leader')!
+    await cluster.add(leader, 'x', 1)
+    await cluster.settled(leader.node.takeSnapshot())
+    await cluster.until(() => leader.node.status().firstIndex > 1)
+    leader.x.onSnapshot = () => Promise.reject(new Error('no room for a copy'))
+    await cluster.start('c')
+    await cluster.until(() => leader.x.calls.filter((call) => call === 'snapshot').length > 3)
+    const { firstIndex } = leader.node.status()
+    for (let count = 0; count < 10; count++) await cluster.add(leader, 'x', 1)
+    await cluster.clock.run(1_000)
+    expect(leader.node.status().firstIndex).toBeGreaterThan(firstIndex)
+  })
+
+  it('is tried again if it was the checkpoint that replaces a full one', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    a.x.snapshotBytes = LARGE_BYTES
+    await cluster.add(a, 'x', 1)
+    await cluster.settled(buffer(a.node.backup()))
+    a.memory.onSnapshot = () => Promise.reject(new Error('busy'))
+    await cluster.until(() => cluster.lines.includes('Snapshot failed'))
+    a.memory.onSnapshot = () => undefined
+    await cluster.until(() => a.node.status().snapshotBytes < LARGE_BYTES)
+    expect(a.memory.calls).toEqual(['snapshot', 'snapshot', 'snapshot'])
+  })
+})
