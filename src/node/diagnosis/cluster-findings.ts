@@ -10,6 +10,7 @@ import { faultToleranceOf } from '../rules/deprecated.js'
 import { type Evidence, isRunning } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { isUnderRepair, findStandstill } from './rollback-findings.js'
+import { ownSnapshotFinding, startupRestoreOf, transferFinding } from './snapshot-findings.js'
 import { hasAutopilot, isAbsenceHarmless, availableSpares, successionText } from './votes.js'
 
 /**
@@ -46,9 +47,8 @@ export function peerFindings(evidence: Evidence): readonly CurrentFinding[] {
     const member = members.find(({ id }) => id === peer.id)
     const isReported = foreignNodes.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
     if (member === undefined || isReported) return []
-    const found = isSilent(peer)
-      ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })
-      : lag(leader, peer, member)
+    const seen = { leader, peer, member, own: nodes.get(peer.id) }
+    const found = isSilent(peer) ? silence(evidence, seen) : lag(seen)
     return found === null ? [] : [found]
   })
 }
@@ -85,15 +85,15 @@ function isSilent({ silent, lastContactMs }: PeerStatus): boolean {
   return silent ?? (lastContactMs === null || lastContactMs >= SILENT_MS)
 }
 
-interface SilentPeer {
+interface SeenPeer {
   readonly leader: RaftStatus
   readonly peer: PeerStatus
   readonly member: Member
-  /** The status that the silent member itself reported; undefined if it isn't available. */
+  /** The status that the member itself reported; undefined if it isn't available. */
   readonly own: RaftStatus | undefined
 }
 
-function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null {
+function silence(evidence: Evidence, silent: SeenPeer): CurrentFinding | null {
   const { peer, member, own } = silent
   const [leader, id] = [silent.leader.id, member.id]
   const members = [id]
@@ -111,6 +111,7 @@ function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null 
       members,
     })
   }
+  if (own !== undefined && startupRestoreOf(own) !== null) return ownSnapshotFinding(own)
   if (!isRunning(own)) return isAbsenceHarmless(id, evidence) ? null : down(evidence, silent)
   if (hasOtherAddress(own, member)) return wrongAddress(member, `it is at ${own.address}`)
   if (own.suffrage === 'none' && own.leaderContactMs === null)
@@ -125,7 +126,7 @@ function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null 
   })
 }
 
-function down(evidence: Evidence, silent: SilentPeer): CurrentFinding {
+function down(evidence: Evidence, silent: SeenPeer): CurrentFinding {
   const { leader, peer, member } = silent
   const { id, address, suffrage } = member
   const since = peer.lastContactMs === null ? 'since it became leader' : `for ${duration(peer.lastContactMs)}`
@@ -157,22 +158,25 @@ function absenceOf(ids: readonly NodeId[], { stopped }: Evidence): Record<'state
  * Returns a sentence on the remaining fault tolerance; empty if the member isn't a voter or the leader runs an older
  * release.
  */
-function marginText({ leader, member }: SilentPeer): string {
+function marginText({ leader, member }: SeenPeer): string {
   const more = faultToleranceOf(leader)
   if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
   return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
 }
 
-function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): CurrentFinding | null {
+function lag({ leader, peer, member: { suffrage }, own }: SeenPeer): CurrentFinding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
-  if (behindMs < BEHIND_MS || isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
+  if (isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
+  // A member that isn't ready is reported in any case, and it doesn't know that the leader is writing a snapshot for it.
+  const transfer = behindMs >= BEHIND_MS || own?.ready === false ? transferFinding(leader.id, peer, own) : null
+  if (transfer !== null || behindMs < BEHIND_MS) return transfer
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`
   const kind = suffrage === 'learner' ? `The learner '${id}' does not catch up` : `'${id}' is far behind`
   return finding('behind', 'warning', {
     cause: `${kind}: ${lacks}.`,
     fix:
       state === 'snapshot'
-        ? `It needs a snapshot and never receives a complete one: the logs of '${leader.id}' and '${id}' say why.`
+        ? `It needs a snapshot and has not installed one yet: if this persists, the logs of '${leader.id}' and '${id}' say why.`
         : `Its disk, its processor or its network link is too slow for the write load: give '${id}' a faster one, or write less for a while.`,
     members: [id],
   })
@@ -191,17 +195,7 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   const needed = Math.floor(voters.length / 2) + 1
   if (failureTolerance(voters, isThere) < 0) {
     const unheard = voters.filter((id) => !isThere(id))
-    const { state, doubt, condition } = absenceOf(unheard, evidence)
-    const noSpare = hasAutopilot(evidence)
-      ? " Other processes can't take over: votes move only while there is a majority."
-      : ''
-    return [
-      finding('down', 'error', {
-        cause: `There is no leader, because ${formatIds(unheard)} ${state}: ${needed} of ${voters.length} voters are needed.${doubt}`,
-        fix: `Start ${formatIds(unheard)}${condition}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`,
-        members: unheard,
-      }),
-    ]
+    return missingMajority(evidence, unheard, `${needed} of ${voters.length} voters are needed`)
   }
   const standstill = findStandstill(running)
   if (standstill?.isCertain === true) return [standstill.found]
@@ -225,6 +219,33 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
       members: up,
     }),
   ]
+}
+
+function missingMajority(evidence: Evidence, unheard: readonly NodeId[], needed: string): readonly CurrentFinding[] {
+  const starting = unheard.filter((id) => startupRestoreOf(evidence.nodes.get(id)) !== null)
+  const absent = unheard.filter((id) => !starting.includes(id))
+  const restores = starting.flatMap((id) => {
+    const own = evidence.nodes.get(id)
+    return (own && ownSnapshotFinding(own)) ?? []
+  })
+  const { state, doubt, condition } = absenceOf(absent, evidence)
+  const areStarting = `${formatIds(starting)} ${starting.length === 1 ? 'is' : 'are'} still starting`
+  const causes = [
+    ...(absent.length > 0 ? [`${formatIds(absent)} ${state}`] : []),
+    ...(starting.length > 0 ? [areStarting] : []),
+  ]
+  const noSpare = hasAutopilot(evidence)
+    ? " Other processes can't take over: votes move only while there is a majority."
+    : ''
+  const found = finding(absent.length > 0 ? 'down' : 'noLeader', 'error', {
+    cause: `There is no leader, because ${causes.join(', and ')}: ${needed}.${doubt}`,
+    fix:
+      absent.length > 0
+        ? `Start ${formatIds(absent)}${condition}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`
+        : 'Wait: a leader is elected once enough voters have restored their snapshots.',
+    members: absent.length > 0 ? absent : starting,
+  })
+  return [found, ...restores]
 }
 
 function linksOf({ id, connected = [] }: RaftStatus): string {

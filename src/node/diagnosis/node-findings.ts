@@ -2,6 +2,7 @@
 import { bootstrapIdOf } from '../rules/deprecated.js'
 import type { Evidence } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
+import { ownSnapshotFinding } from './snapshot-findings.js'
 import { hasAutopilot, isAbsenceHarmless } from './votes.js'
 
 /** Threshold for a slow write. A healthy disk takes a few ms per write, and a busy one tens of ms. */
@@ -96,8 +97,11 @@ export function clockFindings({ nodes }: Evidence): readonly CurrentFinding[] {
 /** Reports a node's own `explanation` when no other finding covers that node. */
 export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly CurrentFinding[] {
   const isManaged = hasAutopilot(evidence)
-  return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {
+  return [...evidence.nodes.values()].flatMap((status) => {
+    const { id, role, explanation, divergence, configuration } = status
     if (explanation === null || isExplained(id)) return []
+    const snapshot = ownSnapshotFinding(status)
+    if (snapshot !== null) return snapshot
     const isRemoved = isManaged && !evidence.members.some((member) => member.id === id)
     if (role === 'stopped' && (isRemoved || isAbsenceHarmless(id, evidence))) return []
     const members = [id]
@@ -109,7 +113,11 @@ export function waitingFindings(evidence: Evidence, isExplained: (id: string) =>
     const fix =
       configuration.members.length === 0 && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
-        : `Ask again in a few seconds: an election or a start takes no longer. If this persists, the log of '${id}' says more.`
-    return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, fix, members })
+        : `Ask again in a few seconds: an election or a start takes no longer, unless it needs a large snapshot. If this persists, the log of '${id}' says more.`
+    return finding('waiting', 'warning', {
+      cause: `'${id}' is ${status.ready ? 'waiting' : 'not ready'}. ${explanation}`,
+      fix,
+      members,
+    })
   })
 }

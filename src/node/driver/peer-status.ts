@@ -8,6 +8,8 @@ import type { LogIndex, Member, NodeId } from '../../core/types.js'
 import type { LogFacts } from '../log/node-log.js'
 import type { SettingValues } from '../options/settings.js'
 import type { PeerFacts } from '../peers/peers.js'
+import type { SnapshotTransfer } from '../snapshots/snapshot-progress.js'
+import type { SnapshotFacts } from '../snapshots/snapshots.js'
 
 /** One peer as its leader sees it. */
 export interface PeerStatus {
@@ -42,12 +44,14 @@ export interface PeerStatus {
   /** The peer's minimum heartbeat round-trip time in the last few seconds, in ms; null if it answered no heartbeat. */
   readonly roundTripMs?: number | null | undefined
   /**
-   * Approximate number of bytes that the peer is missing: entry payloads, plus the snapshot if the log no longer goes
-   * back far enough.
+   * Approximate number of bytes that the peer is missing: entry payloads, plus the rest of the snapshot if the log no
+   * longer goes back far enough. With a state on disk, it may be far too low until the full snapshot has been written.
    */
   readonly lagBytes?: number | undefined
   /** In the `snapshot` state, the number of snapshot bytes that the peer last reported having; otherwise absent. */
   readonly snapshotOffset?: number | undefined
+  /** The snapshot transfer in progress; absent if there is none, as during the pause after a failed one. */
+  readonly snapshotTransfer?: SnapshotTransfer | undefined
   /**
    * Entries that the peer acknowledged and then lost to a disk rollback. Describes the latest such loss under this
    * leader; null if none.
@@ -66,10 +70,9 @@ const REFUSED_FOR_MS = 30_000
 const REMEMBERED_MS = 60_000
 
 /** The inputs to a peer's status, other than the core's state. */
-export interface PeerStatusFacts extends PeerFacts, LogFacts {
+export interface PeerStatusFacts extends PeerFacts, LogFacts, SnapshotFacts {
   readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
   readonly now: number
-  readonly snapshotBytes: number
 }
 
 export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerStatus[] {
@@ -94,8 +97,9 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
     lostStore:
       withLaterStore.includes(id) || hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
     roundTripMs: roundTripMs(id),
-    lagBytes: lagBytesOf(progress.matchIndex, state, facts),
+    lagBytes: lagBytesOf({ id, matchIndex: progress.matchIndex }, state, facts),
     ...(progress.state === 'snapshot' && { snapshotOffset: progress.transferOffset }),
+    ...(progress.state === 'snapshot' && transferField(id, facts)),
     lostEntries: progress.lostEntries === null ? null : { ...progress.lostEntries },
   }))
 }
@@ -118,7 +122,23 @@ function hasLostStore(member: Member | null, refusal: ReturnType<PeerFacts['refu
 }
 
 /** Estimates the bytes that the leader still has to send to the peer. */
-function lagBytesOf(matchIndex: LogIndex, { log }: CoreView, facts: PeerStatusFacts): number {
-  const snapshot = matchIndex < log.baseIndex ? facts.snapshotBytes : 0
+function lagBytesOf(
+  { id, matchIndex }: Pick<PeerStatus, 'id' | 'matchIndex'>,
+  { log }: CoreView,
+  facts: PeerStatusFacts,
+): number {
+  const snapshot = matchIndex < log.baseIndex ? missingSnapshotBytes(id, facts) : 0
   return snapshot + facts.payloadFrom(Math.max(matchIndex, log.baseIndex) + 1)
+}
+
+function missingSnapshotBytes(id: NodeId, facts: PeerStatusFacts): number {
+  const { doneBytes = 0, totalBytes = null } = facts.transferTo?.(id) ?? {}
+  if (totalBytes !== null) return Math.max(0, totalBytes - doneBytes)
+  // The latest snapshot may be a checkpoint, which is much smaller than what the peer will get.
+  return Math.max(facts.snapshotBytes, facts.fullSnapshotBytes ?? 0, doneBytes)
+}
+
+function transferField(id: NodeId, facts: PeerStatusFacts): Pick<PeerStatus, 'snapshotTransfer'> {
+  const snapshotTransfer = facts.transferTo?.(id) ?? null
+  return snapshotTransfer === null ? {} : { snapshotTransfer }
 }

@@ -20,10 +20,10 @@ import { oneLine } from '../../values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
 import { addDeprecatedStatus } from '../rules/deprecated.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
-import type { SnapshotFacts } from '../snapshots/snapshots.js'
 import type { DiskStateStatus } from '../snapshots/state-commits.js'
 import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
+import { explainSnapshot, restoringText } from './snapshot-explanation.js'
 import type { Standstill } from './standstill.js'
 
 /** The state of a node at one moment. Indexes are log indexes; times are in ms. */
@@ -66,7 +66,7 @@ export interface RaftStatus {
   readonly snapshotIndex: LogIndex
   /** Approximate size of the log on disk; null if the store doesn't report it. */
   readonly logBytes: number | null
-  /** Size of the newest snapshot; 0 for none. */
+  /** Size of the newest snapshot; 0 for none. With a state on disk, that is usually a small checkpoint. */
   readonly snapshotBytes: number
   /** The members, as far as this node knows. */
   readonly configuration: Configuration
@@ -83,7 +83,7 @@ export interface RaftStatus {
   readonly peers: readonly PeerStatus[]
   /** On the leader: the members whose states differ after applying the same entries; null if no difference is known. */
   readonly divergence: Divergence | null
-  /** A description of what this node is waiting for, when there is no leader or it can't serve; otherwise null. */
+  /** A description of what this node is waiting for, when there is no leader, it can't serve, or it is getting a snapshot; otherwise null. */
   readonly explanation: string | null
   // Older releases don't report the following fields.
   /** The address at which other nodes reach this one, as given in its options; null if none was given. */
@@ -129,7 +129,7 @@ export interface StatusFailure {
 const NO_CONFIGURATION: Configuration = Object.freeze({ members: Object.freeze([]), votersOutgoing: Object.freeze([]) })
 
 /** The inputs to a status, other than the core's state. */
-interface StatusFacts extends PeerStatusFacts, SnapshotFacts {
+interface StatusFacts extends PeerStatusFacts {
   readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
   readonly wallTimeMs: number
   readonly isReady: boolean
@@ -224,7 +224,7 @@ export function idleStatus(
     uncommittedBytes: 0,
     peers: [],
     divergence: null,
-    explanation: end.explanation,
+    explanation: end.restoring ? `${end.explanation} It is ${restoringText(end.restoring)}.` : end.explanation,
     address: ownAddressOf(options),
     ...(end.restoring && { snapshotProgress: end.restoring }),
     ...(end.failure === null ? {} : { failure: { code: end.failure.code, systemCode: systemCodeOf(end.failure) } }),
@@ -272,15 +272,18 @@ function explanationOf(state: CoreView, facts: StatusFacts, configuration: Confi
 function explain(state: CoreView, facts: StatusFacts, configuration: Configuration | null): string | null {
   const { options, settings } = facts
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
+  const stall = explainStall(state, { id: options.id, settings, now: facts.now })
+  const stuck = explainApplyStall(state, facts)
+  // An installation waits for a stalled write or apply, so those explain more.
+  const snapshot = (stall ?? stuck) === null ? explainSnapshot(state, facts, isQuorumOk(state, facts)) : null
+  if (snapshot !== null) return snapshot
   if (facts.founding !== null) return `${facts.founding}.${hint}`
   if (configuration === null && state.leaderId !== null)
     return `This node is being added by the leader '${state.leaderId}', and waits for the entries that name the members.${hint}`
   if (configuration === null) {
     return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${rejoinAdvice(options)}.${hint}`
   }
-  const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   if (stall !== null) return stall
-  const stuck = explainApplyStall(state, facts)
   if (state.leaderId === null) return `${stuck === null ? '' : `${stuck} `}${explainLeaderless(state, facts, hint)}`
   if (findMember(configuration, options.id) === null) return 'This node is not a member of the configuration it knows.'
   if (!isQuorumOk(state, facts)) {

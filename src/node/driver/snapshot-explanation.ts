@@ -1,0 +1,32 @@
+// Explains that a node is receiving or restoring a snapshot, which takes minutes for a large state.
+import type { CoreView } from '../../core/state.js'
+import { progressText } from '../rules/progress-text.js'
+import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
+
+interface Facts {
+  readonly snapshotProgress?: SnapshotProgress | undefined
+}
+
+/** Returns null unless a snapshot from a leader is replacing this node's state, or is on its way. */
+export function explainSnapshot(
+  { installing, leaderId }: CoreView,
+  { snapshotProgress: progress }: Facts,
+  hearsLeader: boolean,
+): string | null {
+  if (installing !== null) {
+    // The store verifies the snapshot before the restore, and states on disk commit after it.
+    const work =
+      progress?.activity === 'restoring'
+        ? restoringText(progress)
+        : `installing the snapshot of index ${installing.meta.lastIncludedIndex}`
+    const leaderless = hearsLeader ? '' : ' It hears no leader.'
+    return `This node is ${work}. Until that ends it applies no entries and starts no election.${leaderless}`
+  }
+  // An interrupted transfer stays open so that it can resume. The missing leader is then the better explanation.
+  if (progress?.activity !== 'receiving' || !hearsLeader) return null
+  return `This node is catching up from the leader '${leaderId}': it has received ${progressText(progress)} of the snapshot of index ${progress.index}.`
+}
+
+export function restoringText(progress: SnapshotProgress): string {
+  return `restoring the snapshot of index ${progress.index}: ${progressText(progress)}`
+}

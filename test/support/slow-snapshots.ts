@@ -1,0 +1,49 @@
+// A state on a simulated disk whose snapshots, restores and commits take as long as a test wants, on its clock.
+import type { Clock, StateDisk, StateMachine } from 'helios-raft'
+
+/** A snapshot has this many chunks of `CHUNK_BYTES`. */
+export const CHUNK_COUNT = 20
+export const CHUNK_BYTES = 10_000
+
+export class SlowState implements StateMachine<unknown, void> {
+  /** Duration of each chunk of a snapshot, of each chunk of a restore, and of a commit. */
+  readonly takesMs = { snapshot: 0, restore: 0, commit: 0 }
+  snapshotCount = 0
+  restoreCount = 0
+  readonly disk: StateDisk
+  readonly #clock: Clock
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    const receipts: Uint8Array[] = []
+    this.disk = {
+      open: () => [...receipts],
+      commit: async ({ receipt }) => {
+        await this.#spend('commit')
+        receipts.push(receipt)
+      },
+      close() {},
+    }
+  }
+
+  apply(): void {}
+
+  async *snapshot(): AsyncIterable<Uint8Array> {
+    this.snapshotCount += 1
+    for (let chunk = 0; chunk < CHUNK_COUNT; chunk++) {
+      await this.#spend('snapshot')
+      yield new Uint8Array(CHUNK_BYTES)
+    }
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.restoreCount += 1
+    // The store decides how the bytes are split, so the time depends on their number.
+    for await (const { length } of chunks) await this.#spend('restore', length / CHUNK_BYTES)
+  }
+
+  async #spend(work: keyof SlowState['takesMs'], times = 1): Promise<void> {
+    const ms = times * this.takesMs[work]
+    if (ms > 0) await new Promise<void>((resolve) => void this.#clock.schedule(this.#clock.now() + ms, resolve))
+  }
+}
