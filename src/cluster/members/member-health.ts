@@ -42,7 +42,7 @@ export interface MemberHealth {
  * defaults are 30 seconds and 10 minutes.
  */
 export const GONE = 3
-const LONG_GONE = 60
+export const LONG_GONE = 60
 /**
  * Maximum age of a recent heartbeat, as a fraction of `aliveMs`. Three are sent per `aliveMs`, so one may be missed.
  */

@@ -1,10 +1,11 @@
 // Measures, on the leader, how long each member has answered Raft heartbeats without making progress. A hung disk or a
 // link that loses large packets shows in the member's match index. A hung state machine shows only in that its process
-// stops sending heartbeats through the log.
+// stops sending heartbeats through the log. Waiting for the leader to write a snapshot is no stall, and neither is
+// installing one, up to a limit.
 import type { PeerStatus } from '../../node/driver/peer-status.js'
 import type { RaftStatus } from '../../node/driver/status.js'
 import type { Engine } from '../engine/engine.js'
-import { BEHIND } from './member-health.js'
+import { BEHIND, LONG_GONE } from './member-health.js'
 import type { Presence } from './presence.js'
 
 /**
@@ -12,6 +13,11 @@ import type { Presence } from './presence.js'
  * member was unreachable, or that this leader was paused.
  */
 const LONGEST_STEP = 0.25
+/**
+ * The leader can't see how far an installation has come, so it can't tell a long one from one that hangs. It allows
+ * `LONG_GONE` times `aliveMs`, plus the time that the snapshot takes at this rate, which is 1 MB/s.
+ */
+const SLOWEST_INSTALL_BYTES_PER_MS = 1_000
 
 interface Sample {
   /** When the member last responded. A stall grows only with responses, so that a crash doesn't count as one. */
@@ -22,6 +28,8 @@ interface Sample {
   readonly notStoringMs: number
   /** How long the member has neither caught up further nor sent a heartbeat through the log, in ms. */
   readonly notApplyingMs: number
+  /** How long the member has been installing snapshots since its match index last rose, in ms. */
+  readonly installingMs: number
 }
 
 export class StallTracker {
@@ -56,16 +64,21 @@ export class StallTracker {
 
   #sampleOf(peer: PeerStatus, commitIndex: number, isApplying: boolean): Sample {
     const { clock, aliveMs } = this.#engine
-    const { id, matchIndex, snapshotOffset = 0, behindMs = 0 } = peer
+    const { id, matchIndex, snapshotOffset = 0, behindMs = 0, snapshotTransfer: transfer } = peer
     const contactAt = clock.now() - (peer.lastContactMs ?? 0)
     const before = this.#samples.get(id)
     if (before === undefined || this.#presence.hasClosed(id))
-      return { contactAt, matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0 }
+      return { contactAt, matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0, installingMs: 0 }
     const hasAdvanced = matchIndex > before.matchIndex || snapshotOffset > before.snapshotOffset
     const isCatchingUp = hasAdvanced && (peer.state === 'snapshot' || behindMs >= BEHIND * aliveMs)
-    const addedMs = Math.min(contactAt - before.contactAt, LONGEST_STEP * aliveMs)
+    const stepMs = Math.min(contactAt - before.contactAt, LONGEST_STEP * aliveMs)
+    const isInstalling = transfer?.activity === 'installing'
+    const installingMs = matchIndex > before.matchIndex ? 0 : before.installingMs + (isInstalling ? stepMs : 0)
+    const allowedMs = LONG_GONE * aliveMs + (transfer?.totalBytes ?? 0) / SLOWEST_INSTALL_BYTES_PER_MS
+    // The stall is paused and not reset, so that a member whose transfers keep failing is still found.
+    const addedMs = transfer?.activity === 'preparing' || (isInstalling && installingMs < allowedMs) ? 0 : stepMs
     return {
-      ...{ contactAt, matchIndex, snapshotOffset },
+      ...{ contactAt, matchIndex, snapshotOffset, installingMs },
       notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
       notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + (isApplying ? addedMs : 0), this.#silentMs(id)),
     }
