@@ -114,6 +114,41 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   },
 ]
 
+/** A gauge with one sample for each value of its own label. */
+interface LabelledReading {
+  readonly name: string
+  readonly help: string
+  readonly label: string
+  readonly read: (status: RaftStatus) => readonly (readonly [label: string, value: number | null])[]
+}
+
+export const LABELLED_READINGS: readonly LabelledReading[] = [
+  {
+    name: 'raft_disk_state_committed_index',
+    help: 'The state on disk has committed everything up to this index',
+    label: 'state',
+    read: ({ statesOnDisk = [] }) => statesOnDisk.map(({ name, committedIndex }) => [name, committedIndex]),
+  },
+  {
+    name: 'raft_disk_state_commit_seconds',
+    help: 'How long the last round of commits took, or the one in progress if that has taken longer',
+    label: 'state',
+    read: ({ statesOnDisk = [] }) => statesOnDisk.map(({ name, commitMs }) => [name, seconds(commitMs)]),
+  },
+  {
+    name: 'raft_snapshot_progress_bytes',
+    help: 'Bytes of the snapshot in progress that have been written, received or restored',
+    label: 'activity',
+    read: ({ snapshotProgress: progress }) => (progress ? [[progress.activity, progress.doneBytes]] : []),
+  },
+  {
+    name: 'raft_snapshot_progress_size_bytes',
+    help: 'Size of the snapshot that is being received or restored',
+    label: 'activity',
+    read: ({ snapshotProgress: progress }) => (progress ? [[progress.activity, progress.totalBytes]] : []),
+  },
+]
+
 const PEER_STATES: Readonly<Record<PeerStatus['state'], number>> = { probe: 0, replicate: 1, snapshot: 2 }
 
 /** Per-peer gauges, which only a leader reports. */
@@ -163,5 +198,15 @@ export const PEER_READINGS: readonly Reading<[PeerStatus, RaftStatus]>[] = [
     name: 'raft_peer_state',
     help: 'What the peer is sent: 0 probes, 1 entries, 2 a snapshot',
     read: (peer) => PEER_STATES[peer.state],
+  },
+  {
+    name: 'raft_peer_snapshot_sent_bytes',
+    help: 'Bytes that the peer has of the snapshot in transfer; 0 while the leader is still writing it',
+    read: ({ snapshotTransfer: transfer }) => (transfer?.activity === 'preparing' ? 0 : (transfer?.doneBytes ?? null)),
+  },
+  {
+    name: 'raft_peer_snapshot_size_bytes',
+    help: 'Size of the snapshot in transfer to the peer',
+    read: ({ snapshotTransfer }) => snapshotTransfer?.totalBytes ?? null,
   },
 ]

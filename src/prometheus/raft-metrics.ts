@@ -7,7 +7,7 @@ import { makeBudgetMetrics } from './budget-metrics.js'
 import { Growth } from './growth.js'
 import type { AnyRegistry, Labels, Shape } from './shape.js'
 import { EventMetrics } from './event-metrics.js'
-import { NODE_READINGS, PEER_READINGS } from './gauges.js'
+import { LABELLED_READINGS, NODE_READINGS, PEER_READINGS } from './gauges.js'
 
 const ORIGINS = ['local', 'leader'] as const
 
@@ -137,6 +137,13 @@ export class RaftMetrics {
   #makeGauges(): void {
     for (const { name, help, read } of NODE_READINGS) {
       this.#gauge({ name, help }, (gauge, { labels }, status) => setKnown(gauge, labels, read(status)))
+    }
+    for (const { name, help, label: usual, read } of LABELLED_READINGS) {
+      // These labels aren't reserved, so an application may already use them for its own purposes.
+      const label = this.labelNames.includes(usual) ? `raft_${usual}` : usual
+      this.#gauge({ name, help, own: [label] }, (gauge, { labels }, status) => {
+        for (const [which, value] of read(status)) setKnown(gauge, { ...labels, [label]: which }, value)
+      })
     }
     for (const { name, help, read } of PEER_READINGS) {
       this.#gauge({ name, help, own: ['peer'] }, (gauge, { labels }, status) => {

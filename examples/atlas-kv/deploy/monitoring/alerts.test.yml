@@ -142,8 +142,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
-              summary: "node-2 of atlas is 250 entries behind node-1, the leader: its disk, CPU or network is too slow."
-              fix: "Give it a disk, a processor and a network as fast as those of the others."
+              summary: "node-2 of atlas is 250 entries behind node-1, the leader: it is getting a snapshot, or its disk, CPU or network is too slow."
+              fix: "The status page shows the progress of a snapshot: wait while it advances. Otherwise give it a disk, a processor and a network as fast as those of the others."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftMemberBehind
@@ -197,6 +197,24 @@ tests:
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 8m
         alertname: RaftSlowDisk
+        exp_alerts: []
+  # RaftStateCommitHangs: a commit of two states hangs for five minutes, and the node is idle afterwards. Another node is merely slow.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="orders"}', values: "0.01 60+60x4 300x5" }
+      - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="stock"}', values: "0.01 60+60x4 300x5" }
+      - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-2",state="orders"}', values: "1+1x10" }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RaftStateCommitHangs
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", severity: warning }
+            exp_annotations:
+              summary: "A commit of a state on disk of node-1 of atlas has taken 3m 0s: until it ends, the node can't compact its log, and may stop applying entries."
+              fix: "Check its disk, and whether commit() of its state machine waits for a lock. A restart loses nothing: the log holds the uncommitted changes."
+              page: docs/how-to/find-what-is-wrong.md#a-state-on-disk-does-not-commit
+      - eval_time: 7m
+        alertname: RaftStateCommitHangs
         exp_alerts: []
   # RaftEvenVoters: a fourth voter, and a fifth one later.
   - interval: 1m

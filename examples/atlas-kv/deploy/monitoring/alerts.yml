@@ -67,8 +67,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, the leader: its disk, CPU or network is too slow."
-          fix: "Give it a disk, a processor and a network as fast as those of the others."
+          summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, the leader: it is getting a snapshot, or its disk, CPU or network is too slow."
+          fix: "The status page shows the progress of a snapshot: wait while it advances. Otherwise give it a disk, a processor and a network as fast as those of the others."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberLostEntries
@@ -88,6 +88,15 @@ groups:
           summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each client write waits for the disks of a majority.'
           fix: "Stop the node and move its log to a local SSD that nothing else uses."
           page: examples/atlas-kv/docs/run-in-production.md#disks
+
+      - alert: RaftStateCommitHangs
+        # The gauge keeps the duration of the last commit, and rises only while a longer one is in progress.
+        expr: max by (job, node) (raft_disk_state_commit_seconds >= 60 and raft_disk_state_commit_seconds > raft_disk_state_commit_seconds offset 1m)
+        labels: { severity: warning }
+        annotations:
+          summary: "A commit of a state on disk of {{ $labels.node }} of {{ $labels.job }} has taken {{ humanizeDuration $value }}: until it ends, the node can't compact its log, and may stop applying entries."
+          fix: "Check its disk, and whether commit() of its state machine waits for a lock. A restart loses nothing: the log holds the uncommitted changes."
+          page: docs/how-to/find-what-is-wrong.md#a-state-on-disk-does-not-commit
 
       - alert: RaftEvenVoters
         expr: (max by (job) (raft_voters) > 0) % 2 == 0

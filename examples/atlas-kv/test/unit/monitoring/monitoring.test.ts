@@ -31,7 +31,7 @@ function metricsIn(expression: string): readonly string[] {
     .replaceAll(/\b(by|without|on|ignoring) *\([^)]*\)/g, ' ')
   return [...rest.matchAll(/\b([a-zA-Z_]\w*)\b(?! *\()/g)]
     .map(([, name = '']) => name)
-    .filter((name) => !['and', 'or', 'unless', 'bool'].includes(name))
+    .filter((name) => !['and', 'or', 'unless', 'bool', 'offset'].includes(name))
 }
 
 describe('dashboards and alerts', () => {
