@@ -1,11 +1,17 @@
 // The state of a member as a label and a shape, from its own status and the leader's view of it. Pure.
 import type { Member, NodeId } from '../core/types.js'
 import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
+import { startupRestoreOf, transferOf } from '../node/diagnosis/snapshot-findings.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 
 /** Lag duration after which a member is shown as behind. Shorter lags are normal. */
 const BEHIND_MS = 2_000
+const TRANSFER_WORDS = {
+  preparing: 'Waiting for a snapshot',
+  sending: 'Receiving a snapshot',
+  installing: 'Installing a snapshot',
+} as const
 
 export interface MemberState {
   readonly kind:
@@ -47,6 +53,7 @@ export interface MemberStateFacts {
 export function memberStateOf(facts: MemberStateFacts): MemberState {
   const { id, isMember, own, peer, leaderId } = facts
   if (own?.role === 'failed') return memberState('down', 'Failed')
+  if (startupRestoreOf(own) !== null) return memberState('behind', 'Starting')
   if (own?.role === 'stopped') return facts.mayStayAway ? memberState('away', 'Away') : memberState('down', 'Stopped')
   if (typeof peer?.refusal === 'string') return memberState('refused', 'Refused')
   if (!isMember) return memberState('outside', 'Not a member')
@@ -59,7 +66,8 @@ function byLeader(facts: MemberStateFacts, peer: PeerStatus): MemberState {
   const { own, suffrage } = facts
   if (peer.silent === true) return own === null ? absence(facts) : memberState('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return memberState('behind', 'Being repaired', true)
-  if (peer.state === 'snapshot') return memberState('behind', 'Receiving a snapshot', true)
+  if (peer.state === 'snapshot')
+    return memberState('behind', TRANSFER_WORDS[transferOf(peer)?.activity ?? 'sending'], true)
   if ((peer.behindMs ?? 0) >= BEHIND_MS) return memberState('behind', 'Behind', true)
   return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
 }

@@ -9,6 +9,7 @@ import { logsTable, membersTable, metadataTable } from './members.js'
 import { type StatusPageQueue, queuesTable } from './queues.js'
 import { SCRIPT } from './script.js'
 import { ALL_SHAPES } from './shapes.js'
+import { snapshotsTable, statesTable } from './snapshots.js'
 import { STYLE } from './style.js'
 import { verdict, verdictOf } from './verdict.js'
 
@@ -51,7 +52,7 @@ export function documentOf(overview: Overview, recorder: Recorder, { now, wallTi
 <main data-page="${PAGE}" data-time="${time}" data-id="${id}">${verdict(overview)}
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
-${queuesTable(queues, overview.self.quorumOk)}${logsTable(overview)}
+${snapshotsTable(overview)}${queuesTable(queues, overview.self.quorumOk)}${logsTable(overview)}${statesTable(overview)}
 ${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>

@@ -1,24 +1,16 @@
 // Formats numbers, sizes and times for reading.
+import { count, short } from '../../node/rules/number-text.js'
 
-const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB']
+export { bytes, count } from '../../node/rules/number-text.js'
+
 const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 
-/** Formats an integer with thousands separators, as in `1,234,567`. */
-export function count(value: number): string {
-  return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',')
-}
-
 /** Formats a count with its noun, as in `1 entry` or `2,000 entries`. */
 export function counted(value: number, one: string, many: string): string {
   return `${count(value)} ${value === 1 ? one : many}`
-}
-
-export function bytes(value: number): string {
-  const unit = value < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log10(value) / 3))
-  return `${short(value / 1_000 ** unit)} ${UNITS[unit]}`
 }
 
 export function duration(ms: number): string {
@@ -32,9 +24,4 @@ export function duration(ms: number): string {
 export function moment(atMs: number, nowMs: number): string {
   const [day = '', time = ''] = new Date(atMs).toISOString().split('T')
   return `${new Date(nowMs).toISOString().startsWith(day) ? '' : `${day} `}${time.slice(0, 8)}`
-}
-
-/** Formats a number with one decimal place below ten, and none above. */
-function short(value: number): string {
-  return value < 10 ? String(Math.round(value * 10) / 10) : count(value)
 }

@@ -56,6 +56,7 @@ td .title{display:none}
 .down .standing,.silent .standing,.refused .standing,.cutOff .standing{color:var(--bad)}
 .missing{color:var(--soft)}.down .missing,.silent .missing{color:var(--bad);font-weight:650}.stuck{color:var(--warn)}
 .vote{max-width:11rem;overflow-wrap:break-word}.away{color:var(--soft)}
+progress{display:block;width:100%;max-width:24rem;accent-color:var(--good)}
 .events{list-style:none;margin-top:.5rem}
 .events li{display:grid;grid-template-columns:1rem 9.5rem 1fr;gap:.625rem;padding:.4375rem 0;border-top:1px solid var(--line)}
 .events .shape{margin-top:.25rem}
@@ -68,7 +69,7 @@ thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%
 table,tbody{display:block}
 tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:.625rem 1rem;padding:.875rem 0;border-top:1px solid var(--line)}
 th,td{display:block;border:0;padding:0}
-tbody th,td[colspan],.queue td:first-of-type{grid-column:1/-1}
+tbody th,td[colspan],.queue td:first-of-type,.work td{grid-column:1/-1}
 tbody th small{display:inline;margin-left:.5rem}
 td .title{display:block;color:var(--soft);font-size:.8125rem}}
 @media(max-width:30rem){body{padding:1rem .75rem 2rem}section{padding:1rem}.figures{gap:.75rem}.figures>div{padding:.75rem .875rem}

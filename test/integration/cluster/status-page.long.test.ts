@@ -6,6 +6,7 @@ import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 import { statusPage } from 'helios-raft/status-page'
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { startSlowCluster } from '../../support/slow-cluster.js'
 import { CHROMIUM, closeBrowser, closePages, open } from '../support/browser.js'
 
 afterEach(closePages)
@@ -18,16 +19,18 @@ async function serve() {
     transport: new MemoryNetwork().transport('a'),
   })
   await cluster.node.ready()
-  const [handler, state] = [statusPage(cluster), { isFrozen: false }]
+  onTestFinished(() => cluster.close())
+  return { cluster, ...(await listen(statusPage(cluster))) }
+}
+
+async function listen(handler: ReturnType<typeof statusPage>) {
+  const state = { isFrozen: false }
   const server = createServer((request, response) => {
     if (!state.isFrozen) void handler(request, response)
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  onTestFinished(async () => {
-    server.close().closeAllConnections()
-    await cluster.close()
-  })
-  return { cluster, state, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` }
+  onTestFinished(() => server.close().closeAllConnections())
+  return { state, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` }
 }
 
 describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120_000 }, () => {
@@ -45,6 +48,24 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120
       return { scrollWidth: document.documentElement.scrollWidth, clientWidth: document.documentElement.clientWidth }
     })
     expect(scrollWidth).toBe(clientWidth)
+    expect(complaints).toEqual([])
+  })
+
+  it('the status page shows a progress bar for a restore, and its table of states fits a phone screen', async () => {
+    const cluster = await startSlowCluster()
+    await cluster.restoreHalfway()
+    const { url } = await listen(statusPage(cluster.node('a'), { others: () => cluster.statuses }))
+    const { page, complaints } = await open(url, { viewport: { width: 360, height: 800 } })
+    const textOf = async (table: string) =>
+      (await page.locator(`#${table} ~ table tbody tr`).first().innerText()).replace(/\s+/g, ' ')
+    const percent = await page.locator('progress').evaluate((bar: HTMLProgressElement) => bar.value)
+    expect(await textOf('snapshots')).toMatch(new RegExp(`^c Work Restoring Progress .* of 200 kB \\(${percent}%\\)`))
+    expect(await textOf('states')).toMatch(/^a State main Committed up to \d+ /)
+    const widths = await page.evaluate(() => [
+      document.documentElement.scrollWidth,
+      document.documentElement.clientWidth,
+    ])
+    expect(widths[0]).toBe(widths[1])
     expect(complaints).toEqual([])
   })
 
