@@ -34,7 +34,7 @@ export type { Logger } from './interfaces/logger.js'
 export type { RaftStorage, SnapshotSink, SnapshotStore, StoredSnapshot } from './interfaces/snapshot-store.js'
 export type { StateCommit, StateDisk, StateOpenContext } from './interfaces/state-disk.js'
 export type { DiskStateStatus } from './node/snapshots/state-commits.js'
-export type { SnapshotProgress } from './node/snapshots/snapshot-progress.js'
+export type { SnapshotProgress, SnapshotTransfer } from './node/snapshots/snapshot-progress.js'
 export type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from './interfaces/state-machine.js'
 export type { Destination, Transport, TransportLocal } from './interfaces/transport.js'
 export type {

@@ -9,13 +9,13 @@ export const COMMIT_BYTES: number = 4 * 1024 * 1024
 export const MAX_REPLAYABLE_ENTRIES = 100_000
 
 /** What has been applied since the last commit began. */
-export interface Uncommitted {
+interface Uncommitted {
   readonly ms: number
   readonly bytes: number
 }
 
 /** The positions that decide which receipts the next start may need. */
-export interface ReceiptBounds {
+interface ReceiptBounds {
   readonly snapshotIndex: LogIndex
   readonly appliedIndex: LogIndex
   /** Whether the log still begins at index 1, so that it can replace a damaged snapshot. */

@@ -12,3 +12,16 @@ export interface SnapshotProgress {
   /** Size of the snapshot; null while it is being written. */
   readonly totalBytes: number | null
 }
+
+/** The progress of the snapshot that a leader is transferring to a peer. */
+export interface SnapshotTransfer {
+  /**
+   * `preparing`: the leader is writing a full snapshot, because its state is on disk. `sending`: chunks are on their way.
+   * `installing`: the peer is verifying and restoring a snapshot; only its own status says how far it has come.
+   */
+  readonly activity: 'preparing' | 'sending' | 'installing'
+  /** Bytes written while `preparing`; afterwards, bytes that the peer has. */
+  readonly doneBytes: number
+  /** Size of the snapshot; null while `preparing`. */
+  readonly totalBytes: number | null
+}

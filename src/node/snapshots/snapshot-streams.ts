@@ -15,6 +15,7 @@ import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
 import type { Peers } from '../peers/peers.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
+import type { SnapshotTransfer } from './snapshot-progress.js'
 import type { Snapshotter } from './snapshotter.js'
 
 export class SnapshotStreams {
@@ -30,6 +31,11 @@ export class SnapshotStreams {
     this.#runtime = runtime
     this.#peers = peers
     this.#snapshotter = snapshotter
+  }
+
+  /** Returns the progress of the transfer to a peer; null if there is none. */
+  transferTo(peer: NodeId): SnapshotTransfer | null {
+    return this.#streams.get(peer)?.progress ?? null
   }
 
   /** Starts the transfers that the core requests, and routes peer responses to their streams. */
@@ -151,6 +157,9 @@ class SnapshotStream {
   #probes: number[] = []
   /** Number of probes sent since the peer's last response. */
   #unansweredCount = 0
+  /** Whether the peer's last response said that it is installing a snapshot. */
+  #isInstalling = false
+  #needsFullSnapshot = false
   #isEnded = false
   /** Ends the wait for a full snapshot. */
   readonly #abort = new AbortController()
@@ -173,6 +182,17 @@ class SnapshotStream {
     return held?.session === addedAt && held.transfer === transfer
   }
 
+  get progress(): SnapshotTransfer | null {
+    if (this.#head !== null) {
+      const { sizeBytes: totalBytes } = this.#head
+      return this.#isInstalling
+        ? { activity: 'installing', doneBytes: totalBytes, totalBytes }
+        : { activity: 'sending', doneBytes: this.#acknowledged, totalBytes }
+    }
+    if (!this.#needsFullSnapshot) return null
+    return { activity: 'preparing', doneBytes: this.#context.snapshotter.progress?.doneBytes ?? 0, totalBytes: null }
+  }
+
   /** Sends chunks until the stream is ended or fails. Never rejects. */
   async run(): Promise<void> {
     let reader: ChunkReader | null = null
@@ -180,6 +200,7 @@ class SnapshotStream {
     const release = snapshotter.full.use()
     try {
       if (!snapshotter.full.isLatestFull && this.#runtime.rules.needsFullSnapshot('transfer')) {
+        this.#needsFullSnapshot = true
         const untilEnded = { signal: this.#abort.signal, timeoutMs: Number.POSITIVE_INFINITY }
         await snapshotter.take(untilEnded, snapshotter.snapshotIndex, true)
       }
@@ -203,6 +224,7 @@ class SnapshotStream {
   onAnswer({ outcome, offset }: SnapshotAnswer): void {
     if (this.#isEnded || outcome === 'refused' || outcome === 'installed') return
     this.#unansweredCount = 0
+    this.#isInstalling = outcome === 'busy'
     if (outcome === 'busy') {
       this.#isWaiting = true
       this.#probes = []

@@ -1,7 +1,7 @@
 // Entry point of this component, which takes, sends, receives, installs and backs up snapshots of this node's state.
 // Creates the component's parts. The core decides whether a peer gets a snapshot.
 import type { Output } from '../../core/output.js'
-import type { LogIndex, SnapshotMeta } from '../../core/types.js'
+import type { LogIndex, NodeId, SnapshotMeta } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { NodeLog } from '../log/node-log.js'
@@ -12,7 +12,7 @@ import type { Component, SnapshotsRuntime } from '../runtime/runtime.js'
 import { Backups } from './backups.js'
 import { InstallSnapshot } from './install-snapshot.js'
 import { LogRepair } from './log-repair.js'
-import type { SnapshotProgress } from './snapshot-progress.js'
+import type { SnapshotProgress, SnapshotTransfer } from './snapshot-progress.js'
 import { SnapshotReception } from './snapshot-reception.js'
 import { SnapshotStreams } from './snapshot-streams.js'
 import { type LatestSnapshot, Snapshotter } from './snapshotter.js'
@@ -29,6 +29,9 @@ interface SnapshotsContext {
 export interface SnapshotFacts {
   /** Size of the latest snapshot in bytes; 0 if there is none. */
   readonly snapshotBytes: number
+  /** Size of the last full snapshot since startup; 0 if there was none. */
+  readonly fullSnapshotBytes?: number
+  readonly transferTo?: (peer: NodeId) => SnapshotTransfer | null
   readonly snapshotProgress?: SnapshotProgress | undefined
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
 }
@@ -58,6 +61,8 @@ export class Snapshots implements Component {
   get facts(): SnapshotFacts {
     return {
       snapshotBytes: this.#snapshotter.latestBytes,
+      fullSnapshotBytes: this.#snapshotter.full.fullBytes,
+      transferTo: (peer) => this.#streams.transferTo(peer),
       snapshotProgress:
         this.#installation.progress ?? this.#reception.progress ?? this.#snapshotter.progress ?? undefined,
       statesOnDisk: this.#commits?.status,
