@@ -156,6 +156,9 @@ export class DiskStates implements DiskOwner {
       await this.#committing
       if (this.#failure !== null) throw this.#failure
       await restore()
+    } catch (error) {
+      // A part that found itself damaged is the cause, however `combine` has wrapped its error.
+      throw this.#failure ?? error
     } finally {
       this.#isRestoring = false
     }

@@ -7,7 +7,6 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { StateCorruption } from '../disks/disk-errors.js'
 import { storeError } from '../rules/failures.js'
 import type { FixedOptions } from '../options/options.js'
-import { ignore } from '../platform/promises.js'
 import type { SnapshotProgress } from './snapshot-progress.js'
 
 /** Duration after which a restore is logged as slow, in ms. */
@@ -36,7 +35,8 @@ export async function restore(
   try {
     await stateMachine.restore(watched.chunks(), structuredClone(meta))
   } catch (error) {
-    await watched.close()
+    // The state machine may have rejected bytes whose damage shows only in the digest at the end.
+    await watched.readToEnd()
     if (watched.failure !== null) throw watched.failure
     if (isRaftError(error, 'RAFT_VERSION') || error instanceof StateCorruption) throw error
     throw restoreError({ meta, consequence }, textOf(error), error)
@@ -100,13 +100,6 @@ class WatchedChunks {
   /** Reads whatever the state machine left unread, because a snapshot's integrity is verified only at its end. */
   async readToEnd(): Promise<void> {
     while ((await this.#next()) !== null);
-  }
-
-  /** Releases the read from the store. Never rejects. */
-  async close(): Promise<void> {
-    if (this.#isAtEnd) return
-    this.#isAtEnd = true
-    await this.#iterator.return?.().catch(ignore)
   }
 
   async #next(): Promise<Uint8Array | null> {

@@ -56,6 +56,13 @@ describe('a damaged snapshot next to a state on disk', () => {
     await expect(starting).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
+  it('is replaced by the log if a part rejects its bytes before the digest is checked', async () => {
+    const { cluster, parts } = await stoppedWithDamage()
+    parts.memory.restore = () => Promise.reject(new Error('not a number'))
+    const { node } = await cluster.start('a', { stateMachine: combine(parts) })
+    expect((await cluster.settled(node.read(() => parts.memory.total))).value).toBe(7)
+  })
+
   it('leaves nothing of a restore that it interrupted, because the state is closed before the replay', async () => {
     const cluster = new DiskCluster()
     const before = await cluster.start('a', { stateMachine: new Counter() })
@@ -105,5 +112,16 @@ describe('a state on disk that reports damage while it opens', () => {
       code: 'RAFT_CORRUPTION',
       message: expect.stringMatching(/can't continue alone.*a page fails its checksum/),
     })
+  })
+})
+
+describe('a state on disk that reports damage during a restore', () => {
+  it('fails the start with RAFT_CORRUPTION, whichever error the restore ends with', async () => {
+    const again = (await stoppedWithWholeLog()).make()
+    again.memory.restore = async () => {
+      again.x.context?.reportCorruption(new Error('a page fails its checksum'))
+      throw new Error('the lookup failed')
+    }
+    await expect(again.node.start()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 })
