@@ -40,6 +40,13 @@ export interface MachineUnderTest {
   readonly questions?: ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown>
 }
 
+/** What `findFault` takes: the factory may be asynchronous, and its instances may hold resources. */
+export interface TriedMachine extends Omit<MachineUnderTest, 'create'> {
+  readonly create: () => AnyStateMachine | Promise<AnyStateMachine>
+  /** Releases an instance early, so that few are in use at a time. The caller releases those that remain. */
+  readonly release?: (stateMachine: AnyStateMachine) => Promise<void>
+}
+
 /** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
 export interface Finding {
   readonly fault: string | null
@@ -48,7 +55,7 @@ export interface Finding {
   readonly isUntried?: boolean
 }
 
-export async function findFault(tried: MachineUnderTest): Promise<Finding> {
+export async function findFault(tried: TriedMachine): Promise<Finding> {
   const trial = new Trial({ ...tried, log: tried.log.slice(0, MAX_COMMANDS) })
   try {
     const fault = await trial.compareTwins()
@@ -94,16 +101,16 @@ export function compareStates(tried: MachineUnderTest, replicas: readonly [Repli
 
 class Trial {
   readonly warnings = new Set<string>()
-  readonly #tried: MachineUnderTest
+  readonly #tried: TriedMachine
 
-  constructor(tried: MachineUnderTest) {
+  constructor(tried: TriedMachine) {
     this.#tried = tried
   }
 
   /** Applies the log to two state machines with different clocks, and compares them. */
   async compareTwins(): Promise<string | null> {
     const { log } = this.#tried
-    const [one, other] = [this.#create(), this.#create()]
+    const [one, other] = [await this.#create(), await this.#create()]
     const read = new Set<string>()
     const answers = await detectImpurity(read, () => resultsOf(one, log))
     const others = await detectImpurity(new Set(), () => resultsOf(other, log), OTHER_CLOCK_MS)
@@ -113,6 +120,7 @@ class Trial {
     const difference =
       resultThatDiffers(log, [answers, others], ON_TWO_NODES) ??
       (await this.stateThatDiffers([one, other], ON_TWO_NODES))
+    await this.#release(one, other)
     if (difference === null) return null
     if (read.size === 0)
       return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable?`
@@ -127,7 +135,7 @@ class Trial {
   async compareRestored(): Promise<string | null> {
     const { log } = this.#tried
     const [quarter, middle] = [Math.floor(log.length / 4), Math.ceil(log.length / 2)]
-    const [original, restarted, lagging] = [this.#create(), this.#create(), this.#create()]
+    const [original, restarted, lagging] = [await this.#create(), await this.#create(), await this.#create()]
     await original.applyAll(log.slice(0, middle))
     await lagging.applyAll(log.slice(0, quarter))
     const fault =
@@ -135,16 +143,21 @@ class Trial {
       (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,')) ??
       (await this.#continueAndCompare(original, restarted, log.slice(middle)))
     if (fault !== null) return fault
+    await this.#release(lagging)
     return (
-      (await this.#restore(this.#create(), original, 'after `restore`')) ??
+      (await this.#restore(await this.#create(), original, 'after `restore`')) ??
       // Apply the same commands a second time, because state that the snapshot omitted may only affect a repeated
       // command.
       (await this.#continueAndCompare(original, restarted, continued(log)))
     )
   }
 
-  #create(): Replica {
-    return new Replica(this.#tried.create())
+  async #create(): Promise<Replica> {
+    return new Replica(await this.#tried.create())
+  }
+
+  async #release(...replicas: readonly Replica[]): Promise<void> {
+    for (const { stateMachine } of replicas) await this.#tried.release?.(stateMachine)
   }
 
   async #restore(replica: Replica, original: Replica, when: string): Promise<string | null> {
@@ -214,7 +227,13 @@ class Trial {
    * is a set or array, or if applying the log ever overwrites one of its values; a cache only adds and evicts values.
    */
   async #isState(name: string): Promise<boolean> {
-    const replica = this.#create()
+    const replica = await this.#create()
+    const isState = await this.#isOverwritten(replica, name)
+    await this.#release(replica)
+    return isState
+  }
+
+  async #isOverwritten(replica: Replica, name: string): Promise<boolean> {
     let before: ReadonlyMap<unknown, string> = new Map()
     for (const command of this.#tried.log) {
       await replica.apply(command)

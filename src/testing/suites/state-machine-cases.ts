@@ -3,6 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { findFault } from '../states/find-fault.js'
 import { warnOnce } from '../states/warn-once.js'
+import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
+import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'
@@ -11,7 +13,7 @@ const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, n
 const KEEPS_NOTHING = 'apply neither retains nor modifies its input'
 
 const applying: readonly StateMachineCase[] = [
-  // This case runs first because its failure message is the most helpful: it names the differing field of the user's
+  // This case comes first because its failure message is the most helpful: it names the differing field of the user's
   // state machine.
   rule({
     name: 'all nodes hold the same state',
@@ -37,7 +39,7 @@ const applying: readonly StateMachineCase[] = [
     contract: DETERMINISTIC,
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const [one, other] = [fixture.create(), fixture.create()]
+      const [one, other] = [await fixture.create(), await fixture.create()]
       for (const [at, command] of log.entries()) {
         const results = [await other.apply(command), await one.apply(command)] as const
         fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
@@ -50,7 +52,7 @@ const applying: readonly StateMachineCase[] = [
     contract: KEEPS_NOTHING,
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const replica = fixture.create()
+      const replica = await fixture.create()
       for (const command of log) {
         const [given, pristine] = [fixture.decode(command), fixture.decode(command)]
         await replica.applyDecoded(given)
@@ -64,7 +66,7 @@ const applying: readonly StateMachineCase[] = [
     contract: `${KEEPS_NOTHING}: the buffer that a command was decoded from may be used again`,
     input: (fixture) => fixture.fc.record({ log: fixture.log(), next: fixture.log(4) }),
     body: async (fixture, { log, next }) => {
-      const [replica, twin] = [fixture.create(), await fixture.applied(log)]
+      const [replica, twin] = [await fixture.create(), await fixture.applied(log)]
       for (const command of log) {
         const given = fixture.decode(command)
         await replica.applyDecoded(given)
@@ -80,7 +82,7 @@ const applying: readonly StateMachineCase[] = [
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
       const results: unknown[] = []
-      const replica = fixture.create()
+      const replica = await fixture.create()
       const printed: string[] = []
       for (const command of log) {
         const result = await replica.apply(command)
@@ -97,8 +99,14 @@ const applying: readonly StateMachineCase[] = [
   }),
 ]
 
-/** All StateMachine conformance cases. */
-export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [...applying, ...SNAPSHOT_CASES]
+/** All StateMachine conformance cases. A case comes before those that its mistake would fail with a vaguer message. */
+export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [
+  ...RESTART_CASES,
+  ...applying,
+  ...DISK_COMMIT_CASES,
+  ...SNAPSHOT_CASES,
+  ...DISK_SNAPSHOT_CASES,
+]
 
 /** Recursively overwrites all byte arrays in a value. */
 function scribble(value: unknown, seen: Set<object> = new Set()): void {

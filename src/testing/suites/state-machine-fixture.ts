@@ -4,14 +4,34 @@ import { isDeepStrictEqual } from 'node:util'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
-import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
-import type { MachineUnderTest } from '../states/find-fault.js'
-import { detectImpurity, withPatchedSources } from '../states/impurity-detector.js'
+import type { TriedMachine } from '../states/find-fault.js'
+import { withPatchedSources } from '../states/impurity-detector.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes } from '../../values.js'
+import {
+  findTraits,
+  Instance,
+  type InstanceOptions,
+  type Machine,
+  runAll,
+  type Traits,
+} from './state-machine-instances.js'
+import { contextOf, Replica } from './state-machine-replica.js'
 
-/** Timestamp of the first entry of each log, in ms since the Unix epoch. */
-const FIRST_TIMESTAMP = 1_700_000_000_000
+/** Default of `numRuns`. */
+const DEFAULT_RUNS = 100
+
+/** Default of `numRuns` for a state machine that uses files, where each run opens several databases. */
+const DEFAULT_RUNS_WITH_FILES = 20
+
+/**
+ * The index before the first command of a replica with a disk. A lagging one starts at 0, because a node restores only
+ * a snapshot that is ahead of its state. Logs cross 100, where indexes that are compared as text change their order.
+ */
+const DISK_BASE_INDEX = 96
+
+/** Unless a case decides otherwise, a state on disk is committed after this many commands. */
+const COMMIT_EVERY = 5
 
 /**
  * Index of the first command passed to `findFault`. It is high enough that an index can't be mistaken for one of the
@@ -22,46 +42,68 @@ const FIRST_INDEX = 1_001
 /** Maximum number of characters of a state printed in an error message. */
 const MAX_PRINTED = 500
 
-export interface FixtureOptions<Command, SM extends StateMachine<Command, unknown>> {
+export interface FixtureOptions extends InstanceOptions {
   readonly fc: FastCheck
-  readonly create: () => SM
-  readonly command: Arbitrary<Command>
+  readonly command: Arbitrary<unknown>
   /**
    * Returns the value by which state machines are compared. If this is null, their snapshots are compared byte by byte.
    */
-  readonly digest: ((stateMachine: SM) => unknown) | null
-  readonly codec: Codec<Command> | null
+  readonly digest: ((stateMachine: Machine) => unknown) | null
+  readonly codec: Codec<unknown> | null
   readonly seed: number
-  readonly numRuns: number
+  /** Null for the default. */
+  readonly numRuns: number | null
+}
+
+/** These options affect only a state machine with a disk. */
+interface CreateOptions {
+  /** Whether the replica's indexes stay below those of the others, so that it can restore their snapshots. */
+  readonly isLagging?: boolean
+  /** The replica commits after each index that is a multiple of this. */
+  readonly commitEvery?: number
 }
 
 /** Creates replicas and checks properties over them. Each case has its own fixture. */
-export class StateMachineFixture<Command, SM extends StateMachine<Command, unknown> = StateMachine<Command, unknown>> {
+export class StateMachineFixture {
   readonly fc: FastCheck
-  readonly #options: FixtureOptions<Command, SM>
+  readonly #options: FixtureOptions
+  /** The replicas of the current run that haven't been released. */
+  readonly #replicas = new Set<Replica>()
+  #traits: Promise<Traits> | null = null
 
-  constructor(options: FixtureOptions<Command, SM>) {
+  constructor(options: FixtureOptions) {
     this.#options = options
     this.fc = options.fc
   }
 
+  traits(): Promise<Traits> {
+    this.#traits ??= findTraits(this.#options)
+    return this.#traits
+  }
+
   /** Returns an arbitrary for logs of up to `maxLength` commands. */
-  log(maxLength = 12): Arbitrary<Command[]> {
-    return this.fc.array(this.#options.command, { maxLength })
+  log(maxLength = 12, minLength = 0): Arbitrary<unknown[]> {
+    return this.fc.array(this.#options.command, { minLength, maxLength })
   }
 
   /** Bundles a list of commands with the state machine factory, in the form that `findFault` takes. */
-  underTest(log: readonly Command[]): MachineUnderTest {
-    const { create, digest } = this.#options
-    const logged = log.map((command, at) => ({
-      decode: () => this.decode(command),
-      context: contextOf(FIRST_INDEX + at),
-    }))
-    return { create, log: logged, digest: digest as MachineUnderTest['digest'] }
+  underTest(log: readonly unknown[]): TriedMachine {
+    const replicas = new Map<Machine, Replica>()
+    return {
+      log: log.map((command, at) => ({ decode: () => this.decode(command), context: contextOf(FIRST_INDEX + at) })),
+      create: async () => {
+        const replica = await this.create()
+        const machine = replica.instance.hasDisk ? replica.withoutFields() : replica.instance.stateMachine
+        replicas.set(machine, replica)
+        return machine
+      },
+      release: (machine) => this.release(replicas.get(machine) as Replica),
+      digest: this.#options.digest === null ? null : (machine) => replicas.get(machine)?.digest(),
+    }
   }
 
   /** Returns a copy of the command, as if decoded from the log. */
-  decode(command: Command): Command {
+  decode(command: unknown): unknown {
     const { codec } = this.#options
     try {
       return codec === null ? structuredClone(command) : codec.decode(codec.encode(command))
@@ -71,27 +113,65 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     }
   }
 
-  create(): Replica<Command, SM> {
-    return new Replica(this, this.#options)
+  /** Returns a new replica. It is released at the end of the run. */
+  async create(options?: CreateOptions): Promise<Replica> {
+    const replica = await this.createClosed(options)
+    await replica.open()
+    return replica
+  }
+
+  /** Like `create`, but doesn't open the disks. */
+  async createClosed({ isLagging = false, commitEvery = COMMIT_EVERY }: CreateOptions = {}): Promise<Replica> {
+    const { hasDisk, readsFolder } = await this.traits()
+    const replica = new Replica(new Instance(this.#options, readsFolder), {
+      baseIndex: hasDisk && !isLagging ? DISK_BASE_INDEX : 0,
+      commitEvery,
+      decode: (command) => this.decode(command),
+      digest: this.#options.digest,
+    })
+    this.#replicas.add(replica)
+    await replica.instance.construct()
+    return replica
   }
 
   /** Returns a new replica that has applied `log`. */
-  async applied(log: readonly Command[]): Promise<Replica<Command, SM>> {
-    const replica = this.create()
+  async applied(log: readonly unknown[], options?: CreateOptions): Promise<Replica> {
+    const replica = await this.create(options)
     await replica.applyAll(log)
     return replica
   }
 
+  /** Returns a snapshot of the state after `log`. */
+  async snapshotOf(log: readonly unknown[]): Promise<{ readonly chunks: Uint8Array[]; readonly index: LogIndex }> {
+    const source = await this.applied(log)
+    const chunks = await source.snapshot()
+    await this.release(source)
+    return { chunks, index: source.lastApplied }
+  }
+
+  async release(replica: Replica): Promise<void> {
+    if (this.#replicas.delete(replica)) await replica.release()
+  }
+
   /** Throws unless `body` resolves for every value of `input`. */
-  async check<Input>(contract: string, input: Arbitrary<Input>, body: (input: Input) => Promise<void>): Promise<void> {
+  async check<Input>(
+    { contract, maxRuns = Number.POSITIVE_INFINITY }: { readonly contract: string; readonly maxRuns?: number },
+    input: Arbitrary<Input>,
+    body: (input: Input) => Promise<void>,
+  ): Promise<void> {
     const { fc } = this
-    const { seed, numRuns } = this.#options
-    const details = await withPatchedSources(() => fc.check(fc.asyncProperty(input, body), { seed, numRuns }))
+    const { seed } = this.#options
+    const { hasDisk, readsFolder, ignoredDisks } = await this.traits()
+    const wantedRuns = this.#options.numRuns ?? (hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS)
+    const releaseAll = (): Promise<void> => runAll([...this.#replicas].map((replica) => () => this.release(replica)))
+    const property = fc.asyncProperty(input, (value) => runAll([() => body(value), releaseAll]))
+    const details = await withPatchedSources(() => fc.check(property, { seed, numRuns: Math.min(wantedRuns, maxRuns) }))
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
     const seen = textOf(errorInstance)
     const lines = [
       seen,
+      ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
       `  contract: ${contract}`,
       `  counterexample, shrunk ${numShrinks} times: ${fc.stringify(counterexample?.[0])}`,
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
@@ -102,8 +182,8 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
   /** Throws unless both replicas have the same state and return the same results for further commands. */
   async expectSame(
     what: string,
-    actual: Replica<Command, SM>,
-    expected: { readonly replica: Replica<Command, SM>; readonly next?: readonly Command[] },
+    actual: Replica,
+    expected: { readonly replica: Replica; readonly next?: readonly unknown[] },
   ): Promise<void> {
     const { replica, next = [] } = expected
     this.expectEqual(`${what}: the state`, await actual.digest(), await replica.digest())
@@ -125,108 +205,6 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     const text = isBytes(value) ? printBytes(value) : this.fc.stringify(value)
     return text.length <= MAX_PRINTED ? text : `${text.slice(0, MAX_PRINTED)}… (${text.length} characters)`
   }
-}
-
-/** One instance of the state machine, with its last applied index. */
-export class Replica<Command, SM extends StateMachine<Command, unknown>> {
-  readonly stateMachine: SM
-  /** Clocks and sources of randomness that `apply` has read. */
-  readonly impurities: Set<string> = new Set()
-  readonly #fixture: StateMachineFixture<Command, SM>
-  readonly #options: FixtureOptions<Command, SM>
-  #lastApplied: LogIndex = 0
-
-  constructor(fixture: StateMachineFixture<Command, SM>, options: FixtureOptions<Command, SM>) {
-    this.#fixture = fixture
-    this.#options = options
-    this.stateMachine = options.create()
-  }
-
-  apply(command: Command): Promise<unknown> {
-    return this.applyDecoded(this.#fixture.decode(command))
-  }
-
-  /** Applies the command object itself, without copying it. */
-  async applyDecoded(command: Command): Promise<unknown> {
-    this.#lastApplied += 1
-    const context = contextOf(this.#lastApplied)
-    try {
-      return await detectImpurity(this.impurities, () => this.stateMachine.apply(command, context))
-    } catch (error) {
-      const message = `apply threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
-      throw new Error(message, { cause: error })
-    }
-  }
-
-  async applyAll(log: readonly Command[]): Promise<unknown[]> {
-    const results: unknown[] = []
-    for (const command of log) results.push(await this.apply(command))
-    return results
-  }
-
-  /**
-   * Starts a snapshot as a node does: the first chunk is requested in the same turn in which the iterable is obtained.
-   * @param signal - notifies the state machine that the snapshot was aborted
-   */
-  async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
-    const had = this.stateMachine.snapshot({ index: this.#lastApplied, term: 1, signal })
-    const iterable = 'then' in had ? await had : had
-    const iterator = iterable[Symbol.asyncIterator]()
-    return { iterator, first: iterator.next() }
-  }
-
-  /** Takes a snapshot and returns all of its chunks. */
-  async snapshot(): Promise<Uint8Array[]> {
-    const { iterator, first } = await this.beginSnapshot()
-    const chunks: Uint8Array[] = []
-    for (let pulled = await first; pulled.done !== true; pulled = await iterator.next()) {
-      expectChunk(pulled.value)
-      chunks.push(pulled.value.slice())
-    }
-    return chunks
-  }
-
-  async restore(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
-    const meta: SnapshotMeta = {
-      lastIncludedIndex,
-      lastIncludedTerm: 1,
-      lastIncludedTimestamp: FIRST_TIMESTAMP + lastIncludedIndex * 1_000,
-      configuration: { members: [], votersOutgoing: [] },
-      configurationIndex: 0,
-    }
-    await this.stateMachine.restore(chunks, meta)
-    this.#lastApplied = lastIncludedIndex
-  }
-
-  get lastApplied(): LogIndex {
-    return this.#lastApplied
-  }
-
-  /** Returns the value that must be equal on all replicas. */
-  async digest(): Promise<unknown> {
-    const { digest } = this.#options
-    return digest === null ? concat(await this.snapshot()) : await digest(this.stateMachine)
-  }
-}
-
-function contextOf(index: LogIndex): ApplyContext {
-  return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * 1_000 }
-}
-
-interface RunningSnapshot {
-  readonly iterator: AsyncIterator<Uint8Array>
-  /** The promise for the snapshot's first chunk, which has already been requested. */
-  readonly first: Promise<IteratorResult<Uint8Array>>
-}
-
-/** Throws unless the value is a valid snapshot chunk. */
-export function expectChunk(chunk: unknown): asserts chunk is Uint8Array {
-  if (isBytes(chunk)) return
-  throw new Error(`snapshot gave a chunk that is ${kindOf(chunk)}, not a Uint8Array`)
-}
-
-export function concat(chunks: readonly Uint8Array[]): Uint8Array {
-  return Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
 }
 
 function printBytes(bytes: Uint8Array): string {

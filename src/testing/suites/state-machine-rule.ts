@@ -3,19 +3,32 @@
 import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
 import type { StateMachineFixture } from './state-machine-fixture.js'
+import type { Traits } from './state-machine-instances.js'
 
-export type Fixture = StateMachineFixture<unknown>
+export type Fixture = StateMachineFixture
 export type StateMachineCase = ConformanceCase<Fixture>
 
-/** Creates a StateMachine conformance case that checks a property with fast-check. */
-export function rule<Input>(options: {
+export interface Rule<Input> {
   readonly name: string
   /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
   readonly contract: string
+  /** The case passes without a run if this returns false. Cases are registered before any instance exists. */
+  readonly appliesTo?: (traits: Traits) => boolean
+  /** Limits `numRuns` for a case whose outcome hardly depends on its input. */
+  readonly maxRuns?: number
   readonly input: (fixture: Fixture) => Arbitrary<Input>
   /** Checks the property for one generated input, and rejects if it doesn't hold. */
   readonly body: (fixture: Fixture, input: Input) => Promise<void>
-}): StateMachineCase {
-  const { name, contract, input, body } = options
-  return { name, body: (fixture) => fixture.check(contract, input(fixture), (value) => body(fixture, value)) }
+}
+
+/** Creates a StateMachine conformance case that checks a property with fast-check. */
+export function rule<Input>(options: Rule<Input>): StateMachineCase {
+  const { name, appliesTo, input, body } = options
+  return {
+    name,
+    body: async (fixture) => {
+      if (appliesTo?.(await fixture.traits()) === false) return
+      await fixture.check(options, input(fixture), (value) => body(fixture, value))
+    },
+  }
 }

@@ -1,17 +1,16 @@
 // Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
 // of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
 // nothing.
-import { textOf } from '../../errors.js'
+import type { LogIndex } from '../../core/types.js'
 import type { Arbitrary } from '../base/fast-check.js'
-import { type Replica, concat, expectChunk } from './state-machine-fixture.js'
+import { type Replica, concat, expectChunk, streamOf } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
-
-type AnyReplica = Replica<unknown, StateMachine<unknown, unknown>>
 
 const AS_OF_THE_CALL = 'snapshot streams the state as of the call; while the chunks are pulled, apply continues'
 const WHOLE = 'restore replaces the whole state'
 const ALL_OR_NOTHING = 'when restore rejects, the old state is intact'
+
+const LAGGING = { isLagging: true } as const
 
 const snapshots: readonly StateMachineCase[] = [
   rule({
@@ -19,7 +18,7 @@ const snapshots: readonly StateMachineCase[] = [
     contract: 'snapshot reads the state, and only that',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const [replica, twin] = [fixture.create(), fixture.create()]
+      const [replica, twin] = [await fixture.create(), await fixture.create()]
       for (const [at, command] of log.entries()) {
         await replica.snapshot()
         const results = [await replica.apply(command), await twin.apply(command)] as const
@@ -34,9 +33,10 @@ const snapshots: readonly StateMachineCase[] = [
     input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
     body: async (fixture, { before, during }) => {
       const replica = await fixture.applied(before)
-      const chunks = await snapshotWhileApplying(replica, during, () => {})
-      const restored = fixture.create()
-      await restored.restore(streamOf(chunks), before.length)
+      const index = replica.lastApplied
+      const chunks = await snapshotWhileApplying(replica, during)
+      const restored = await fixture.create(LAGGING)
+      await restored.restore(streamOf(chunks), index)
       const straight = await fixture.applied(before)
       const what = 'what was restored from a snapshot during which commands were applied'
       await fixture.expectSame(what, restored, { replica: straight, next: during })
@@ -50,7 +50,7 @@ const snapshots: readonly StateMachineCase[] = [
     body: async (fixture, { before, during }) => {
       const given: { readonly chunk: Uint8Array; readonly copy: Uint8Array }[] = []
       const replica = await fixture.applied(before)
-      await snapshotWhileApplying(replica, during, (chunk) => given.push({ chunk, copy: chunk.slice() }))
+      await snapshotWhileApplying(replica, during, { onChunk: (chunk) => given.push({ chunk, copy: chunk.slice() }) })
       given.forEach(({ chunk, copy }, at) => {
         fixture.expectEqual(`chunk ${at + 1}, looked at when the snapshot was over,`, chunk.slice(), copy)
       })
@@ -99,8 +99,8 @@ const restores: readonly StateMachineCase[] = [
     },
     body: async (fixture, { log, sizes }) => {
       const straight = await fixture.applied(log)
-      const restored = fixture.create()
-      await restored.restore(streamOf(cut(concat(await straight.snapshot()), sizes)), log.length)
+      const restored = await fixture.create(LAGGING)
+      await restored.restore(streamOf(cut(concat(await straight.snapshot()), sizes)), straight.lastApplied)
       await fixture.expectSame(`what was restored from chunks of ${sizes.join(', ')} bytes`, restored, {
         replica: straight,
       })
@@ -111,7 +111,7 @@ const restores: readonly StateMachineCase[] = [
     contract: WHOLE,
     input: (fixture) => fixture.fc.record({ old: fixture.log(), log: fixture.log(), next: fixture.log(4) }),
     body: async (fixture, { old, log, next }) => {
-      const restored = await restoredFrom(fixture, log, await fixture.applied(old))
+      const restored = await restoredFrom(fixture, log, await fixture.applied(old, LAGGING))
       const straight = await fixture.applied(log)
       await fixture.expectSame('what was restored over another state', restored, { replica: straight, next })
     },
@@ -121,15 +121,18 @@ const restores: readonly StateMachineCase[] = [
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {
-      const replica = await fixture.applied(old)
-      const source = await fixture.applied(log)
-      const stream = new BrokenStream(part(concat(await source.snapshot()), share), new Error('the stream broke'))
-      const error = await rejectionOf(replica.restore(stream.chunks(), log.length))
+      const replica = await fixture.applied(old, LAGGING)
+      const { chunks, index } = await fixture.snapshotOf(log)
+      const stream = new BrokenStream(part(concat(chunks), share), new Error('the stream broke'))
+      const isRejected = await rejectsRestore(replica, stream, index)
       // `restore` may legitimately succeed if it had all the data it needed and stopped reading before the stream
       // threw.
-      if (error === null && !stream.hasThrown) return
-      if (error === null) throw new Error('restore resolved although its chunks failed')
-      await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
+      if (!isRejected && !stream.hasThrown) return
+      if (!isRejected) throw new Error('restore resolved although its chunks failed')
+      await fixture.expectSame('after a restore that rejected', replica, {
+        replica: await fixture.applied(old, LAGGING),
+        next,
+      })
     },
   }),
   rule({
@@ -137,13 +140,16 @@ const restores: readonly StateMachineCase[] = [
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {
-      const replica = await fixture.applied(old)
-      const source = await fixture.applied(log)
-      const stream = new BrokenStream(part(concat(await source.snapshot()), share), null)
+      const replica = await fixture.applied(old, LAGGING)
+      const { chunks, index } = await fixture.snapshotOf(log)
+      const stream = new BrokenStream(part(concat(chunks), share), null)
       // `restore` may accept a truncated snapshot, because the remaining bytes may still be a valid state. Detecting
       // truncation is the job of the snapshot stores, which check the length.
-      if ((await rejectionOf(replica.restore(stream.chunks(), log.length))) === null) return
-      await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
+      if (!(await rejectsRestore(replica, stream, index))) return
+      await fixture.expectSame('after a restore that rejected', replica, {
+        replica: await fixture.applied(old, LAGGING),
+        next,
+      })
     },
   }),
   rule({
@@ -151,8 +157,11 @@ const restores: readonly StateMachineCase[] = [
     contract: WHOLE,
     input: (fixture) => fixture.fc.record({ old: fixture.log(), next: fixture.log(4) }),
     body: async (fixture, { old, next }) => {
-      const restored = await restoredFrom(fixture, [], await fixture.applied(old))
-      await fixture.expectSame('what was restored from an empty state', restored, { replica: fixture.create(), next })
+      const restored = await restoredFrom(fixture, [], await fixture.applied(old, LAGGING))
+      await fixture.expectSame('what was restored from an empty state', restored, {
+        replica: await fixture.create(),
+        next,
+      })
     },
   }),
 ]
@@ -176,10 +185,10 @@ function arbBrokenRestore(fixture: Fixture): Arbitrary<BrokenRestore> {
 }
 
 /** Restores a snapshot of the state after `log`, on a new state machine or on `target`. */
-async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: AnyReplica): Promise<AnyReplica> {
-  const source = await fixture.applied(log)
-  const restored = target ?? fixture.create()
-  await restored.restore(streamOf(await source.snapshot()), log.length)
+async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: Replica): Promise<Replica> {
+  const { chunks, index } = await fixture.snapshotOf(log)
+  const restored = target ?? (await fixture.create(LAGGING))
+  await restored.restore(streamOf(chunks), index)
   return restored
 }
 
@@ -187,23 +196,29 @@ async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: 
  * Takes a snapshot while applying commands. One command is applied while each chunk is pending, one after each chunk
  * arrives, and the rest after the last chunk.
  */
-async function snapshotWhileApplying(
-  replica: AnyReplica,
+export async function snapshotWhileApplying(
+  replica: Replica,
   commands: readonly unknown[],
-  onChunk: (chunk: Uint8Array) => void,
+  {
+    onChunk,
+    commitsEach = false,
+  }: { readonly onChunk?: (chunk: Uint8Array) => void; readonly commitsEach?: boolean } = {},
 ): Promise<Uint8Array[]> {
   const rest = [...commands]
   const applyNext = async (): Promise<void> => {
     if (rest.length > 0) await replica.apply(rest.shift())
+    if (commitsEach) await replica.commit()
   }
   const { iterator, first } = await replica.beginSnapshot()
   const chunks: Uint8Array[] = []
   for (let pull = first; ; pull = iterator.next()) {
+    // A rejection is handled below, after the command.
+    pull.catch(() => {})
     await applyNext()
     const pulled = await pull
     if (pulled.done === true) break
     expectChunk(pulled.value)
-    onChunk(pulled.value)
+    onChunk?.(pulled.value)
     chunks.push(pulled.value.slice())
     await applyNext()
   }
@@ -211,12 +226,8 @@ async function snapshotWhileApplying(
   return chunks
 }
 
-async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  for (const chunk of chunks) yield chunk.slice()
-}
-
 /** A stream that yields bytes in small chunks, and then throws or ends. */
-class BrokenStream {
+export class BrokenStream {
   hasThrown = false
   readonly #bytes: Uint8Array
   readonly #error: Error | null
@@ -249,7 +260,14 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   return chunks
 }
 
-/** Resolves with the promise's error message, or null if the promise resolves. */
-async function rejectionOf(promise: Promise<unknown>): Promise<string | null> {
-  return promise.then(() => null, textOf)
+/** Returns whether `restore` rejects. A node then closes the disks before any command, so they are committed first. */
+async function rejectsRestore(replica: Replica, stream: BrokenStream, index: LogIndex): Promise<boolean> {
+  await replica.commit()
+  try {
+    await replica.restoreUncommitted(stream.chunks(), index)
+    return false
+  } catch {
+    await replica.reopen()
+    return true
+  }
 }

@@ -1,9 +1,8 @@
 // testStateMachine: the published conformance suite for the StateMachine contract. Each case is a property that
 // fast-check tries to falsify. The cases are in state-machine-cases.ts. The suite never runs a node; use `simulate` for
 // that.
-import { checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import type { Codec } from '../../interfaces/codec.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
 import { type Run, checkSuite, runCases } from './conformance.js'
 import { checkIntegerOption } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
@@ -16,29 +15,34 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   /** Generates the commands. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /**
-   * Returns a value that must be structurally equal on all replicas.
-   * @defaultValue the fields of the state machine, and the bytes of a snapshot
+   * Returns a value that must be structurally equal on all replicas. Like a query, it must see uncommitted changes.
+   * @defaultValue the fields of a state machine without `disk`, and the bytes of a snapshot
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
   /** Codec used to copy commands, as the log does. @defaultValue structuredClone */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
-  /** Number of inputs for each case. @defaultValue 100 */
+  /** Number of inputs for each case. @defaultValue 100; 20 if the state machine has a `disk` or uses the folder */
   numRuns?: number | undefined
+  /**
+   * Releases what the factory acquired. Called once for each instance, also if a case fails: after `disk.close`, and
+   * before its folder is removed.
+   * @defaultValue `Symbol.asyncDispose` or `Symbol.dispose` of a state machine without `disk`
+   */
+  cleanup?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
 }
 
 /** Upper bound for a randomly chosen fast-check seed. */
 const MAX_SEED = 0x7fff_ffff
 
-/** Default of `numRuns`. */
-const DEFAULT_RUNS = 100
-
 /**
  * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure reports
  * the rule, the observed behaviour, the smallest log that reproduces it, and the seed.
  *
- * @param factory - creates a new, empty state machine; instances must share nothing
+ * @param factory - creates a new state machine, and may be asynchronous; instances must share nothing. It may read a
+ * temporary `folder` from its argument during the call. That is empty, or holds what an earlier instance left, as after
+ * a restart
  * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
  * promise rejects on the first failure, naming the case
  * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed
@@ -49,26 +53,36 @@ const DEFAULT_RUNS = 100
  * await testStateMachine(() => new Counter(), { command: fc.nat() })
  */
 export async function testStateMachine<SM extends AnyStateMachine>(
-  factory: () => SM,
+  factory: (() => SM | Promise<SM>) | ((context: { readonly folder: string }) => SM | Promise<SM>),
   arbitraries: StateMachineTest<SM>,
   run?: Run,
 ): Promise<void> {
   checkSuite(factory, run)
   checkObject('the second argument of testStateMachine', arbitraries, 'an object, { command: fc.… }')
-  checkGivenKeys(arbitraries, ['command', 'digest', 'codec', 'seed', 'numRuns'], 'option of testStateMachine')
+  checkGivenKeys(
+    arbitraries,
+    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup'],
+    'option of testStateMachine',
+  )
   checkArbitrary('command', arbitraries.command)
-  const { command, digest = null, codec = null, seed = Math.floor(Math.random() * MAX_SEED) } = arbitraries
+  const {
+    command,
+    digest = null,
+    codec = null,
+    cleanup = null,
+    seed = Math.floor(Math.random() * MAX_SEED),
+  } = arbitraries
   if (!Number.isSafeInteger(seed)) refuse(`seed is ${show(seed)}: use a whole number`)
-  const numRuns = checkIntegerOption('numRuns', arbitraries.numRuns ?? DEFAULT_RUNS, { min: 1 })
+  if (cleanup !== null) checkFunction('cleanup', cleanup, 'a function that releases a state machine')
+  const givenRuns = arbitraries.numRuns ?? null
+  const numRuns = givenRuns === null ? null : checkIntegerOption('numRuns', givenRuns, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
-  const options: FixtureOptions<CommandOf<SM>, SM> = { fc, create: factory, command, digest, codec, seed, numRuns }
+  const options = { fc, create: factory, command, digest, codec, cleanup, seed, numRuns } as FixtureOptions
   await runCases({
     title: 'StateMachine',
     cases: STATE_MACHINE_CASES,
-    prepare: () => ({
-      subject: new StateMachineFixture(options as unknown as FixtureOptions<unknown, StateMachine<unknown, unknown>>),
-      finish: async () => {},
-    }),
+    // Each run releases its own replicas.
+    prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,
   })
 }

@@ -1,0 +1,26 @@
+// Finds `disk` members that implement only part of the contract. A node ignores most of them, because older programs
+// may use that name for something else.
+
+const METHODS = ['open', 'commit', 'close'] as const
+
+export interface IgnoredDisk {
+  /** Names the missing methods and the way out. */
+  readonly text: string
+  /** False if the member may be something else, such as a database with `open` and `close`. */
+  readonly isMistake: boolean
+}
+
+/** Checks a state machine and, if it is a combined one, its parts. */
+export function findIgnoredDisks(machine: object, path: readonly string[] = []): readonly IgnoredDisk[] {
+  const { disk, parts, through } = machine as { disk?: unknown; parts?: Record<string, object>; through?: unknown }
+  if (typeof through === 'function' && parts !== undefined)
+    return Object.entries(parts).flatMap(([name, part]) => findIgnoredDisks(part, [...path, name]))
+  if (typeof disk !== 'object' || disk === null) return []
+  const missing = METHODS.filter((method) => typeof (disk as Record<string, unknown>)[method] !== 'function')
+  if (missing.length === 0 || missing.length === METHODS.length) return []
+  const owner = path.length === 0 ? 'the state machine' : `the part '${path.join('/')}'`
+  const text =
+    `the \`disk\` of ${owner} has no method ${missing.map((name) => `\`${name}\``).join(' or ')}, so a node ignores it and ` +
+    'never opens or commits it: implement `open`, `commit` and `close`, or rename the member if it is something else'
+  return [{ text, isMistake: missing.length === 1 && missing[0] !== 'commit' }]
+}

@@ -1,0 +1,206 @@
+// Opens, commits and closes the states on disk of one instance in testStateMachine, through the wrappers that a node
+// uses. It records each commit, and checks the receipts whenever a state is opened. It never decides when to commit.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { LogIndex } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
+import type { DiskOwner, DiskState } from '../../node/disks/disk-state.js'
+import type { NamedDiskStates } from '../../node/disks/find-disks.js'
+import type { Receipt } from '../../node/disks/receipt.js'
+import { ignore } from '../../node/platform/promises.js'
+import { DISK_RULES, type DiskRules } from '../../node/rules/disk-rules.js'
+import { causesOf } from '../../node/rules/failures.js'
+
+/** Where failure messages send the user. */
+export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'
+
+/** The result that receipts carry. It has every byte value, so a receipt that is stored as text doesn't survive. */
+const RESULT = Uint8Array.from({ length: 256 }, (_, byte) => byte)
+
+/** A `disk` has violated its contract. The message names the way out. */
+export class DiskViolation extends Error {}
+
+/** What one state has been told to commit. */
+interface History {
+  readonly indexes: LogIndex[]
+  /** The highest `keepAfter` so far. */
+  keepAfter: LogIndex
+}
+
+/** Of the receipts that a state was allowed to delete, how many it still had when it was last opened. */
+export interface ExpiredReceipts {
+  readonly owner: string
+  readonly expiredCount: number
+  readonly keptCount: number
+}
+
+export class DiskDriver implements DiskOwner {
+  /** The states of the current object. Replace them only while they are closed. */
+  states: NamedDiskStates = new Map()
+  expiredReceipts: readonly ExpiredReceipts[] = []
+  /** Index of the last command that a state was spared because it already held it. */
+  skippedIndex: LogIndex = 0
+  readonly rules: DiskRules = {
+    ...DISK_RULES,
+    holdsCommand: (index, stateIndex) => {
+      const isHeld = DISK_RULES.holdsCommand(index, stateIndex)
+      if (isHeld) this.skippedIndex = index
+      return isHeld
+    },
+  }
+  readonly #root: () => string
+  readonly #histories = new Map<string, History>()
+  /** The commits in progress. Never rejects. */
+  #committing: Promise<unknown> = Promise.resolve()
+  #corruption: Error | null = null
+  #isRestoring = false
+
+  /** @param root - returns the instance's folder */
+  constructor(root: () => string) {
+    this.#root = root
+  }
+
+  omitsFrom(): boolean {
+    // During a restore, `combine` copies its parts in order to roll back. A state on disk does so by not committing.
+    return this.#isRestoring
+  }
+
+  fail(error: Error): void {
+    const text = `the state machine reported corruption ('${reasonOf(error)}'), which stops the node`
+    this.#corruption ??= new DiskViolation(`${text}: report only stored data that is damaged`, { cause: error })
+  }
+
+  /** Opens each state in the folder that a node would give it, and checks its receipts. */
+  async open(): Promise<void> {
+    const expired: ExpiredReceipts[] = []
+    for (const [name, state] of this.states) {
+      const folder = join(this.#root(), 'states', name)
+      mkdirSync(folder, { recursive: true })
+      const history = this.#historyOf(name)
+      const owner = this.#ownerOf(name)
+      const receipts = await state.open(name, folder, this).catch((error: unknown) => {
+        throw new DiskViolation(`disk.open${owner} ${openProblemOf(error)}`, { cause: error })
+      })
+      const problem = receiptProblemOf(receipts, history)
+      if (problem !== null) throw new DiskViolation(`disk.open${owner} ${problem}`)
+      const countExpired = (indexes: readonly LogIndex[]): number =>
+        indexes.filter((at) => at <= history.keepAfter).length
+      const keptCount = countExpired(receipts.map(({ index }) => index))
+      expired.push({ owner, expiredCount: countExpired(history.indexes), keptCount })
+    }
+    this.expiredReceipts = expired
+    this.skippedIndex = 0
+  }
+
+  /** Makes each `open` fail by giving it a file in place of its folder, and then calls `close`, as a node does. */
+  async failToOpen(): Promise<void> {
+    const file = join(this.#root(), 'not-a-folder')
+    writeFileSync(file, '')
+    for (const [name, state] of this.states) {
+      const hasFailed = await state.open(name, file, this).then(
+        () => false,
+        () => true,
+      )
+      const advice = 'a node calls it after a failed `open` too, so close only what is open'
+      await this.#close(name, state, hasFailed ? advice : undefined)
+    }
+    // A state may rightly have reported the file as damage.
+    this.#corruption = null
+  }
+
+  /** Adds a result for the command that was just applied to the next receipt, as for a session's command. */
+  keepResult(index: LogIndex): void {
+    if (this.skippedIndex === index) return
+    for (const state of this.states.values()) state.keep({ index, type: 'value', data: RESULT })
+  }
+
+  /** Commits the states that have changed. Calls their disks synchronously. */
+  commit({ index, keepAfter }: { readonly index: LogIndex; readonly keepAfter: LogIndex }): Promise<void> {
+    const due = [...this.states].filter(([, state]) => state.isDirty)
+    const commits = due.map(async ([name, state]) => {
+      const history = this.#historyOf(name)
+      history.indexes.push(index)
+      history.keepAfter = Math.max(history.keepAfter, keepAfter)
+      try {
+        await state.commit({ index, term: 1, storeId: 'testStateMachine', keepAfter: history.keepAfter })
+      } catch (error) {
+        const text = `disk.commit${this.#ownerOf(name)} threw '${reasonOf(error)}', which stops the node`
+        throw new DiskViolation(`${text}: it may fail only if the storage does`, { cause: error })
+      }
+    })
+    this.#committing = Promise.allSettled(commits)
+    const all = Promise.all(commits).then(ignore)
+    // The caller may apply commands before it awaits the commit.
+    all.catch(ignore)
+    return all
+  }
+
+  async restoring(restore: () => Promise<void>): Promise<void> {
+    this.#isRestoring = true
+    try {
+      await restore()
+    } finally {
+      this.#isRestoring = false
+    }
+  }
+
+  /** Waits for the commits in progress, and closes every open state even if one fails. */
+  async close(): Promise<void> {
+    if (this.states.size === 0) return
+    await this.#committing
+    const results = await Promise.allSettled([...this.states].map(([name, state]) => this.#close(name, state)))
+    for (const result of results) if (result.status === 'rejected') throw result.reason
+    if (this.#corruption !== null) throw this.#corruption
+  }
+
+  async #close(
+    name: string,
+    state: DiskState,
+    advice = 'it must drop what is uncommitted, and succeed',
+  ): Promise<void> {
+    try {
+      await state.close(this)
+    } catch (error) {
+      throw new DiskViolation(`disk.close${this.#ownerOf(name)} threw '${textOf(error)}': ${advice}`, { cause: error })
+    }
+  }
+
+  #historyOf(name: string): History {
+    const history = this.#histories.get(name) ?? { indexes: [], keepAfter: 0 }
+    this.#histories.set(name, history)
+    return history
+  }
+
+  /** Names a part, in words that follow the name of a method. */
+  #ownerOf(name: string): string {
+    return this.states.size === 1 && name === 'main' ? '' : ` of the part '${name}'`
+  }
+}
+
+function openProblemOf(error: unknown): string {
+  const reason = reasonOf(error)
+  if (isRaftError(error, 'RAFT_CORRUPTION', 'RAFT_VERSION'))
+    return `found damage or returned a changed receipt ('${reason}'): store each receipt as bytes, and return it unchanged`
+  if (isRaftError(error, 'RAFT_STATE_MACHINE')) return `failed: ${reason}`
+  return `threw '${reason}': it must open a new folder, and one that was closed before, so release everything in \`close\``
+}
+
+/** The receipts have passed their checksums, so only their indexes remain to be checked. */
+function receiptProblemOf(receipts: readonly Receipt[], { indexes, keepAfter }: History): string | null {
+  const found = receipts.map(({ index }) => index)
+  const foreign = found.find((index) => !indexes.includes(index))
+  if (foreign !== undefined)
+    return `returned a receipt of index ${foreign}, which this instance never committed: keep the state in the given \`folder\`, and share nothing between instances`
+  const missing = indexes.findLast((index) => index > keepAfter && !found.includes(index))
+  if (missing === undefined) return null
+  const lack = `did not return the receipt of index ${missing}`
+  if (missing === indexes.at(-1))
+    return `${lack}, the last commit: \`commit\` must store it with the changes in the given \`folder\`, and \`open\` must return all stored receipts`
+  return `${lack}, although \`keepAfter\` was at most ${keepAfter}: store each receipt under its own index, delete only those up to \`keepAfter\` (compare indexes as numbers), and return all others`
+}
+
+/** Returns the state machine's own words, without the advice for operators that the node's wrapper adds. */
+function reasonOf(error: unknown): string {
+  const { cause = error } = error as { readonly cause?: unknown }
+  return causesOf(cause).map(textOf).join(': ') || textOf(cause)
+}

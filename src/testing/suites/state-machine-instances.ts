@@ -1,0 +1,157 @@
+// Creates the instances of the user's state machine for one case of testStateMachine, each with its own temporary
+// folder, and releases them again. It never calls `apply`, `snapshot` or `restore`.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { textOf } from '../../errors.js'
+import type { StateMachine } from '../../interfaces/state-machine.js'
+import { findDisks, type NamedDiskStates } from '../../node/disks/find-disks.js'
+import { refuse } from '../../option-checks.js'
+import { kindOf } from '../../values.js'
+import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
+import { DiskDriver } from './state-machine-disks.js'
+
+export type Machine = StateMachine<unknown, unknown>
+
+export interface InstanceOptions {
+  readonly create: (context?: { readonly folder: string }) => Machine | Promise<Machine>
+  readonly cleanup: ((stateMachine: Machine) => unknown) | null
+}
+
+/** What the first instance revealed about the state machine. */
+export interface Traits {
+  readonly hasDisk: boolean
+  /** Whether it has parts on disk, and so may have others in memory. */
+  readonly hasDiskParts: boolean
+  /** Whether the factory reads the folder that it is given. */
+  readonly readsFolder: boolean
+  readonly ignoredDisks: readonly IgnoredDisk[]
+}
+
+/** A temporary folder. It is created on first use, so a state machine in memory needs no file system. */
+class TemporaryFolder {
+  #path: string | null = null
+
+  get isUsed(): boolean {
+    return this.#path !== null
+  }
+
+  get path(): string {
+    this.#path ??= mkdtempSync(join(tmpdir(), 'helios-state-'))
+    return this.#path
+  }
+
+  remove(): void {
+    if (this.#path !== null) rmSync(this.#path, { recursive: true, force: true })
+  }
+}
+
+/** What a node keeps across restarts: a folder, and the state machine that currently runs on it. */
+export class Instance {
+  readonly disks: DiskDriver
+  readonly #folder = new TemporaryFolder()
+  readonly #options: InstanceOptions
+  readonly #passesFolder: boolean
+  #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
+  /** The object that hasn't been cleaned up yet. It is set even if its `disk` is refused. */
+  #unreleased: Machine | null = null
+
+  constructor(options: InstanceOptions, passesFolder: boolean) {
+    this.#options = options
+    this.#passesFolder = passesFolder
+    this.disks = new DiskDriver(() => this.#folder.path)
+  }
+
+  get usesFolder(): boolean {
+    return this.#folder.isUsed
+  }
+
+  /** The object that the factory returned. */
+  get stateMachine(): Machine {
+    return this.#require().given
+  }
+
+  /** What a node calls in its place. */
+  get machine(): Machine {
+    return this.#require().machine
+  }
+
+  get hasDisk(): boolean {
+    return (this.#current?.states.size ?? 0) > 0
+  }
+
+  get hasDiskParts(): boolean {
+    return this.hasDisk && this.machine === this.stateMachine
+  }
+
+  /** Calls the factory. The disks remain closed. */
+  async construct(): Promise<void> {
+    const { create } = this.#options
+    const folder = this.#folder
+    // Not enumerable, so that a factory with optional options of its own sees none.
+    const context = Object.defineProperty({}, 'folder', { get: () => folder.path }) as { readonly folder: string }
+    const given: unknown = await (this.#passesFolder ? create(context) : create())
+    if (typeof (given as Partial<Machine> | null | undefined)?.apply !== 'function')
+      refuse(`the factory returned ${kindOf(given)} without \`apply\`: return a state machine, or a promise of one`)
+    this.#unreleased = given as Machine
+    this.#current = null
+    this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }
+    this.disks.states = this.#current.states
+  }
+
+  /** Closes the disks and cleans up the state machine, but keeps the folder. */
+  async stop(): Promise<void> {
+    await runAll([() => this.disks.close(), () => this.#cleanUp()])
+  }
+
+  async release(): Promise<void> {
+    await runAll([() => this.stop(), async () => this.#folder.remove()])
+  }
+
+  async #cleanUp(): Promise<void> {
+    const given = this.#unreleased as (Machine & Partial<AsyncDisposable & Disposable>) | null
+    if (given === null) return
+    this.#unreleased = null
+    const { cleanup } = this.#options
+    try {
+      if (cleanup !== null) await cleanup(given)
+      // A state machine with a disk has been closed already, and may not tolerate a second `close`.
+      else if (!this.hasDisk) await (given[Symbol.asyncDispose] ?? given[Symbol.dispose])?.call(given)
+    } catch (error) {
+      const what = cleanup === null ? 'disposing of the state machine' : 'the option `cleanup`'
+      throw new Error(`${what} threw '${textOf(error)}': it must release any instance, used or not`, { cause: error })
+    }
+  }
+
+  #require(): { readonly given: Machine; readonly machine: Machine } {
+    if (this.#current === null) throw new Error('the instance has no state machine: call construct() first')
+    return this.#current
+  }
+}
+
+/**
+ * Creates and releases one instance. A factory may have an optional parameter of its own, so it is given the folder
+ * later only if it reads it now.
+ */
+export async function findTraits(options: InstanceOptions): Promise<Traits> {
+  const first = new Instance(options, true)
+  try {
+    return await traitsOf(first)
+  } catch (error) {
+    if (first.usesFolder) throw error
+    return await traitsOf(new Instance(options, false))
+  }
+}
+
+async function traitsOf(instance: Instance): Promise<Traits> {
+  await runAll([() => instance.construct(), () => instance.release()])
+  const { hasDisk, hasDiskParts, usesFolder, stateMachine } = instance
+  return { hasDisk, hasDiskParts, readsFolder: usesFolder, ignoredDisks: findIgnoredDisks(stateMachine) }
+}
+
+/** Runs all steps in order, even if some fail. @throws the first error, since later ones may be its consequences */
+export async function runAll(steps: readonly (() => Promise<unknown>)[]): Promise<void> {
+  const errors: unknown[] = []
+  for (const step of steps) await step().catch((error: unknown) => errors.push(error))
+  if (errors.length > 0) throw errors[0]
+}

@@ -1,0 +1,242 @@
+// One replica in testStateMachine: applies commands, takes and restores snapshots, commits and restarts, in the orders
+// that a node uses. It checks no rule itself.
+import type { LogIndex } from '../../core/types.js'
+import { textOf } from '../../errors.js'
+import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
+import { ignore } from '../../node/platform/promises.js'
+import { isBytes, kindOf } from '../../values.js'
+import { detectImpurity } from '../states/impurity-detector.js'
+import type { Instance, Machine } from './state-machine-instances.js'
+
+/** Timestamp of the first entry of each log, in ms since the Unix epoch. */
+const FIRST_TIMESTAMP = 1_700_000_000_000
+
+/** A commit allows the receipts to be deleted that are at least this many entries old. */
+const KEPT_ENTRIES = 4
+
+export interface ReplicaOptions {
+  /** The index before the first command. */
+  readonly baseIndex: LogIndex
+  /** A state on disk is committed after each index that is a multiple of this. */
+  readonly commitEvery: number
+  /** Returns a copy of the command, as if decoded from the log. */
+  readonly decode: (command: unknown) => unknown
+  readonly digest: ((stateMachine: Machine) => unknown) | null
+}
+
+interface RunningSnapshot {
+  readonly iterator: AsyncIterator<Uint8Array>
+  /** The promise for the snapshot's first chunk, which has already been requested. */
+  readonly first: Promise<IteratorResult<Uint8Array>>
+}
+
+/** One instance of the state machine, with its last applied index. */
+export class Replica {
+  readonly instance: Instance
+  /** Clocks and sources of randomness that `apply` has read. */
+  readonly impurities: Set<string> = new Set()
+  readonly #options: ReplicaOptions
+  #lastApplied: LogIndex
+  /** Index of the last commit. */
+  #committedIndex: LogIndex
+  /** The snapshot from which a restart rebuilds the parts in memory. Only a machine with parts on disk keeps one. */
+  #base: { readonly index: LogIndex; readonly chunks: readonly Uint8Array[] }
+  /** The commands after `#base`. */
+  #log: unknown[] = []
+  /** The iterator of the last snapshot that hasn't been read to its end. */
+  #unfinished: AsyncIterator<Uint8Array> | null = null
+
+  constructor(instance: Instance, options: ReplicaOptions) {
+    this.instance = instance
+    this.#options = options
+    this.#lastApplied = options.baseIndex
+    this.#committedIndex = options.baseIndex
+    this.#base = { index: options.baseIndex, chunks: [] }
+  }
+
+  get lastApplied(): LogIndex {
+    return this.#lastApplied
+  }
+
+  /** Opens the disks of a new instance. */
+  async open(): Promise<void> {
+    if (!this.instance.hasDisk) return
+    await this.instance.disks.open()
+    await this.#rebase()
+  }
+
+  apply(command: unknown): Promise<unknown> {
+    this.#log.push(command)
+    return this.applyDecoded(this.#options.decode(command))
+  }
+
+  /** Applies the command object itself, without copying it. */
+  async applyDecoded(command: unknown): Promise<unknown> {
+    const result = await detectImpurity(this.impurities, () => this.#applyNext(command)).catch((error: unknown) => {
+      const message = `apply threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
+      throw new Error(message, { cause: error })
+    })
+    if (this.instance.hasDisk && this.#lastApplied % this.#options.commitEvery === 0) await this.commit()
+    return result
+  }
+
+  async applyAll(log: readonly unknown[]): Promise<unknown[]> {
+    const results: unknown[] = []
+    for (const command of log) results.push(await this.apply(command))
+    return results
+  }
+
+  /** Commits the states on disk, if there are any. Calls their disks synchronously. */
+  commit(keepAfter: LogIndex = this.#lastApplied - KEPT_ENTRIES): Promise<void> {
+    this.#committedIndex = this.#lastApplied
+    return this.instance.disks.commit({ index: this.#lastApplied, keepAfter })
+  }
+
+  /**
+   * Starts a snapshot as a node does: after a commit, and the first chunk is requested in the same turn in which the
+   * iterable is obtained.
+   * @param signal - notifies the state machine that the snapshot was aborted
+   */
+  async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
+    if (this.instance.hasDisk) await this.commit()
+    const had = this.instance.machine.snapshot({ index: this.#lastApplied, term: 1, signal })
+    const inner = ('then' in had ? await had : had)[Symbol.asyncIterator]()
+    const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
+      if (pulled.done === true) this.#unfinished = null
+      return pulled
+    }
+    const iterator: AsyncIterator<Uint8Array> = {
+      next: async () => unlessOver(await inner.next()),
+      return: async () => {
+        this.#unfinished = null
+        return (await inner.return?.()) ?? { done: true, value: undefined }
+      },
+    }
+    this.#unfinished = iterator
+    return { iterator, first: iterator.next() }
+  }
+
+  /** Takes a snapshot and returns all of its chunks. */
+  async snapshot(): Promise<Uint8Array[]> {
+    const { iterator, first } = await this.beginSnapshot()
+    const chunks: Uint8Array[] = []
+    for (let pulled = await first; pulled.done !== true; pulled = await iterator.next()) {
+      expectChunk(pulled.value)
+      chunks.push(pulled.value.slice())
+    }
+    return chunks
+  }
+
+  /** Restores a snapshot, and commits it. */
+  async restore(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
+    await this.restoreUncommitted(chunks, lastIncludedIndex)
+    await this.commit(lastIncludedIndex - 1)
+    await this.#rebase()
+  }
+
+  /** Only a commit, `reopen` or `restart` may follow, also if this rejects. */
+  async restoreUncommitted(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
+    const meta: SnapshotMeta = {
+      lastIncludedIndex,
+      lastIncludedTerm: 1,
+      lastIncludedTimestamp: contextOf(lastIncludedIndex).timestamp,
+      configuration: { members: [], votersOutgoing: [] },
+      configurationIndex: 0,
+    }
+    await this.instance.disks.restoring(() => this.instance.machine.restore(chunks, meta))
+    this.#lastApplied = lastIncludedIndex
+  }
+
+  /** Closes and opens the disks, and leaves everything in memory as it is. */
+  async reopen(): Promise<void> {
+    await this.instance.disks.close()
+    await this.instance.disks.open()
+  }
+
+  /**
+   * Restarts at the last commit. The states on disk have that index already, and the log is replayed for the rest.
+   * @returns the results of the replayed commands by index, except for those that a state on disk was spared
+   */
+  async restart({ isSameObject }: { readonly isSameObject: boolean }): Promise<ReadonlyMap<LogIndex, unknown>> {
+    const { instance } = this
+    if (isSameObject) await instance.disks.close()
+    else {
+      await instance.stop()
+      await instance.construct()
+    }
+    await instance.disks.open()
+    const { index, chunks } = this.#base
+    const committedIndex = this.#committedIndex
+    // A node that has no snapshot restores none. Only a used object needs its parts in memory reset.
+    if (instance.hasDiskParts && (isSameObject || index > this.#options.baseIndex)) {
+      await this.restoreUncommitted(streamOf(chunks), index)
+      await this.commit()
+    }
+    this.#lastApplied = index
+    this.#committedIndex = committedIndex
+    this.#log = this.#log.slice(0, committedIndex - index)
+    const results = new Map<LogIndex, unknown>()
+    for (const command of this.#log) {
+      const result = await this.#applyNext(this.#options.decode(command))
+      if (instance.disks.skippedIndex !== this.#lastApplied) results.set(this.#lastApplied, result)
+    }
+    return results
+  }
+
+  /** Returns the value that must be equal on all replicas. */
+  async digest(): Promise<unknown> {
+    const { digest } = this.#options
+    return digest === null ? concat(await this.snapshot()) : await digest(this.instance.stateMachine)
+  }
+
+  /** Ends a snapshot that a failed case left open, because it could keep its database from closing. */
+  async release(): Promise<void> {
+    await this.#unfinished?.return?.().catch(ignore)
+    await this.instance.release()
+  }
+
+  /**
+   * Returns this replica as a state machine without fields, for `findFault`. Those of a state on disk hold buffers and
+   * handles, which rightly differ between replicas.
+   */
+  withoutFields(): Machine {
+    return {
+      apply: (command, { index }) => {
+        this.#lastApplied = index - 1
+        return this.#applyNext(command)
+      },
+      snapshot: async () => streamOf(await this.snapshot()),
+      restore: (chunks, { lastIncludedIndex }) => this.restore(chunks, lastIncludedIndex),
+    }
+  }
+
+  async #applyNext(command: unknown): Promise<unknown> {
+    const context = contextOf(++this.#lastApplied)
+    const result = await this.instance.machine.apply(command, context)
+    this.instance.disks.keepResult(context.index)
+    return result
+  }
+
+  async #rebase(): Promise<void> {
+    this.#base = { index: this.#lastApplied, chunks: this.instance.hasDiskParts ? await this.snapshot() : [] }
+    this.#log = []
+  }
+}
+
+export function contextOf(index: LogIndex): ApplyContext {
+  return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * 1_000 }
+}
+
+/** Throws unless the value is a valid snapshot chunk. */
+export function expectChunk(chunk: unknown): asserts chunk is Uint8Array {
+  if (isBytes(chunk)) return
+  throw new Error(`snapshot gave a chunk that is ${kindOf(chunk)}, not a Uint8Array`)
+}
+
+export function concat(chunks: readonly Uint8Array[]): Uint8Array {
+  return Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
+}
+
+export async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  for (const chunk of chunks) yield chunk.slice()
+}
