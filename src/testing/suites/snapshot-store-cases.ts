@@ -131,6 +131,23 @@ const choosing: readonly Case[] = [
     },
   },
   {
+    name: 'of two snapshots with the same index, latest is the one that was committed later',
+    body: async (fixture) => {
+      const store = await fixture.open()
+      // A full snapshot and a checkpoint replace each other. The first comes back, so no order of sizes or digests passes.
+      const [full, checkpoint] = [contentOf(3000, 1), contentOf(100, 2)]
+      const received = await store.create(metaAt(10), { digest: sha256(full), sizeBytes: full.byteLength })
+      await writeAll(received, full)
+      await received.commit()
+      for (const content of [checkpoint, full, checkpoint]) {
+        await fixture.commit(10, content)
+        await fixture.expectLatest(10, content, 'latest() after another commit at the same index, which must win')
+        await fixture.crash()
+        await fixture.expectLatest(10, content, 'the later of two commits at the same index, after a crash')
+      }
+    },
+  },
+  {
     name: 'indexes are compared as numbers, not as strings (H83)',
     body: async (fixture) => {
       await fixture.open()

@@ -1,6 +1,9 @@
 // Checks that the published store suites detect bugs: each defect below is a small change to a correct store, and some
 // case must catch it. The suites must also run without a test framework.
-import { describe, expect, test } from 'vitest'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import type { LogEntry } from '../../../../src/core/types.js'
 import type { LogStore, LogWrite, RestoredLog } from '../../../../src/interfaces/log-store.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
@@ -218,6 +221,20 @@ describe('testLogStore', () => {
     },
   )
 
+  test.each<[string, (root: string, name: string) => string, RegExp]>([
+    ['are not created', (root, name) => join(root, name), /doesn't exist: create it first/],
+    ['are shared', (root) => root, /the new folder of 'shop\/orders', which must be its own/],
+    ['change with each call', (root) => mkdtempSync(join(root, 'state-')), /after a restart/],
+  ])('testLogStore catches stateFolders that %s', async (_, folderOf, expected) => {
+    const root = mkdtempSync(join(tmpdir(), 'helios-folders-'))
+    onTestFinished(() => rmSync(root, { recursive: true }))
+    const stateFolders = { folderOf: async (name: string) => folderOf(root, name) }
+    const bodies: (() => Promise<void>)[] = []
+    const factory = freshLogs(() => Object.assign(new Changed(), { stateFolders }))
+    await testLogStore(factory, (name, body) => name.includes('stateFolders') && bodies.push(body))
+    expect(await message(bodies[0]!())).toMatch(expected)
+  })
+
   test("when the log store conformance suite's randomized test fails, it prints a seed that reproduces the same failure", async () => {
     const failures: string[] = []
     const run = async (seed?: number) => {
@@ -273,6 +290,14 @@ class LastCommitWins extends ChangedSnapshots {
     return this.#last
   }
 }
+class FirstCommitWins extends ChangedSnapshots {
+  #first: StoredSnapshot | null = null
+  override async latest() {
+    const latest = await super.latest()
+    if (latest?.meta.lastIncludedIndex !== this.#first?.meta.lastIncludedIndex) this.#first = latest
+    return this.#first
+  }
+}
 class VisibleTooEarly extends ChangedSnapshots {
   override async create(meta: SnapshotMeta, source?: { readonly digest: Uint8Array; readonly sizeBytes: number }) {
     const early = await super.create(meta)
@@ -326,4 +351,9 @@ describe('testSnapshotStore', () => {
       expect(found).toMatch(/^Error: SnapshotStore: .+: /)
     },
   )
+
+  test('testSnapshotStore catches a store that keeps the earlier of two snapshots with the same index', async () => {
+    const found = await message(testSnapshotStore(freshSnapshots(() => new FirstCommitWins())))
+    expect(found).toMatch(/^Error: SnapshotStore: of two snapshots with the same index/)
+  })
 })
