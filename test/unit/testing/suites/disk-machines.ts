@@ -23,7 +23,12 @@ interface Database {
 const databases = new Map<string, Database>()
 
 function databaseIn(folder: string): Database {
-  const database = databases.get(folder) ?? { balances: new Map(), staged: new Map(), receipts: new Map(), appliedIndex: 0 }
+  const database = databases.get(folder) ?? {
+    balances: new Map(),
+    staged: new Map(),
+    receipts: new Map(),
+    appliedIndex: 0,
+  }
   databases.set(folder, database)
   return database
 }
@@ -139,7 +144,10 @@ export class Bank implements StateMachine<Payment, number> {
       database.balances = database.staged
       database.staged = new Map()
     }
-    write(this.#current, mistake === 'commit loses deletions' ? new Map([...changes].filter(([, value]) => value !== 0)) : changes)
+    write(
+      this.#current,
+      mistake === 'commit loses deletions' ? new Map([...changes].filter(([, value]) => value !== 0)) : changes,
+    )
     this.#writing = new Map()
     if (mistake === 'commit clears later changes') this.#buffer = new Map()
     this.#storeReceipt(commit)
@@ -167,7 +175,9 @@ export class DirectBank implements StateMachine<Payment, number | null> {
 
   constructor(folder?: string) {
     this.database =
-      folder === undefined ? { balances: new Map(), staged: new Map(), receipts: new Map(), appliedIndex: 0 } : databaseIn(folder)
+      folder === undefined
+        ? { balances: new Map(), staged: new Map(), receipts: new Map(), appliedIndex: 0 }
+        : databaseIn(folder)
   }
 
   apply({ account, amount }: Payment, _context: ApplyContext): number | null {
@@ -177,7 +187,12 @@ export class DirectBank implements StateMachine<Payment, number | null> {
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    yield Buffer.from([...this.database.balances].sort().map((entry) => `${entry.join(' ')}\n`).join(''))
+    yield Buffer.from(
+      [...this.database.balances]
+        .sort()
+        .map((entry) => `${entry.join(' ')}\n`)
+        .join(''),
+    )
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -212,7 +227,9 @@ function write(balances: Balances, changes: Balances): void {
 export async function balancesOf(chunks: AsyncIterable<Uint8Array>): Promise<Balances> {
   let text = ''
   for await (const chunk of chunks) text += Buffer.from(chunk).toString()
-  const lines = [...text.matchAll(/(\w) (-?\d+)\n/g)].map(([, account = '', balance]) => [account, Number(balance)] as const)
+  const lines = [...text.matchAll(/(\w) (-?\d+)\n/g)].map(
+    ([, account = '', balance]) => [account, Number(balance)] as const,
+  )
   return new Map(lines.filter(([, balance]) => balance !== 0))
 }
 

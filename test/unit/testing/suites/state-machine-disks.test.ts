@@ -40,7 +40,9 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
   })
 
   it('testStateMachine restores the initial state of a combined state machine over used parts on disk', async () => {
-    expect(await outcomeOf('the snapshot of a new', () => mixed(), { command: mixedCommand, numRuns: 5 })).toBe('passed')
+    expect(await outcomeOf('the snapshot of a new', () => mixed(), { command: mixedCommand, numRuns: 5 })).toBe(
+      'passed',
+    )
   })
 })
 
@@ -130,7 +132,9 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
 
   it.each([DirectBank, SkippingBank])('testStateMachine catches a %o next to a part with a disk', async (Wrong) => {
     const command = fc.oneof(partOf('good', payment), partOf('bad', payment))
-    const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), { command })
+    const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), {
+      command,
+    })
     expect(text).toMatch(/Each part that keeps its state in a database needs a `disk`/)
   })
 
