@@ -43,7 +43,7 @@ export class Replica {
   #base: { readonly index: LogIndex; readonly chunks: readonly Uint8Array[] }
   /** The commands after `#base`. */
   #log: unknown[] = []
-  /** The iterator of the last snapshot that hasn't been read to its end. */
+  /** The iterator of the last snapshot that hasn't been read to its end, if the instance has files. */
   #unfinished: AsyncIterator<Uint8Array> | null = null
 
   constructor(instance: Instance, options: ReplicaOptions) {
@@ -72,10 +72,13 @@ export class Replica {
 
   /** Applies the command object itself, without copying it. */
   async applyDecoded(command: unknown): Promise<unknown> {
-    const result = await detectImpurity(this.impurities, () => this.#applyNext(command)).catch((error: unknown) => {
+    let result: unknown
+    try {
+      result = await detectImpurity(this.impurities, () => this.#applyNext(command))
+    } catch (error) {
       const message = `apply threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
       throw new Error(message, { cause: error })
-    })
+    }
     if (this.instance.hasDisk && this.#lastApplied % this.#options.commitEvery === 0) await this.commit()
     return result
   }
@@ -101,6 +104,7 @@ export class Replica {
     if (this.instance.hasDisk) await this.commit()
     const had = this.instance.machine.snapshot({ index: this.#lastApplied, term: 1, signal })
     const inner = ('then' in had ? await had : had)[Symbol.asyncIterator]()
+    if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
       if (pulled.done === true) this.#unfinished = null
       return pulled
@@ -210,11 +214,15 @@ export class Replica {
     }
   }
 
-  async #applyNext(command: unknown): Promise<unknown> {
+  #applyNext(command: unknown): unknown {
+    const { machine, disks, hasDisk } = this.instance
     const context = contextOf(++this.#lastApplied)
-    const result = await this.instance.machine.apply(command, context)
-    this.instance.disks.keepResult(context.index)
-    return result
+    const applied = machine.apply(command, context)
+    if (!hasDisk) return applied
+    return Promise.resolve(applied).then((result) => {
+      disks.keepResult(context.index)
+      return result
+    })
   }
 
   async #rebase(): Promise<void> {

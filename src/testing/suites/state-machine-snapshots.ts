@@ -213,7 +213,7 @@ export async function snapshotWhileApplying(
   const chunks: Uint8Array[] = []
   for (let pull = first; ; pull = iterator.next()) {
     // A rejection is handled below, after the command.
-    pull.catch(() => {})
+    Promise.resolve(pull).catch(() => {})
     await applyNext()
     const pulled = await pull
     if (pulled.done === true) break

@@ -83,6 +83,8 @@ const MISTAKES: readonly [mistake: Mistake, name: string, message: RegExp][] = [
   ['reports corruption', REOPEN, /^the state machine reported corruption \('no such key'\)/],
 ]
 
+const ONE_FOR_EACH_CASE: typeof MISTAKES = [...new Map(MISTAKES.map((row) => [row[1], row])).values()]
+
 describe('testStateMachine on faulty state machines with a disk', { timeout: 360_000 }, () => {
   // Shrinking would take most of the time.
   beforeAll(() => {
@@ -91,11 +93,14 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
     return () => fc.configureGlobal(before)
   })
 
-  it.each(MISTAKES)('testStateMachine catches the mistake "%s" in the case "%s"', async (mistake, name, message) => {
-    const text = await outcomeOf(name, () => new Bank(mistake))
-    expect(text).toMatch(message)
-    expect(text).toContain(GUIDE)
-  })
+  it.each(sized({ quick: ONE_FOR_EACH_CASE, long: MISTAKES }))(
+    'testStateMachine catches the mistake "%s" in the case "%s"',
+    async (mistake, name, message) => {
+      const text = await outcomeOf(name, () => new Bank(mistake))
+      expect(text).toMatch(message)
+      expect(text).toContain(GUIDE)
+    },
+  )
 
   it('testStateMachine names the part of a combined state machine whose disk is faulty', async () => {
     const text = await outcomeOf(REOPEN, () => mixed('stores no receipt'), { command: mixedCommand })
@@ -156,7 +161,7 @@ describe('testStateMachine on an incomplete disk', () => {
   /** The disk is a class instance, which a node ignores if it is incomplete. */
   const without = (method: keyof StateDisk, bank: object = new Bank()) => {
     const disk = Object.assign(new (class {})(), new Bank().disk, { [method]: undefined })
-    return Object.assign(bank, { disk }) as Bank
+    return Object.assign(bank, { disk }) as unknown as Bank
   }
 
   it.each(['open', 'close'] as const)('testStateMachine fails a disk without %s', async (method) => {
