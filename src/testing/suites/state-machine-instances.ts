@@ -113,10 +113,11 @@ export class Instance {
     if (given === null) return
     this.#unreleased = null
     const { cleanup } = this.#options
+    const dispose: (() => unknown) | undefined = given[Symbol.asyncDispose] ?? given[Symbol.dispose]
     try {
       if (cleanup !== null) await cleanup(given)
       // A state machine with a disk has been closed already, and may not tolerate a second `close`.
-      else if (!this.hasDisk) await (given[Symbol.asyncDispose] ?? given[Symbol.dispose])?.call(given)
+      else if (!this.hasDisk) await dispose?.call(given)
     } catch (error) {
       const what = cleanup === null ? 'disposing of the state machine' : 'the option `cleanup`'
       throw new Error(`${what} threw '${textOf(error)}': it must release any instance, used or not`, { cause: error })
