@@ -1,0 +1,17 @@
+// What this example uses of `node:sqlite`. Delete this file if your @types/node is version 22 or newer.
+declare module 'node:sqlite' {
+  type Value = null | number | string | Uint8Array
+
+  export interface StatementSync {
+    run(...values: Value[]): unknown
+    get(...values: Value[]): Record<string, Value> | undefined
+    all(...values: Value[]): Record<string, Value>[]
+  }
+
+  export class DatabaseSync {
+    constructor(path: string, options?: { readOnly?: boolean })
+    exec(sql: string): void
+    prepare(sql: string): StatementSync
+    close(): void
+  }
+}
