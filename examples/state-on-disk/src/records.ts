@@ -1,4 +1,4 @@
-// The snapshot format of both stores: a stream of keys and values, each pair after its two lengths. Neither side holds
+// The framing of both banks' snapshots: a stream of keys and values, each pair after its two lengths. Neither side holds
 // more than a chunk and a record in memory.
 
 export type Pair = readonly [key: Uint8Array, value: Uint8Array]

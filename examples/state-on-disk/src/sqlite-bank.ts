@@ -6,13 +6,15 @@ import { type Command, execute, type Result } from './bank.js'
 import { decodeRecords, encodeRecords } from './records.js'
 
 const ACCOUNTS = '(name TEXT PRIMARY KEY, balance INTEGER NOT NULL) WITHOUT ROWID'
-// In WAL mode a snapshot's reader doesn't block commits. Only `FULL` syncs each commit; macOS needs `fullfsync` too.
-const SETUP = `
-  PRAGMA journal_mode = WAL; PRAGMA journal_size_limit = ${64 << 20};
-  PRAGMA synchronous = FULL; PRAGMA fullfsync = ON;
-  CREATE TABLE IF NOT EXISTS accounts ${ACCOUNTS};
-  CREATE TABLE IF NOT EXISTS receipts (at INTEGER PRIMARY KEY, receipt BLOB NOT NULL);
-  BEGIN`
+const SETUP = [
+  'PRAGMA journal_mode = WAL', // so that a snapshot's reader doesn't block commits
+  'PRAGMA journal_size_limit = 67108864', // shrinks the WAL after a restore
+  'PRAGMA synchronous = FULL', // anything less doesn't sync each commit
+  'PRAGMA fullfsync = ON', // for macOS
+  `CREATE TABLE IF NOT EXISTS accounts ${ACCOUNTS}`,
+  'CREATE TABLE IF NOT EXISTS receipts (at INTEGER PRIMARY KEY, receipt BLOB NOT NULL)',
+  'BEGIN',
+].join(';')
 const SQLITE_CORRUPT = 11
 
 export class SqliteBank implements StateMachine<Command, Result> {
@@ -34,8 +36,7 @@ export class SqliteBank implements StateMachine<Command, Result> {
     commit: ({ index, receipt, keepAfter }) => {
       this.#sql('DELETE FROM receipts WHERE at <= ?').run(keepAfter)
       this.#sql('INSERT INTO receipts VALUES (?, ?)').run(index, receipt)
-      this.#sql('COMMIT').run()
-      this.#sql('BEGIN').run()
+      this.#db?.exec('COMMIT; BEGIN')
     },
     close: () => {
       this.#statements.clear()

@@ -44,7 +44,8 @@ export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Pro
 }
 
 it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests for map values all compile', async () => {
-  const samples = partsOf(['docs/how-to'], /^```ts\n(?<code>[^]*?)^```/gm)
+  // A quote is compiled in the project that it comes from.
+  const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
   expect(samples.length).toBeGreaterThan(2)
   expect(restores.length).toBeGreaterThan(9)

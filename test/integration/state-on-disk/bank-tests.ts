@@ -97,6 +97,7 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
     for (const { node, balance } of founders) {
       await balance('ann')
       await node.takeSnapshot(PATIENT)
+      await node.waitFor(({ firstIndex }) => firstIndex > 1, PATIENT)
     }
 
     const newcomer = create()

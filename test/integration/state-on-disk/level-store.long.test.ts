@@ -11,7 +11,8 @@ async function open(folder: string, values: Readonly<Record<string, string>> = {
   const reportCorruption = vi.fn()
   onTestFinished(() => store.disk.close())
   const receipts = await store.disk.open({ folder, reportCorruption })
-  const commit = (index: number, keepAfter = 0) => store.disk.commit({ index, keepAfter, receipt: Uint8Array.of(index) })
+  const commit = (index: number, keepAfter = 0) =>
+    store.disk.commit({ index, keepAfter, receipt: Uint8Array.of(index) })
   const put = (key: string, value: string) => store.put(key, Buffer.from(value))
   for (const [key, value] of Object.entries(values)) put(key, value)
   if (Object.keys(values).length > 0) await commit(1)

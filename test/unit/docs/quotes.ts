@@ -1,8 +1,8 @@
 // Source code quoted in a page. A marker such as `<!-- quote: src/core/rules.ts isUpToDate -->` precedes a code block
-// that contains that function or object member verbatim, without its doc comment.
+// that contains that function, class or member verbatim, without its doc comment.
 import { read } from './references.js'
 
-const MARKED = /(<!-- quote: (\S+) (\w+) -->\n```ts\n)([^]*?)(```)/g
+const MARKED = /(<!-- quote: (\S+) (#?\w+) -->\n```ts\n)([^]*?)(```)/g
 
 interface Quote {
   readonly file: string
@@ -21,11 +21,11 @@ export function withUpdatedQuotes(page: string): string {
   })
 }
 
-/** Returns the source of a top-level function or constant, or else of the last object member with that name. */
+/** Returns the source of a top-level function, constant or class, or else of the last member with that name. */
 export function sourceOf(file: string, name: string): string {
   const lines = read(file).split('\n')
-  const top = new RegExp(`^(?:export )?(?:async )?(?:function\\*?|const) ${name}\\b`)
-  const member = new RegExp(`^ {2}${name}(?:\\(|: )`)
+  const top = new RegExp(`^(?:export )?(?:async )?(?:function\\*?|const|class) ${name}\\b`)
+  const member = new RegExp(`^ {2}(?:async )?${name}(?:\\(|: )`)
   const declared = lines.findIndex((line) => top.test(line))
   const first = declared === -1 ? lines.findLastIndex((line) => member.test(line)) : declared
   const [head] = lines.slice(first, first + 1)
