@@ -25,7 +25,8 @@ type Bank = StateMachine<Command, Result> & { balance(name: string): number }
 export const PATIENT = { timeoutMs: 60_000 }
 const PROGRAM = fileURLToPath(new URL('../../../examples/state-on-disk/dist/main.js', import.meta.url))
 
-const account = fc.constantFrom('ann', 'bob', 'cid', 'no name')
+const NAMES = ['ann', 'bob', 'cid', 'no name']
+const account = fc.constantFrom(...NAMES)
 const amount = fc.integer({ min: -1, max: 9 })
 const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: fc.constant('deposit' as const), to: account, amount }),
@@ -65,7 +66,8 @@ export function clusterOf<B extends Bank>(create: () => B) {
 }
 
 export function testBank(database: 'level' | 'sqlite', create: () => Bank): void {
-  void testStateMachine(create, { command, seed: 1, numRuns: 10 }, it)
+  const digest = (bank: Bank) => NAMES.map((name) => bank.balance(name))
+  void testStateMachine(create, { command, digest, seed: 1, numRuns: 10 }, it)
 
   it('the example program keeps its balance across a restart', async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, database])
