@@ -34,7 +34,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 )
 
 export const deposit = (to: string, amount: number): Command => ({ type: 'deposit', to, amount })
-export const memberOf = (id: string) => ({ id, address: id })
+const memberOf = (id: string) => ({ id, address: id })
 
 /** Nodes with real files on an in-memory network, which stop with the test. */
 export function clusterOf<B extends Bank>(create: () => B) {
