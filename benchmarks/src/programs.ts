@@ -3,6 +3,7 @@ import { catchUpBenchmark } from './questions/catch-up.js'
 import { coreBenchmark } from './questions/core.js'
 import { costBenchmark } from './questions/cost.js'
 import { failoverBenchmark } from './questions/failover.js'
+import { largeStateBenchmark } from './questions/large-state.js'
 import { latencyBenchmark } from './questions/latency.js'
 import { learnersBenchmark } from './questions/learners.js'
 import { libraryTarget, type TargetName } from './report/library-targets.js'
@@ -45,6 +46,7 @@ const PROGRAMS: Programs = {
   restart: restartBenchmark,
   snapshot: snapshotBenchmark,
   'snapshot-memory': snapshotMemoryBenchmark,
+  'large-state': largeStateBenchmark,
   soak: soakBenchmark,
   'catch-up': catchUpBenchmark,
 }

@@ -2,6 +2,7 @@
 // default also determines the option's type: a list, a number, a string or a boolean flag.
 import type { Placement } from '../cluster/cluster.js'
 import { type Help, parseNumberFlag, parseFlags, type Range, UsageError } from '../base/command-line.js'
+import { VARIANTS } from '../cluster/large-state-calls.js'
 import { PROTECTIONS } from '../cluster/protection.js'
 import { BEST_STORE, DURABLE_STORES, STORES } from '../cluster/stores.js'
 
@@ -125,6 +126,10 @@ export const BENCHMARKS = {
     question: 'how much memory does it take to write, send, restore and back up a large snapshot?',
     defaults: { ...COMMON, stores: DURABLE_STORES, mebibytes: 1_024 },
   },
+  'large-state': {
+    question: 'what do a restart and a new follower cost with a state on disk that is larger than memory?',
+    defaults: { ...COMMON, rounds: 7, variants: VARIANTS, stateMebibytes: [100, 5_120], writeRate: 2 },
+  },
   soak: {
     question: 'does a proposal cost more, or memory grow, as the log does?',
     defaults: { ...COMMON, store: BEST_STORE, proposals: 10_000_000, proposers: 64, commandBytes: 256 },
@@ -200,6 +205,13 @@ const FLAGS: { readonly [field: string]: Flag } = {
   writes: { flag: 'writes', help: 'writes that the node misses', range: count(1, 1e9) },
   keys: { flag: 'keys', help: 'keys that make up the state', range: count(1, 1e8) },
   mebibytes: { flag: 'mib', help: 'size of the snapshot, MiB', range: count(1, 1e6) },
+  stateMebibytes: { flag: 'mib', help: 'sizes of the state, MiB; ratios are to the smallest', range: count(1, 1e8) },
+  variants: { flag: 'variants', help: 'whether the state machine has a `disk`', words: VARIANTS },
+  writeRate: {
+    flag: 'rate',
+    help: 'writes while a follower joins, MiB/s',
+    range: { least: 0.1, most: 1_000, isWhole: false },
+  },
   long: { flag: 'long', help: 'also what takes many minutes' },
   strict: { flag: 'strict', help: 'end with 1 when a floor is missed' },
   only: { flag: 'only', help: 'targets of these benchmarks alone, by their names below, with commas' },

@@ -1,0 +1,45 @@
+// The IPC calls of a process with a large state in LevelDB, and the shape of its data. Records are numbered from 0, and
+// the number determines key and value.
+import type { RaftStatus } from 'helios-raft'
+
+/** Whether the state machine has a `disk`. */
+export type Variant = 'disk' | 'no-disk'
+export const VARIANTS: readonly Variant[] = ['disk', 'no-disk']
+
+export const VALUE_BYTES = 8 * 1024
+export const RECORDS_PER_COMMAND = 16
+/** Commands in flight while the state is loaded. */
+export const WRITERS = 16
+
+export interface LargeStateSetup {
+  readonly id: string
+  readonly address: string
+  readonly directory: string
+  readonly variant: Variant
+  readonly bootstraps: boolean
+  /** Whether the log keeps entries after a snapshot, as it does by default. */
+  readonly keepsTrailingEntries: boolean
+}
+
+interface LargeStateStatus
+  extends Pick<RaftStatus, 'lastIndex' | 'commitIndex' | 'lastApplied' | 'snapshotIndex' | 'snapshotProgress'> {
+  readonly receivedSnapshots: number
+}
+
+/** Maps each call to its request and reply types. */
+export interface LargeStateCalls {
+  readonly start: [null, null]
+  readonly ready: [null, null]
+  /** Writes the records `first..last` as fast as possible. */
+  readonly write: [{ readonly first: number; readonly last: number }, null]
+  /** Writes records from `first` on at a fixed rate, until `stopWriting`. Replies with the number of records. */
+  readonly keepWriting: [{ readonly first: number; readonly bytesPerSecond: number }, number]
+  readonly stopWriting: [null, null]
+  /** Reads `samples` records up to and including `last`, evenly spread and linearizably. Fails if one is wrong. */
+  readonly verify: [{ readonly last: number; readonly samples: number }, null]
+  readonly takeSnapshot: [null, null]
+  readonly addLearner: [{ readonly id: string; readonly address: string }, null]
+  readonly status: [null, LargeStateStatus]
+  /** Replies with the most bytes that the V8 heap has held since the previous such call. */
+  readonly peakHeap: [null, number]
+}
