@@ -119,7 +119,7 @@ interface Plan extends Options {
   readonly sizes: readonly number[]
 }
 
-async function measureVariant(context: Context, { variant, sizes, rounds, writeRate }: Plan): Promise<void> {
+async function measureVariant(context: Context, { variant, sizes, restarts: rounds, writeRate }: Plan): Promise<void> {
   const [first = '', second = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`)
   const startLeader = () => context.run.start({ id: 'a', address: first, bootstraps: true })
   let leader = await startLeader()

@@ -128,7 +128,7 @@ export const BENCHMARKS = {
   },
   'large-state': {
     question: 'what do a restart and a new follower cost with a state on disk that is larger than memory?',
-    defaults: { ...COMMON, rounds: 7, variants: VARIANTS, stateMebibytes: [100, 5_120], writeRate: 2 },
+    defaults: { ...COMMON, restarts: 7, variants: VARIANTS, stateMebibytes: [100, 5_120], writeRate: 2 },
   },
   soak: {
     question: 'does a proposal cost more, or memory grow, as the log does?',
@@ -206,6 +206,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   keys: { flag: 'keys', help: 'keys that make up the state', range: count(1, 1e8) },
   mebibytes: { flag: 'mib', help: 'size of the snapshot, MiB', range: count(1, 1e6) },
   stateMebibytes: { flag: 'mib', help: 'sizes of the state, MiB; ratios are to the smallest', range: count(1, 1e8) },
+  restarts: { flag: 'restarts', help: 'kills at each size', range: count(1, 1_000) },
   variants: { flag: 'variants', help: 'whether the state machine has a `disk`', words: VARIANTS },
   writeRate: {
     flag: 'rate',

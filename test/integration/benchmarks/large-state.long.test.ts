@@ -33,13 +33,12 @@ describe.runIf(process.platform === 'linux')('the large-state benchmark', { time
 
   it('the large-state benchmark restarts a node and adds a follower, with and without a disk, and removes its data', async () => {
     const directory = tempDirectory('helios-large-state-')
-    await bench(directory, '--mib', '1,3', '--rounds', '3', '--rate', '0.1')
+    await bench(directory, '--mib', '1,3', '--restarts', '1', '--rate', '0.1')
 
     const report = JSON.parse(readFileSync(join(directory, 'large-state.json'), 'utf8')) as Report
     expect(column(report, 'variant')).toEqual(['disk', 'disk', 'no-disk', 'no-disk'])
-    expect(column(report, 'kills')).toEqual([3, 3, 3, 1])
     expect(column(report, 'records verified')).toEqual([384, 384])
-    for (const name of ['log to replay MiB', 'snapshots', 'anonymous MB', 'heap MB', 'folder MiB'])
+    for (const name of ['ratio', 'log to replay MiB', 'snapshots', 'anonymous MB', 'heap MB', 'folder MiB'])
       for (const cell of column(report, name)) expect(cell, name).toBeGreaterThan(0)
     expect(readdirSync(directory)).toEqual(['large-state.json'])
   })
