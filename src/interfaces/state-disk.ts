@@ -22,7 +22,7 @@ export interface StateCommit {
   readonly index: LogIndex
   /** The library's record of this commit, including the results of session commands. Store it unchanged under `index`. */
   readonly receipt: Uint8Array
-  /** Receipts up to and including this index may be deleted. It is always below `index`. */
+  /** Delete the receipts up to and including this index, because a start reads all that remain. It is always below `index`. */
   readonly keepAfter: LogIndex
 }
 

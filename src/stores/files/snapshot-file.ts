@@ -1,6 +1,6 @@
 // One committed snapshot file: its name, its header, and reads that verify the content while streaming it. A file is
 // removed only when a newer one is committed and it has no readers, never because it is unreadable (H60).
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
@@ -17,6 +17,8 @@ import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } f
 export const READ_CHUNK_BYTES: number = 256 * 1024
 /** Number of chunks to prefetch, equal to what a leader sends in one message by default. */
 const CHUNKS_AHEAD = 4
+/** The state of the hash is kept at every multiple of this many bytes, so that a later read can start there. */
+export const RESUME_BYTES: number = 32 * READ_CHUNK_BYTES
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
 /** Sort key of a committed snapshot. */
@@ -46,6 +48,8 @@ export class SnapshotFile {
   readonly #isClosed: () => boolean
   #header: SnapshotHeader | null = null
   #headerBytes = 0
+  /** The hash of the content up to each multiple of `RESUME_BYTES` that a read has passed. */
+  readonly #hashes: Hash[] = [createHash('sha256')]
   #readers = 0
   #retired = false
 
@@ -118,12 +122,13 @@ export class SnapshotFile {
   }
 
   /**
-   * Yields the content from `fromOffset` onwards. Hashes the whole file, and yields the last chunk only if the digest
-   * matches.
+   * Yields the content from `fromOffset` onwards. Yields the last chunk only if the digest matches. What an earlier read
+   * has hashed before that offset isn't read again, or each lost chunk of a transfer would cost gigabytes of reading.
    */
   async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array, void> {
-    const hash = createHash('sha256')
-    let offset = 0
+    const start = Math.min(Math.floor(fromOffset / RESUME_BYTES), this.#hashes.length - 1)
+    const hash = (this.#hashes[start] as Hash).copy()
+    let offset = start * RESUME_BYTES
     do {
       this.#requireOpen()
       const wanted = Math.min(READ_CHUNK_BYTES, header.sizeBytes - offset)
@@ -132,6 +137,7 @@ export class SnapshotFile {
       hash.update(chunk)
       const skipped = Math.max(0, fromOffset - offset)
       offset += wanted
+      if (offset > 0 && offset % RESUME_BYTES === 0) this.#hashes[offset / RESUME_BYTES] = hash.copy()
       if (offset === header.sizeBytes && !equalBytes(hash.digest(), header.digest)) {
         throw this.#damaged('its content does not match its SHA-256')
       }
