@@ -1,11 +1,11 @@
 // Keys and values on LevelDB, for a state machine with a `disk`. Changes gather in a buffer, and each commit writes them
-// with its receipt as one batch. Every write is synced, because LevelDB may lose an unsynced one and keep a later one.
+// with its receipt as one batch.
 import { crc32 } from 'node:zlib'
 import { RaftError, type StateCommit, type StateDisk, type StateOpenContext } from 'helios-raft'
+import { type Change, checkBatches, writeBatch } from './level-batches.js'
 import { type Database, destroy, makeCurrent, openCurrent, openNext, syncFolder } from './level-folders.js'
 import { decodeRecords, encodeRecords } from './records.js'
 
-type Change = { type: 'put'; key: Buffer; value: Buffer } | { type: 'del'; key: Buffer }
 /** The last change of each key, by the key's bytes in Latin-1. */
 type Changes = Map<string, Change>
 
@@ -101,6 +101,7 @@ export class LevelStore {
     if (folder === undefined) throw new Error('a LevelStore needs a storage with a directory, such as walStorage')
     this.#reportCorruption = reportCorruption
     this.#db = await openCurrent(folder)
+    await checkBatches(this.#db)
     const receipts = await this.#db.iterator(RECEIPTS).all()
     this.#receiptKeys = receipts.map(([key]) => key)
     return receipts.map(([, receipt]) => receipt)
@@ -115,7 +116,7 @@ export class LevelStore {
     const kept = this.#receiptKeys.findIndex((key) => key.compare(receiptKey(keepAfter)) > 0)
     for (const key of this.#receiptKeys.splice(0, kept)) batch.push({ type: 'del', key })
     batch.push({ type: 'put', key: receiptKey(index), value: Buffer.from(receipt) })
-    await this.#db.batch(batch, { sync: true })
+    await writeBatch(this.#db, batch)
     // The batch may have begun a new journal, whose name LevelDB doesn't sync.
     await syncFolder(this.#db.location)
     this.#committing = new Map()
@@ -149,11 +150,11 @@ async function fill(db: Database, chunks: AsyncIterable<Uint8Array>): Promise<vo
     batch.push({ type: 'put', key, value })
     bytes += key.length + value.length
     if (batch.length < PIECE.records && bytes < PIECE.bytes) continue
-    await db.batch(batch, { sync: true })
+    await writeBatch(db, batch)
     batch = []
     bytes = 0
   }
-  await db.batch(batch, { sync: true })
+  await writeBatch(db, batch)
 }
 
 const dataKey = (name: string): Buffer => Buffer.from(`d${name}`)

@@ -1,5 +1,5 @@
 // What the LevelStore of examples/state-on-disk promises beyond the contract: its folder, its views and its checksums.
-import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -62,6 +62,28 @@ describe('LevelStore', () => {
     await expect(open(folder)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
     expect(namesIn(folder)).toEqual(['1'])
   })
+
+  it.each([1, 3])(
+    'a start notices that LevelDB has dropped commit %i from its journal, whose receipt is gone',
+    async (lost) => {
+      const folder = tempDirectory()
+      const { store, put, commit } = await open(folder)
+      for (const index of [1, 2, 3, 4, 5, 6]) {
+        put(`key ${index}`, `value ${index}`.padEnd(40_000))
+        await commit(index, index - 1)
+      }
+      await store.disk.close()
+      const journal = join(folder, '0', namesIn(join(folder, '0')).find((name) => name.endsWith('.log')) ?? '')
+      const bytes = readFileSync(journal)
+      bytes[bytes.indexOf(`value ${lost}`)]! ^= 1
+      writeFileSync(journal, bytes)
+
+      await expect(open(folder)).rejects.toMatchObject({
+        code: 'RAFT_CORRUPTION',
+        message: expect.stringContaining('dropped'),
+      })
+    },
+  )
 
   it('a commit deletes the receipts up to keepAfter, also those from before a restart', async () => {
     const folder = tempDirectory()
