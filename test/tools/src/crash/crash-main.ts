@@ -1,7 +1,8 @@
 // `npm run crash`: kills a process that is writing to a log store, flips bits in its files, or damages them in other
-// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster. Prints progress and
-// violations on stderr, and one key=value line on stdout, preceded by a table for `--damage`. Exits with 0 if nothing
-// was lost or invented and every node recovered, 1 otherwise, and 2 on a usage error.
+// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster, or kill nodes whose
+// states are on disk. Prints progress and violations on stderr, and one key=value line on stdout, preceded by a table
+// for `--damage` and `--state-kills`. Exits with 0 if nothing was lost or invented and every node recovered, 1
+// otherwise, and 2 on a usage error.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'
@@ -10,6 +11,7 @@ import { damageTable } from './damage-table.js'
 import { runFlips } from './flip-run.js'
 import { runKills } from './kill-run.js'
 import { runRollbacks } from './rollback-run.js'
+import { killPointTable, runStateKills } from './state-kill-run.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const { stores, task, count, seed, directory = tmpdir(), wantsHelp } = parseCrashArguments(argv)
@@ -20,7 +22,7 @@ async function main(argv: readonly string[]): Promise<number> {
   let isWrong = false
   for (const store of stores) {
     const options = { store, seed, directory, onProgress: (line: string): void => console.error(line) }
-    const run = { kills: kill, flips: flip, 'put-backs': putBack, damage }[task]
+    const run = { kills: kill, flips: flip, 'put-backs': putBack, 'state-kills': killStates, damage }[task]
     const { text, wrongs } = await run(options, count)
     console.log(text)
     if (wrongs > 0) isWrong = true
@@ -52,6 +54,12 @@ async function putBack(options: Options, rounds: number): Promise<Outcome> {
   const { putBacks, repaired, acknowledged, lost, invented, hasFailed } = await runRollbacks({ ...options, rounds })
   const found = `repaired=${repaired} acknowledged=${acknowledged} lost=${lost} invented=${invented}`
   return { text: `store=${options.store} putBacks=${putBacks} ${found}`, wrongs: lost + invented + Number(hasFailed) }
+}
+
+async function killStates(options: Options, count: number): Promise<Outcome> {
+  const { rounds, points, acknowledged, retries, skipped, violations } = await runStateKills({ ...options, rounds: count })
+  const found = `acknowledged=${acknowledged} retries=${retries} skipped=${skipped} violations=${violations}`
+  return { text: `${killPointTable(points)}\n\nstore=${options.store} stateKills=${rounds} ${found}`, wrongs: violations }
 }
 
 async function damage(options: Options): Promise<Outcome> {

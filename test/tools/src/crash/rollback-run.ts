@@ -1,18 +1,5 @@
-// Rolls back the disks of three real nodes (H131). The rounds are implemented by a program next to the upgrade test,
-// whose cluster setup it shares.
-import { spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
-import { json } from 'node:stream/consumers'
-import { fileURLToPath } from 'node:url'
-
-interface RollbackOptions {
-  readonly store: string
-  readonly rounds: number
-  readonly seed: bigint
-  /** An existing directory, in which the run creates a temporary one. */
-  readonly directory: string
-  readonly onProgress: (line: string) => void
-}
+// Rolls back the disks of three real nodes (H131).
+import { type RoundOptions, runClusterProgram } from './cluster-program.js'
 
 interface RollbackTotals {
   readonly putBacks: number
@@ -28,14 +15,7 @@ interface RollbackTotals {
   readonly hasFailed: boolean
 }
 
-const PROGRAM = fileURLToPath(new URL('../../../integration/upgrade/put-backs-main.mjs', import.meta.url))
-
 /** Runs the rounds, and stops at the first after which the cluster doesn't fully recover. */
-export async function runRollbacks(options: RollbackOptions): Promise<RollbackTotals> {
-  const { store, rounds, seed, directory, onProgress } = options
-  const args = [PROGRAM, store, String(rounds), String(seed), directory]
-  // The program exits when its standard input closes, so it never outlives this process.
-  const program = spawn(process.execPath, args, { stdio: 'pipe' })
-  createInterface({ input: program.stderr }).on('line', onProgress)
-  return (await json(program.stdout)) as RollbackTotals
+export async function runRollbacks(options: RoundOptions): Promise<RollbackTotals> {
+  return (await runClusterProgram('upgrade/put-backs-main.mjs', options)) as RollbackTotals
 }

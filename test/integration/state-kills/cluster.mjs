@@ -1,0 +1,154 @@
+// Three processes of node.mjs and their clients, and the checks of what they hold. The first violation ends the run:
+// every later wait rejects with it.
+import { fileURLToPath } from 'node:url'
+import { poll } from '../../support/poll.mjs'
+import { NodeProcess } from '../support/node-process.mjs'
+import { ExpectedChain, PARTS } from './chain.mjs'
+import { Client } from './client.mjs'
+
+const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
+const CLIENTS = 6
+/** After a restart, each client repeats this many of its last commands before the kill. */
+const RETRIES = 24
+/** Only a stalled cluster takes this long, even on a slow machine. */
+export const PATIENCE_MS = 60_000
+
+export class Cluster {
+  /** Retries that got their first answer, and those among them whose command a state had skipped in a replay. */
+  retries = 0
+  skipped = 0
+  #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`))
+  #chains = new Map(PARTS.map((part) => [part, new ExpectedChain(part)]))
+  #settings
+  #failure = null
+  #isOver = false
+  #work
+
+  /** @param {{ directory: string, store: string }} options */
+  constructor({ directory, store }) {
+    this.processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    this.#settings = { store }
+  }
+
+  get acknowledged() {
+    return this.#clients.reduce((sum, { answered }) => sum + answered, 0)
+  }
+
+  /** Bootstraps the cluster and starts the clients. */
+  async bootstrap() {
+    await Promise.all(this.processes.map((process) => this.#listen(process)))
+    this.#settings.bootstrap = this.processes.map(({ id, address }) => ({ id, address }))
+    await Promise.all(this.processes.map((process) => process.run(this.#settings)))
+    const run = {
+      pickProcess: () => {
+        const up = this.processes.filter(({ isUp }) => isUp)
+        return up[Math.floor(Math.random() * up.length)]
+      },
+      isOver: () => this.#isOver,
+      hasEnded: () => this.#failure !== null,
+      onAnswer: ({ part, command, answer }) => this.#chains.get(part).record(command, answer.result),
+    }
+    this.#work = Promise.all(this.#clients.map((client) => client.work(run).catch((error) => this.end(error))))
+    await this.compare()
+  }
+
+  /**
+   * Restarts a process from its directory. With a trap, it may be dead again by the time this resolves.
+   * @param {NodeProcess} process
+   * @param {object} [armed] - for `Trap.arm`
+   */
+  async start(process, armed) {
+    await this.#listen(process)
+    await process.run({ ...this.#settings, armed }).catch((error) => {
+      if (error.code === 'KILLED' && armed !== undefined) return
+      throw new Error(`${process.id} didn't start: ${error.code}: ${error.message}`)
+    })
+  }
+
+  leader() {
+    return this.until('a leader', async () => {
+      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
+    })
+  }
+
+  /** Returns the last answered commands of each client, for `retry`. */
+  lastCalls() {
+    return this.#clients.map((client) => ({ client, calls: client.lastCalls(RETRIES) }))
+  }
+
+  /**
+   * Checks that a process answers these commands as they were answered the first time.
+   * @param {NodeProcess} process
+   * @param {ReturnType<Cluster['lastCalls']>} lastCalls
+   */
+  async retry(process, lastCalls) {
+    const retryOne = async (client, call) => {
+      let outcome
+      const isSettled = async () => (outcome = await client.retry(process, call)) !== 'failed'
+      await this.until(`${process.id} to answer ${call.command} again`, isSettled)
+      if (outcome !== 'forgotten') this.retries += 1
+      if (outcome === 'skipped') this.skipped += 1
+    }
+    await Promise.all(lastCalls.flatMap(({ client, calls }) => calls.map((call) => retryOne(client, call))))
+  }
+
+  /** Checks that every node holds the answered commands, each once and at the position of its answer, and no others. */
+  async compare() {
+    const least = new Map([...this.#chains].map(([part, { highest }]) => [part, highest]))
+    const read = async (process) => ({ id: process.id, parts: await process.ask('read', { timeoutMs: PATIENCE_MS }) })
+    const replicas = await Promise.all(this.processes.map(read))
+    // The nodes may have applied commands whose answers are still in flight, one for each client.
+    const before = this.#clients.map(({ answered }) => answered)
+    const isAnswered = () => this.#isOver || this.#clients.every(({ answered }, at) => answered > before[at])
+    await this.until('an answer for each client', isAnswered)
+    for (const [part, chain] of this.#chains) {
+      const states = replicas.map(({ id, parts }) => ({ id, ...parts[part] }))
+      for (const { id, length, hash } of states.sort((one, other) => one.length - other.length)) {
+        if (length < least.get(part))
+          throw new Error(`'${part}' on ${id} holds ${length} commands, but ${least.get(part)} were acknowledged`)
+        if (hash !== chain.hashAt(length))
+          throw new Error(`'${part}' on ${id} isn't the result of the first ${length} acknowledged commands`)
+      }
+    }
+  }
+
+  /** Lets the clients finish, and compares a last time. */
+  async finish() {
+    this.#isOver = true
+    let isIdle = false
+    void this.#work.then(() => (isIdle = true))
+    await this.until('the last answers', () => isIdle)
+    await this.compare()
+  }
+
+  /**
+   * Terminates all processes permanently. Returns the first reason that was given.
+   * @param {Error} reason
+   */
+  end(reason) {
+    this.#failure ??= reason
+    for (const process of this.processes) process.end()
+    return this.#failure
+  }
+
+  /**
+   * @param {string} description
+   * @param {() => unknown} find - called until it returns a truthy value, which is the result
+   */
+  until(description, find) {
+    const check = () => {
+      if (this.#failure !== null) throw this.#failure
+      return find()
+    }
+    return poll(check, { description, timeoutMs: PATIENCE_MS, retryOnError: false })
+  }
+
+  async #listen(process) {
+    if (this.#failure !== null) throw this.#failure
+    const listening = process.listen()
+    process.incarnation.once('exit', (code, signal) => {
+      if (signal !== 'SIGKILL') this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
+    })
+    await listening
+  }
+}

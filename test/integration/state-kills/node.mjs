@@ -1,0 +1,89 @@
+// One node of `npm run crash -- --state-kills`, in a child process that is controlled over IPC. Two of its parts use the
+// LevelDB store of the guide, and one is in memory. It exits with 1 if the node fails or finds that replicas differ.
+import { combine, RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { LevelStore } from '../../../examples/state-on-disk/dist/level-store.js'
+import { CRASH_STORES } from '../../tools/dist/crash/crash-stores.js'
+import { answerCalls } from '../support/answer-calls.mjs'
+import { DISK_PARTS, extend, MemoryStore, PARTS, summarize } from './chain.mjs'
+import { Trap } from './trap.mjs'
+
+/** Checkpoints are frequent. The log stays long, so that a node gets a snapshot only when the run intends it. */
+const SNAPSHOT = { everyEntries: 200, trailingEntries: 5_000 }
+const SESSION_TTL_MS = 3_600_000
+
+const trap = new Trap()
+const stores = new Map(PARTS.map((part) => [part, DISK_PARTS.includes(part) ? new LevelStore() : new MemoryStore()]))
+const sessions = new Map()
+let transport
+let node
+/** The status after the start, until a snapshot replaces the sessions that the replay has rebuilt. */
+let atStart = null
+
+/** @param {LevelStore | MemoryStore} store */
+function machineOn(store) {
+  const machine = {
+    apply: (command) => extend(store, command),
+    digest: () => summarize(store).hash,
+    snapshot: () => store.snapshot(),
+    restore(chunks) {
+      atStart = null
+      return store.restore(chunks)
+    },
+  }
+  return store instanceof LevelStore ? trap.aroundState({ ...machine, disk: store.disk }) : machine
+}
+
+/** Whether this process replayed the entry, but its state held it already, so that the result came from a receipt. */
+function wasSkipped(part, index) {
+  const state = atStart?.statesOnDisk.find(({ name }) => name === part)
+  return state !== undefined && atStart.snapshotIndex < index && index <= state.committedIndex
+}
+
+function fail(text) {
+  console.error(`node ${node.id}: ${text}`)
+  process.exit(1)
+}
+
+answerCalls({
+  async listen({ listen }) {
+    transport = new TcpTransport({ listen })
+    return await transport.listen()
+  },
+  async start({ id, directory, store, bootstrap, armed }) {
+    if (armed !== undefined) trap.arm(armed)
+    const { logStore, snapshotStore } = CRASH_STORES[store](directory)
+    const stateMachine = combine(Object.fromEntries([...stores].map(([part, each]) => [part, machineOn(each)])))
+    const storage = { logStore, snapshotStore: trap.aroundSnapshots(snapshotStore) }
+    node = new RaftNode({ id, bootstrap, stateMachine, transport, snapshot: SNAPSHOT, ...storage })
+    node.on('fatal', ({ code, message }) => fail(`${code}: ${message}`))
+    node.on('diverged', (divergence) => fail(`replicas differ: ${JSON.stringify(divergence)}`))
+    await node.start()
+    atStart = node.status()
+  },
+  async arm({ armed }) {
+    trap.arm(armed)
+  },
+  async propose({ id, openedAt, acknowledged, sequence, part, command, timeoutMs }) {
+    if (!sessions.has(id)) sessions.set(id, await node.openSession({ id, openedAt, ttlMs: SESSION_TTL_MS, timeoutMs }))
+    const session = sessions.get(id)
+    session.acknowledge(Math.min(session.lastSequence, acknowledged))
+    const { result, index, term } = await session.propose({ part, command }, { sequence, timeoutMs })
+    return { answer: { result, index, term }, openedAt: session.openedAt, wasSkipped: wasSkipped(part, index) }
+  },
+  async read({ timeoutMs }) {
+    const query = () => Object.fromEntries([...stores].map(([part, store]) => [part, summarize(store)]))
+    return (await node.read(query, { timeoutMs })).value
+  },
+  async status() {
+    const { role, firstIndex, lastIndex } = node.status()
+    return { role, firstIndex, lastIndex }
+  },
+  async compact() {
+    node.reconfigure({ snapshot: { trailingEntries: 0 } })
+    await node.takeSnapshot().finally(() => node.reconfigure({ snapshot: SNAPSHOT }))
+  },
+  async backUp({ timeoutMs }) {
+    for await (const chunk of node.backup({ timeoutMs })) void chunk
+  },
+})
