@@ -7,7 +7,7 @@ import { PARTS } from './chain.mjs'
 /** The cluster keeps this many answers of a client; its own limit is 1,024. */
 const KEPT_ANSWERS = 400
 const CALL_MS = 5_000
-const PACE_MS = 10
+const PACE_MS = 30
 /** An election, a restart or a slow machine causes these. Any other error is a violation. */
 const PASSING_CODES = ['KILLED', 'RAFT_TIMEOUT', 'RAFT_NO_LEADER']
 

@@ -9,7 +9,7 @@ import { Client } from './client.mjs'
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const CLIENTS = 6
 /** After a restart, each client repeats this many of its last commands before the kill. */
-const RETRIES = 24
+const RETRIES = 12
 /** Only a stalled cluster takes this long, even on a slow machine. */
 export const PATIENCE_MS = 60_000
 

@@ -9,7 +9,7 @@ import { DISK_PARTS, extend, MemoryStore, PARTS, summarize } from './chain.mjs'
 import { Trap } from './trap.mjs'
 
 /** Checkpoints are frequent. The log stays long, so that a node gets a snapshot only when the run intends it. */
-const SNAPSHOT = { everyEntries: 200, trailingEntries: 5_000 }
+const SNAPSHOT = { everyEntries: 100, trailingEntries: 5_000 }
 const SESSION_TTL_MS = 3_600_000
 
 const trap = new Trap()

@@ -1,5 +1,6 @@
 // A short run of `npm run crash` on the built package: real kills of processes that write to a log store, bit flips and
-// other corruption in the files of a closed store (H1, H79, H80, H81, H84), and rolled-back disks in a cluster (H131).
+// other corruption in the files of a closed store (H1, H79, H80, H81, H84), rolled-back disks in a cluster (H131), and
+// kills of nodes whose states are on disk.
 import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
@@ -50,6 +51,15 @@ test.each([
   },
   240_000,
 )
+
+// Fifteen rounds reach every kill point.
+test('nodes with states on disk that are killed around commits and restores apply each command once, and answer each retry as before', async () => {
+  const { code, stdout, stderr } = await crash('--state-kills', '15')
+  expect(stdout, stderr).toMatch(
+    /\nstore=wal stateKills=15 acknowledged=[1-9]\d* retries=[1-9]\d* skipped=[1-9]\d* violations=0\n$/,
+  )
+  expect(code).toBe(0)
+}, 900_000)
 
 test.each(['level', 'wal'])(
   'damage to the files of the %s log store is reported as RAFT_CORRUPTION or is harmless, and never loses data silently',

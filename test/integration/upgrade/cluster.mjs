@@ -44,6 +44,11 @@ export class Cluster {
     this.#clients = Array.from({ length: CLIENTS }, (_, at) => new SessionClient(`client-${at}`, options))
   }
 
+  /** Each client's number of acknowledged writes, by its id. */
+  get acknowledged() {
+    return new Map(this.#clients.map(({ id, acknowledged }) => [id, acknowledged]))
+  }
+
   /** Bootstraps the cluster and starts the clients. */
   async bootstrap() {
     await Promise.all(this.processes.map((each) => this.#listen(each)))
@@ -54,10 +59,13 @@ export class Cluster {
     this.#work.catch(() => {})
   }
 
-  /** Restarts an exited process from its directory. Resolves when its node is ready. */
-  async start(process) {
+  /**
+   * Restarts an exited process from its directory. Resolves when its node is ready.
+   * @param settings - override those of the cluster for this start
+   */
+  async start(process, settings = {}) {
     await this.#listen(process)
-    await this.#run(process)
+    await this.#run(process, settings)
   }
 
   /** Stops a process gracefully, and restarts it on the same disk with another release. */
@@ -128,9 +136,9 @@ export class Cluster {
     await process.listen()
   }
 
-  async #run(process) {
+  async #run(process, settings = {}) {
     const before = this.#startCount
-    await process.run(this.#settings)
+    await process.run({ ...this.#settings, ...settings })
     process.readyAt = Date.now()
     const count = await process.ask('startCount')
     if (count === null) return

@@ -1,7 +1,8 @@
 // `npm run upgrade-test -- [--from REVISION] [--seconds S]`: builds an earlier release from git and, under load,
 // upgrades a cluster node by node to the working tree, rolls it back, and upgrades it again in the opposite order.
 // Before that, a current leader repairs a rolled-back disk of that release. If the release has `openCluster`, an
-// application on it is upgraded too, in both orders, and then one that uses queues. Exits with 0 only if no acknowledged
+// application on it is upgraded too, in both orders, and then one that uses queues. From a release with queues but
+// without states on disk, two more programs give their state machines a `disk`. Exits with 0 only if no acknowledged
 // write or job was lost, duplicated or given a wrong result, and none of the application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,12 +10,14 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
 import { hasQueues, upgradeQueues } from './queues.mjs'
-import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, ROOT } from './release.mjs'
+import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, MEMORY_STATES_RELEASE, ROOT } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
+import { hasStatesOnDisk, upgradeStatesToDisk, upgradeToDisk } from './states-on-disk.mjs'
 
 const USAGE = `usage: npm run upgrade-test [-- --from REVISION] [--seconds S]
   --from REVISION  the commit of the earlier release (default ${FIRST_RELEASE}). One with openCluster,
-                   such as ${FIXED_VOTES_RELEASE}, is also upgraded as an application whose processes come and go
+                   such as ${FIXED_VOTES_RELEASE}, is also upgraded as an application whose processes come and go.
+                   From ${MEMORY_STATES_RELEASE}, so are one that uses queues and one whose state moves to disk
   --seconds S      the time between two changes (default 3)`
 
 function refuse(problem) {
@@ -72,6 +75,15 @@ async function upgradeWithQueues() {
   return problems.length === 0
 }
 
+/** Returns whether all went well. */
+async function upgradeWithDisk(name, run) {
+  const { problems, ...counts } = await run({ directory: join(directory, name), earlier: folder, onStep: console.log })
+  const figures = Object.entries({ ...counts, problems: problems.length }).map(([key, value]) => `${key}=${value}`)
+  console.log([`${name} from=${nameOf(folder)} ${figures.join(' ')}`, ...problems].join('\n'))
+  const { lost, doubled = 0, wrongResults = 0 } = counts
+  return lost + doubled + wrongResults + problems.length === 0
+}
+
 try {
   const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder })
   console.log(`today's leader repaired an old disk of ${nameOf(folder)}: ${textOf(repair)}`)
@@ -81,6 +93,10 @@ try {
   const verdicts = [isRight(repair), isRight(rolling)]
   if (hasOpenCluster(folder)) verdicts.push(await upgradeApplication(true), await upgradeApplication(false))
   if (hasQueues(folder)) verdicts.push(await upgradeWithQueues())
+  if (hasQueues(folder) && !hasStatesOnDisk(folder)) {
+    verdicts.push(await upgradeWithDisk('disk', upgradeToDisk))
+    verdicts.push(await upgradeWithDisk('openCluster-disk', upgradeStatesToDisk))
+  }
   process.exitCode = verdicts.includes(false) ? 1 : 0
 } finally {
   await rm(directory, { recursive: true, force: true })

@@ -1,37 +1,23 @@
 // One node in a child process, controlled over IPC. Its first argument is the directory of the release to use. It uses
-// only the earliest release's API, so it also tests backward compatibility.
+// only the earliest release's API, so it also tests backward compatibility; only `diskRelease` needs a later one.
+import { createReadStream, createWriteStream } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../support/answer-calls.mjs'
+import { countersInMemory, countersOnDisk } from './counters.mjs'
 
 const release = createRequire(join(process.argv[2], 'package.json'))
 const load = (name) => import(pathToFileURL(release.resolve(name)))
-const { RaftNode } = await load('helios-raft')
+const { RaftNode, restoreBackup } = await load('helios-raft')
 const { TcpTransport } = await load('helios-raft/tcp')
-
-/** Counts the writes of each client; its result is the count. */
-const counts = new Map()
-const stateMachine = {
-  apply(client) {
-    const count = (counts.get(client) ?? 0) + 1
-    counts.set(client, count)
-    return count
-  },
-  async *snapshot() {
-    yield new TextEncoder().encode(JSON.stringify([...counts]))
-  },
-  async restore(chunks) {
-    let text = ''
-    for await (const chunk of chunks) text += new TextDecoder().decode(chunk, { stream: true })
-    counts.clear()
-    for (const [client, count] of JSON.parse(text)) counts.set(client, count)
-  },
-}
 
 const sessions = new Map()
 let transport
 let node
+/** Counts the writes of each client. */
+let stateMachine
 let startCount
 
 const handlers = {
@@ -39,7 +25,9 @@ const handlers = {
     transport = new TcpTransport({ listen })
     return await transport.listen()
   },
-  async start({ id, directory, store = 'wal', ...options }) {
+  /** @param diskRelease - if it is this process's release, the state machine has a `disk` */
+  async start({ id, directory, store = 'wal', diskRelease, ...options }) {
+    stateMachine = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
     const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })
     // Small limits, so that session results are transferred in snapshots between releases.
     const snapshot = { everyEntries: 500, trailingEntries: 50 }
@@ -72,13 +60,27 @@ const handlers = {
     return result
   },
   async status() {
-    return { role: node.status().role }
+    const { role, suffrage, firstIndex, lastIndex, statesOnDisk } = node.status()
+    return { role, suffrage, firstIndex, lastIndex, statesOnDisk }
+  },
+  async takeSnapshot() {
+    await node.takeSnapshot()
+  },
+  async removeMember({ id }) {
+    await node.removeMember(id)
+  },
+  async backUp({ file }) {
+    await pipeline(node.backup(), createWriteStream(file))
+  },
+  async restoreBackup({ file, directory, member }) {
+    const { walStorage } = await load('helios-raft/wal')
+    await restoreBackup({ ...walStorage({ directory }), member, backup: createReadStream(file) })
   },
   async transfer({ to }) {
     await node.transferLeadership(to)
   },
   async read({ id, timeoutMs }) {
-    const { value } = await node.read(() => counts.get(id) ?? 0, { timeoutMs })
+    const { value } = await node.read(() => stateMachine.counts().get(id) ?? 0, { timeoutMs })
     return value
   },
   async stop() {

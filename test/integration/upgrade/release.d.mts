@@ -10,3 +10,6 @@ export const FIRST_RELEASE: string
 
 /** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE: string
+
+/** A release whose state machines can't have a `disk`. */
+export const MEMORY_STATES_RELEASE: string

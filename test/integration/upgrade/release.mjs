@@ -10,6 +10,8 @@ export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 export const FIRST_RELEASE = 'dc1e10d'
 /** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
+/** A release whose state machines can't have a `disk`. */
+export const MEMORY_STATES_RELEASE = 'bf12cc6a'
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')
 

@@ -3,8 +3,9 @@
 import { describe, expect, test } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { upgradeOpenCluster } from './open-cluster.mjs'
-import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, hasRevision } from './release.mjs'
+import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, hasRevision, MEMORY_STATES_RELEASE } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
+import { upgradeStatesToDisk, upgradeToDisk } from './states-on-disk.mjs'
 
 const NOTHING_WRONG = { lost: 0, doubled: 0, wrongResults: 0 }
 
@@ -47,3 +48,13 @@ describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
     )
   },
 )
+
+describe.skipIf(!hasRevision(MEMORY_STATES_RELEASE))('a release without states on disk', { timeout: 360_000 }, () => {
+  test('a rolling upgrade to a state machine with a disk, followed by a rollback of wiped nodes, loses and duplicates no write', async () => {
+    expect(await upgradeToDisk(await release(MEMORY_STATES_RELEASE))).toMatchObject({ ...NOTHING_WRONG, problems: [] })
+  })
+
+  test('a rolling upgrade that gives a state of openCluster a disk, followed by a rollback of wiped nodes, applies each write once', async () => {
+    expect(await upgradeStatesToDisk(await release(MEMORY_STATES_RELEASE))).toMatchObject({ lost: 0, problems: [] })
+  })
+})

@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../../support/answer-calls.mjs'
+import { countersInMemory, countersOnDisk } from '../../upgrade/counters.mjs'
 
 const release = createRequire(join(process.argv[2], 'package.json'))
 const { openCluster } = await import(pathToFileURL(release.resolve('helios-raft/cluster')))
@@ -16,6 +17,8 @@ const { openCluster } = await import(pathToFileURL(release.resolve('helios-raft/
 /** Reserves the port from the time it is announced to the others until the cluster listens on it. */
 const placeholder = createServer((socket) => socket.destroy())
 let cluster
+/** If set, writes go to this state machine of the application instead of a map. */
+let counters
 
 /** Logs to a file, so that the last lines of a process survive its exit. */
 function loggerTo(file, id) {
@@ -30,10 +33,18 @@ answerCalls({
     await once(placeholder.listen(Number(listen.split(':')[1]), '127.0.0.1'), 'listening')
     return `127.0.0.1:${placeholder.address().port}`
   },
-  async start({ log, hasDisk, directory, ...options }) {
+  /** @param diskRelease - makes the application use `counters`, which has a `disk` if this is the process's release */
+  async start({ log, hasDisk, directory, diskRelease, snapshot, ...options }) {
+    if (diskRelease !== undefined)
+      counters = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
     await once(placeholder.close(), 'close')
-    const node = { logger: loggerTo(log, options.id) }
-    cluster = await openCluster({ ...options, ...(hasDisk && { directory }), node })
+    const node = { logger: loggerTo(log, options.id), ...(snapshot && { snapshot }) }
+    cluster = await openCluster({
+      ...options,
+      ...(hasDisk && { directory }),
+      ...(counters && { states: { counters } }),
+      node,
+    })
   },
   async look() {
     const { role, ready, configuration } = cluster.node.status()
@@ -41,10 +52,12 @@ answerCalls({
     return { role, configuration, isServed: ready, ready, ...cluster.health?.() }
   },
   async write({ key }) {
-    await cluster.map('writes').set(key, true)
+    await (counters ? cluster.state('counters').propose(key) : cluster.map('writes').set(key, true))
   },
   async keys({ timeoutMs }) {
     await cluster.sync({ timeoutMs })
+    // A write that was applied twice counts as lost.
+    if (counters) return [...counters.counts()].filter(([, count]) => count === 1).map(([key]) => key)
     return [...cluster.map('writes')].map(([key]) => key)
   },
   /** Starts a worker. Each job appends one line to the file when it starts and another when it finishes. */
@@ -88,6 +101,9 @@ answerCalls({
   },
   async deleteFailedOrders() {
     return await cluster.queue('orders').deleteFailed()
+  },
+  async takeSnapshot() {
+    await cluster.node.takeSnapshot()
   },
   async transfer({ to }) {
     await cluster.node.transferLeadership(to)

@@ -57,9 +57,15 @@ async function putBack(options: Options, rounds: number): Promise<Outcome> {
 }
 
 async function killStates(options: Options, count: number): Promise<Outcome> {
-  const { rounds, points, acknowledged, retries, skipped, violations } = await runStateKills({ ...options, rounds: count })
+  const { rounds, points, acknowledged, retries, skipped, violations } = await runStateKills({
+    ...options,
+    rounds: count,
+  })
   const found = `acknowledged=${acknowledged} retries=${retries} skipped=${skipped} violations=${violations}`
-  return { text: `${killPointTable(points)}\n\nstore=${options.store} stateKills=${rounds} ${found}`, wrongs: violations }
+  return {
+    text: `${killPointTable(points)}\n\nstore=${options.store} stateKills=${rounds} ${found}`,
+    wrongs: violations,
+  }
 }
 
 async function damage(options: Options): Promise<Outcome> {

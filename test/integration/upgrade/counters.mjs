@@ -1,0 +1,60 @@
+// A state machine that counts how often it was given each key, and returns the count. One version is in memory and uses
+// only the earliest release's API; the other has a `disk`. Their snapshots have the same format.
+
+/** @typedef {import('helios-raft').StateMachine<string, number> & { counts(): Map<string, number> }} Counters */
+
+/** @returns {Counters} */
+export function countersInMemory() {
+  let counts = new Map()
+  return {
+    counts: () => counts,
+    apply: (key) => increment(counts, key),
+    async *snapshot() {
+      yield encode(counts)
+    },
+    async restore(chunks) {
+      counts = await decode(chunks)
+    },
+  }
+}
+
+/** @returns {Promise<Counters>} */
+export async function countersOnDisk() {
+  // Imported late, so that a process of an earlier release never loads the current one.
+  const { LevelStore } = await import('../../../examples/state-on-disk/dist/level-store.js')
+  const store = new LevelStore()
+  const counts = () => new Map(JSON.parse(store.get('counts')?.toString() ?? '[]'))
+  return {
+    counts,
+    disk: store.disk,
+    apply(key) {
+      const changed = counts()
+      const count = increment(changed, key)
+      store.put('counts', encode(changed))
+      return count
+    },
+    async *snapshot() {
+      yield encode(counts())
+    },
+    async restore(chunks) {
+      store.put('counts', encode(await decode(chunks)))
+    },
+  }
+}
+
+function increment(counts, key) {
+  const count = (counts.get(key) ?? 0) + 1
+  counts.set(key, count)
+  return count
+}
+
+function encode(counts) {
+  return new TextEncoder().encode(JSON.stringify([...counts]))
+}
+
+async function decode(chunks) {
+  const decoder = new TextDecoder()
+  let text = ''
+  for await (const chunk of chunks) text += decoder.decode(chunk, { stream: true })
+  return new Map(JSON.parse(text))
+}
