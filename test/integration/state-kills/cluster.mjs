@@ -65,6 +65,17 @@ export class Cluster {
     })
   }
 
+  /** @param {NodeProcess} process - may be dead already */
+  async kill(process) {
+    process.end()
+    await this.death(process)
+  }
+
+  /** @param {NodeProcess} process */
+  death({ id, incarnation }) {
+    return this.until(`${id} to be killed`, () => incarnation.signalCode === 'SIGKILL')
+  }
+
   leader() {
     return this.until('a leader', async () => {
       for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process

@@ -50,14 +50,14 @@ export class Rounds {
 
     await pause(random.between(0, LONGEST_WAIT_MS))
     await this.#kill(victim, { cause: point.cause, armed, others })
-    await Promise.all(killed.slice(1).map((each) => each.kill()))
+    await Promise.all(killed.slice(1).map((each) => cluster.kill(each)))
     const lastCalls = cluster.lastCalls()
     const counts = this.counts.find((each) => each.point === point.name)
     counts.kills += 1
     if (killed.length > 1) counts.ofAll += 1
     if (isKilledAgain) {
       await cluster.start(victim, armed)
-      await this.#death(victim)
+      await this.#cluster.death(victim)
       counts.atStart += 1
     }
 
@@ -67,20 +67,20 @@ export class Rounds {
 
   /** Resolves once the victim has died at the kill point. */
   async #kill(victim, { cause, armed, others }) {
-    if (cause === 'timer') return await victim.kill()
+    if (cause === 'timer') return await this.#cluster.kill(victim)
     if (cause === 'transfer') return await this.#killInTransfer(victim, { armed, others })
     await victim.ask('arm', { armed }).catch(unlessKilled)
     if (cause === 'backup') await victim.ask('backUp', { timeoutMs: PATIENCE_MS }).catch(unlessKilled)
-    await this.#death(victim)
+    await this.#cluster.death(victim)
   }
 
   async #killInTransfer(victim, { armed, others }) {
     for (let misses = 0; misses <= MAX_MISSES; misses++) {
-      await victim.kill()
+      await this.#cluster.kill(victim)
       await this.#compactPastLast(others)
       await this.#cluster.start(victim, { ...armed, misses })
       const hasCaughtUp = await victim.ask('read', { timeoutMs: PATIENCE_MS }).catch(unlessKilled)
-      if (hasCaughtUp === undefined) return await this.#death(victim)
+      if (hasCaughtUp === undefined) return await this.#cluster.death(victim)
     }
     throw new Error(`${victim.id} caught up ${MAX_MISSES + 1} times without reaching the kill point`)
   }
@@ -97,10 +97,6 @@ export class Rounds {
         await pause(50)
       })
     await Promise.all(processes.map(compact))
-  }
-
-  #death({ id, incarnation }) {
-    return this.#cluster.until(`${id} to reach the kill point`, () => incarnation.signalCode === 'SIGKILL')
   }
 }
 

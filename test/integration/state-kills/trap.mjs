@@ -68,13 +68,13 @@ export class Trap {
     const kind = state.isRestored ? 'restore-commit' : 'commit'
     const other = this.#states.find((each) => each !== state)
     this.#reach(state.isRestored ? 'after-restore' : 'before-commit')
+    state.isChanged = false
     if (this.#point === `between-${kind}s` && this.#isHeldBack(other)) {
       // The other state's commit begins in this turn, at the latest.
       await nextTurn()
       await other.committing
       die()
     }
-    state.isChanged = false
     state.committing = this.#synced(state.folder, begin)
     if (this.#point === `within-${kind}`) await this.#dieWithin(state.committing)
     await state.committing

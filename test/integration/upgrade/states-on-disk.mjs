@@ -11,7 +11,7 @@ import { filesChangedBy } from './folder-contents.mjs'
 import { ROOT } from './release.mjs'
 
 /** Only processes of this release give their state machine a `disk`. A short log makes a lagging node need a snapshot. */
-const SETTINGS = { diskRelease: ROOT, snapshot: { everyEntries: 200, trailingEntries: 0 } }
+const SETTINGS = { diskRelease: ROOT, snapshot: { everyEntries: 200, trailingEntries: 100 } }
 const PATIENCE_MS = 60_000
 /** More than a stopped node can have beyond the others' logs. */
 const IN_FLIGHT_ENTRIES = 50
@@ -83,6 +83,7 @@ export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {
     }
     for (const id of fleet.running) {
       await step(`${id} was refused by the earlier release, and runs it after a wipe`, async () => {
+        await fleet.makeLeader(fleet.running.find((other) => other !== id))
         await fleet.newWrite()
         await fleet.ask(id, 'takeSnapshot')
         await fleet.close(id)
@@ -156,6 +157,9 @@ async function restoreBackup(cluster, { directory, earlier }) {
 
 /** Afterwards the process runs today's release again, on the same folder. */
 async function startOnCheckpoint(cluster, process, earlier) {
+  // A leader might be sending a full snapshot, which the earlier release can read.
+  await cluster.makeLeader(cluster.processes.find((each) => each !== process))
+  await cluster.newWrite()
   await process.ask('takeSnapshot')
   await process.stop()
   process.args = [earlier]
