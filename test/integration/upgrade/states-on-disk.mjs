@@ -7,7 +7,7 @@ import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from '../cluster/deployments/fleet.mjs'
 import { NodeProcess } from '../support/node-process.mjs'
 import { Cluster } from './cluster.mjs'
-import { filesChangedBy } from './folder-contents.mjs'
+import { changesBy } from './folder-contents.mjs'
 import { ROOT } from './release.mjs'
 
 /** Only processes of this release give their state machine a `disk`. A short log makes a lagging node need a snapshot. */
@@ -88,7 +88,7 @@ export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {
         await fleet.ask(id, 'takeSnapshot')
         await fleet.close(id)
         const start = () => fleet.start(id, { release: earlier })
-        problems.push(...(await checkRefusal(join(directory, id), start, () => fleet.kill(id))))
+        problems.push(...(await checkRefusal(join(directory, id, `node-${id}`), start, () => fleet.kill(id))))
         fleet.loseDisk(id)
         await start()
       })
@@ -173,10 +173,10 @@ async function startOnCheckpoint(cluster, process, earlier) {
   return problems
 }
 
-/** Returns the problems, unless `start` fails with RAFT_VERSION and leaves the folder as it was. */
+/** Returns the problems, unless `start` fails with RAFT_VERSION and leaves the data as it was. */
 async function checkRefusal(folder, start, kill) {
   let failure = null
-  const changed = await filesChangedBy(folder, async () => {
+  const changed = await changesBy(folder, async () => {
     await start().catch((error) => (failure = error))
     await kill()
   })
