@@ -16,6 +16,7 @@ import { REPLICATION_BUGS } from './replication.js'
 import { RESTART_BUGS } from './restarts.js'
 import { SESSION_BUGS } from './sessions.js'
 import { SNAPSHOT_BUGS } from './snapshots.js'
+import { STATE_BUGS } from './states-on-disk.js'
 import { STORAGE_BUGS } from './storage.js'
 import { TRANSFER_BUGS } from './transfers.js'
 import { VERSION_BUGS } from './versions.js'
@@ -39,6 +40,7 @@ export const BUGS: BugTable = Object.freeze({
   ...IDENTITY_BUGS,
   ...DISK_ROLLBACK_BUGS,
   ...SESSION_BUGS,
+  ...STATE_BUGS,
   ...LEASE_BUGS,
   ...RESTART_BUGS,
   ...VERSION_BUGS,

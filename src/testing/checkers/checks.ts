@@ -77,6 +77,21 @@ export type Check =
   | 'written-as-logged'
   | 'silent-after-failure'
   | 'store-contract'
+  // Checks on states that are kept on disk
+  /** A commit's index is not the position of its state. */
+  | 'commit-place'
+  /** A checkpoint was stored before a state that it omits was durable at its index. */
+  | 'state-is-durable'
+  /** A state was called in an order that `StateDisk` rules out. */
+  | 'state-contract'
+  /** A node started on a state that is damaged or doesn't belong to its log, or marked the wrong state as damaged. */
+  | 'state-matches-log'
+  /** A state gathered more uncommitted changes than allowed. */
+  | 'changes-are-bounded'
+  /** A checkpoint left its node, in a transfer or a backup. */
+  | 'checkpoint-stays'
+  /** A full snapshot was kept next to the states on disk after it had served. */
+  | 'copy-is-replaced'
   // Checks on how a node handles stalls, leadership and commit announcements
   | 'stood-still'
   | 'sent-as-leader'

@@ -38,6 +38,8 @@ export class Invariants {
   readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
   /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
+  /** Whether the run lowers the limit of the log kept for peers so far that a leader may reach it. */
+  limitsLogForPeers = false
   /** Called when the first violation is detected. */
   onViolation: ((violation: Violation) => void) | null = null
   readonly #timeline: Timeline

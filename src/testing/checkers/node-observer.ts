@@ -136,8 +136,9 @@ export class NodeObserver {
     const untold = this.#commitBroadcasts.observe(state, output)
     if (untold !== null) this.#fail('commit-told', untold)
     const forgotten = this.#compactions.observe(state, event)
+    const isOverLimit = this.#invariants.limitsLogForPeers && state.log.baseIndex <= state.expendableIndex
     // Entries that can't be read are of no use to a peer, so a repair may compact them.
-    if (forgotten !== null && !this.#disk.isDamageRead) this.#fail('kept-for-others', forgotten)
+    if (forgotten !== null && !this.#disk.isDamageRead && !isOverLimit) this.#fail('kept-for-others', forgotten)
     this.#before = summarize(state)
     this.#state = state
   }

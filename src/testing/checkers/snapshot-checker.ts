@@ -7,6 +7,7 @@ import type { LogIndex, NodeId } from '../../core/types.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotContext, SnapshotMeta } from '../../interfaces/state-machine.js'
 import { hex } from '../../stores/snapshot-rules.js'
+import { ORIGINS } from '../disk/states-on-disk.js'
 import type { Check } from './checks.js'
 import type { CheckerContext } from './committed-log.js'
 
@@ -16,8 +17,9 @@ type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 /** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
   readonly #context: CheckerContext
-  /** Digests of the first snapshot at each index: of the whole snapshot, and of the state machine's part. */
-  readonly #contents: Contents = new Map()
+  /** Digests of the first snapshot at each index, by the states on disk that it omits. */
+  readonly #contents = new Map<string, Contents>()
+  /** Digests of the state machine's part of the first snapshot at each index. */
   readonly #states: Contents = new Map()
 
   constructor(context: CheckerContext) {
@@ -44,10 +46,14 @@ export class SnapshotChecker {
   }
 
   /** Called when a snapshot has become durable. */
-  stored(id: NodeId, { meta, digest }: StoredSnapshot): void {
+  stored(id: NodeId, snapshot: StoredSnapshot): void {
+    const { meta, digest } = snapshot
     const problem = this.#problemOf(meta)
     if (problem !== null) this.#fail('snapshot-place', `${id}: its snapshot of ${meta.lastIncludedIndex} ${problem}`)
-    this.#compare(this.#contents, id, { index: meta.lastIncludedIndex, digest })
+    const omitted = ORIGINS.get(snapshot)?.omitted.join() ?? ''
+    const contents: Contents = this.#contents.get(omitted) ?? new Map()
+    this.#contents.set(omitted, contents)
+    this.#compare(contents, id, { index: meta.lastIncludedIndex, digest })
   }
 
   /** Called when a state machine has streamed out its whole state, or has been restored from a snapshot. */

@@ -17,7 +17,6 @@ import { DiskRollbacks } from './disk-rollbacks.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Injector } from './inject.js'
 import { checkLeases } from './lease-checker.js'
-import type { MachineHost } from '../world/machine-host.js'
 import type { ProcessWrappers } from './process-wrappers.js'
 import type { ProcessOptions, ProcessWorld } from './process-options.js'
 import { SimulatedProcess } from './simulated-process.js'
@@ -45,7 +44,7 @@ type Trigger = Role | 'installing' | 'installed'
 
 interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly shape: ClusterShape
-  readonly stateMachine: (host: MachineHost) => SM
+  readonly stateMachine: ProcessOptions<Command, Result, SM>['stateMachine']
   readonly invariant?: ((stateMachine: SM, context: ApplyContext) => void) | undefined
   readonly codec?: Codec<Command> | undefined
   readonly internals?: Internals | undefined
@@ -85,6 +84,10 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   readonly oldDisks: DiskRollbacks = new DiskRollbacks(this)
   /** Called just before each message is delivered. */
   onArrival: ((from: NodeId, to: NodeId, message: Message) => void) | null = null
+  /** Called with each message that a node sends. */
+  onSend: ((from: NodeId, message: Message) => void) | null = null
+  /** Called after each step of a core. */
+  onStep: ProcessWorld['onStep'] | null = null
   readonly #injector: Injector<Command, Result, SM>
   #processes: readonly SimulatedProcess<Command, Result, SM>[]
   readonly #listed: readonly MemberSpec[]
@@ -298,6 +301,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       coverage,
       onRole: (id, role) => this.#onRole(id, role),
       onStep: (id, event, state) => {
+        this.onStep?.(id, event, state)
         if (event.type === 'found' && this.wasBootstrapped)
           invariants.fail('one-cluster', `${id} creates a second cluster (H49)`)
         if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
@@ -321,6 +325,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       watch: {
         onSend: (from, to, message) => {
           this.coverage.count(`message.${messageBucket(message)}`)
+          this.onSend?.(from.id, message)
           const process = this.process(from.id)
           if (process?.current?.transport === from) process.current.observer.onSend(to, message)
           this.trace.record(this.nowMs, from.id, 'send', { to, ...messageFields(message) })

@@ -8,6 +8,8 @@ import type { Limits } from '../../node/options/limits.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import type { RaftNodeOptions } from '../../node/raft-node.js'
 import type { StoredAs } from '../disk/medium.js'
+import type { VirtualDisk } from '../disk/virtual-disk.js'
+import type { ProcessGate } from '../world/process-gate.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { History } from '../checkers/history.js'
 import type { Invariants } from '../checkers/invariants.js'
@@ -35,9 +37,17 @@ export interface ProcessWorld {
 /** The options that determine how a node joins or bootstraps its cluster. */
 export type DiscoveryOptions = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
 
+/** The incarnation for which a state machine is created. */
+export interface MachineProcess {
+  readonly id: NodeId
+  readonly disk: VirtualDisk
+  readonly gate: ProcessGate
+}
+
 /** Options for creating each node of the cluster. */
 export interface ProcessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
-  readonly stateMachine: (host: MachineHost) => SM
+  /** If it attaches states to the disk, the state machine must check its own calls. */
+  readonly stateMachine: (host: MachineHost, process: MachineProcess) => SM
   /** Called after each apply. Throws to report a violation. */
   readonly invariant: ((stateMachine: SM, context: ApplyContext) => void) | undefined
   readonly codec: Codec<Command> | undefined

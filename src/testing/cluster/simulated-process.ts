@@ -171,7 +171,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   #expectStopped(incarnation: Incarnation<Command, Result, SM>, pauses: number): void {
     this.#world.timeline.after(STOP_BOUND_MS, () => {
       if (this.#current !== incarnation || incarnation.pauseCount !== pauses || this.#diskErrorExpected) return
-      if (this.disk.isWriting) return this.#expectStopped(incarnation, pauses)
+      if (this.disk.isWriting || this.disk.states?.isCommitting === true) return this.#expectStopped(incarnation, pauses)
       this.#fail('stop', `stop() did not resolve within ${STOP_BOUND_MS} ms`)
     })
   }
@@ -258,7 +258,9 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const timings = timingsOf(rest, random.fork('timings'))
     const { electionTimeoutMs } = timings
     const observer = new NodeObserver(this.id, invariants, this.disk, electionTimeoutMs)
-    const stateMachine = rest.stateMachine(new MachineHost(timeline, gate, random.fork('machine'), number))
+    const { id, disk } = this
+    const host = new MachineHost(timeline, gate, random.fork('machine'), number)
+    const stateMachine = rest.stateMachine(host, { id, disk, gate })
     const checked = new CheckedStateMachine<Command, Result>({
       id: this.id,
       inner: stateMachine,
@@ -272,9 +274,8 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const clock = this.clocks.create(timeline, gate, random)
     const store = this.disk.attach(gate)
     const snapshots = this.disk.attachSnapshots(gate)
-    const { id, disk } = this
     const wrapped = { id, incarnation: number, timeline, disk, clock, random: random.fork('bug') }
-    const machine = checked as StateMachine<unknown, unknown>
+    const machine = (disk.states === null ? checked : stateMachine) as StateMachine<unknown, unknown>
     const logStore = wrappers.logStore?.(store, wrapped) ?? store
     this.#hasMarkers = logStore.markers !== undefined
     const options = {
@@ -374,7 +375,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const hasFailed = incarnation.observer.hasFailedDisk || this.disk.snapshots.isDamageFound || this.disk.isDamageRead
     const unrepaired = this.#state === 'up' ? this.#evidence.fatalProblem(error) : null
     if (unrepaired !== null) this.#fail('damage-is-repaired', unrepaired)
-    if (!isOfDisk || !hasFailed) {
+    if (this.disk.states?.explains(error) !== true && (!isOfDisk || !hasFailed)) {
       const check = error.code === 'RAFT_INVARIANT' ? 'assertion' : 'unexpected-end'
       this.#fail(check, `it failed without a fault of its disk: ${error.code}: ${error.message}`)
     }

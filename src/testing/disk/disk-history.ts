@@ -9,6 +9,8 @@ export interface DiskCopy {
   readonly held: DurableStore
   readonly medium: LogMedium | null
   readonly snapshot: StoredSnapshot | null
+  /** The states on disk; undefined without any. */
+  readonly states?: unknown
 }
 
 export class DiskHistory {

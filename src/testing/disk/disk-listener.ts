@@ -17,6 +17,9 @@ export type DiskHit =
   | 'failedSnapshot'
   | 'hungSnapshot'
   | 'snapshotDamage'
+  | 'failedCommit'
+  | 'hungCommit'
+  | 'stateDamage'
 
 export interface DiskListener {
   /** Called when a batch becomes durable. The store that wrote it is notified in the same event. */

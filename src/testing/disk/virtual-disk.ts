@@ -12,6 +12,7 @@ import type {
   StoreIdentity,
 } from '../../interfaces/log-store.js'
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
+import { DAMAGED_STATE_MARKER } from '../../node/rules/markers.js'
 import { MemoryMarkers } from '../../stores/memory/memory-markers.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { ProcessGate } from '../world/process-gate.js'
@@ -23,6 +24,7 @@ import type { DiskHit, DiskListener } from './disk-listener.js'
 import { mediumFor } from './log-medium.js'
 import type { LogMedium, StoredAs } from './medium.js'
 import { BuiltInStore, type WriteListener } from './built-in-store.js'
+import type { StatesOnDisk } from './states-on-disk.js'
 import { ContractCheckingStore } from './store-contract.js'
 import { VirtualLogStore } from './virtual-log-store.js'
 import { VirtualSnapshotStore } from './virtual-snapshot-store.js'
@@ -71,6 +73,8 @@ export class VirtualDisk {
   readonly #options: VirtualDiskOptions
   /** The snapshots stored next to the log. */
   readonly snapshots: VirtualSnapshots
+  /** The states that the node's state machine keeps next to the log; null if the run has none. */
+  states: StatesOnDisk | null = null
   /** The disk's contents before each wipe or rollback. */
   readonly past: DiskHistory = new DiskHistory(this)
   #held = new DurableStore()
@@ -136,6 +140,7 @@ export class VirtualDisk {
     this.#replaceBy(new DurableStore(), mediumFor(this.#options))
     this.committed = undefined
     this.past.wiped()
+    this.states?.replaceBy(undefined)
   }
 
   /** Copies the current durable contents, like a VM disk snapshot. A corrupt disk isn't copied. */
@@ -145,13 +150,15 @@ export class VirtualDisk {
       held: new DurableStore(this.#held),
       medium: this.#medium?.copy() ?? null,
       snapshot: this.snapshots.latest,
+      states: this.states?.copy(),
     }
   }
 
   /** Rolls the disk of a stopped node back to a copy, without the node's knowledge (H131). */
-  putBack({ held, medium, snapshot }: DiskCopy): void {
+  putBack({ held, medium, snapshot, states }: DiskCopy): void {
     this.snapshots.replaceBy(snapshot)
     this.#replaceBy(new DurableStore(held), medium?.copy() ?? null)
+    this.states?.replaceBy(states)
   }
 
   #replaceBy(held: DurableStore, medium: LogMedium | null): void {
@@ -192,9 +199,11 @@ export class VirtualDisk {
 
   /** Markers are written instantly. A lost write has the same effect as a crash just before it. */
   #markersFor(gate: ProcessGate): LogMarkers {
+    const holderOf = (name: string): StatesOnDisk['markers'] =>
+      (name === DAMAGED_STATE_MARKER ? this.states?.markers : undefined) ?? this.#markers
     return {
-      read: (name) => this.#markers.read(name),
-      write: (name, text) => (gate.isDead ? Promise.resolve() : this.#markers.write(name, text)),
+      read: (name) => holderOf(name).read(name),
+      write: (name, text) => (gate.isDead ? Promise.resolve() : holderOf(name).write(name, text)),
       describe: (name) => this.#markers.describe(name),
     }
   }
@@ -223,6 +232,7 @@ export class VirtualDisk {
     this.free()
     if (this.#pending !== null) this.#finishInTime(this.#pending)
     this.snapshots.calm()
+    this.states?.calm()
   }
 
   /** Makes all writes hang until the node is restarted (H87). */
@@ -266,6 +276,7 @@ export class VirtualDisk {
 
   /** Whether durable data is corrupt. Stays true until that data is overwritten. */
   get isRotten(): boolean {
+    if (this.states?.isUnusable === true) return true
     return this.#rottenFrom !== null || this.snapshots.isRotten || this.#medium?.isRotten === true
   }
 
@@ -303,6 +314,7 @@ export class VirtualDisk {
 
   /** Simulates a power loss or kill. The in-flight write is either lost or kept in full. */
   crash(): void {
+    this.states?.crash()
     const pending = this.#pending
     this.#pending = null
     if (this.#compactTo > 0 && this.#options.random.chance(0.5)) this.forget(this.#compactTo)

@@ -6,12 +6,14 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { SnapshotSource } from '../../stores/snapshot-rules.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
+import { omittedBy, ORIGINS, type SnapshotOrigin, type StatesOnDisk } from './states-on-disk.js'
 import type { VirtualSnapshots } from './virtual-snapshots.js'
 
 /** What the simulated snapshot store needs to reach the disk on behalf of its process. */
 interface Access {
   readonly disk: {
     readonly snapshots: VirtualSnapshots
+    readonly states: StatesOnDisk | null
     readonly random: SimulationRandom
     later<T>(gate: ProcessGate, answer: () => T | Promise<T>): Promise<T>
   }
@@ -28,9 +30,11 @@ export class VirtualSnapshotStore implements SnapshotStore {
 
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {
     const { disk, gate, onMisuse } = this.#access
+    const origin = { meta, isReceived: source !== undefined, hasChunks: false, omitted: [] }
+    if (!gate.isDead) disk.states?.onSnapshot('begun', origin)
     try {
       const sink = await disk.later(gate, () => disk.snapshots.medium.create(meta, source))
-      return new VirtualSink(this.#access, sink)
+      return new VirtualSink(this.#access, sink, origin)
     } catch (error) {
       if (isRaftError(error, 'RAFT_INVARIANT')) onMisuse(`create: ${error.message}`)
       throw error
@@ -59,8 +63,10 @@ export class VirtualSnapshotStore implements SnapshotStore {
 class VirtualSink implements SnapshotSink {
   readonly #access: Access
   readonly #inner: SnapshotSink
+  readonly #origin: SnapshotOrigin
 
-  constructor(access: Access, inner: SnapshotSink) {
+  constructor(access: Access, inner: SnapshotSink, origin: SnapshotOrigin) {
+    this.#origin = origin
     this.#access = access
     this.#inner = inner
   }
@@ -71,6 +77,8 @@ class VirtualSink implements SnapshotSink {
 
   write(chunk: Uint8Array): Promise<void> {
     const { disk, gate } = this.#access
+    if (this.writtenBytes === 0) this.#origin.omitted = omittedBy(chunk)
+    this.#origin.hasChunks = true
     // The chunk belongs to the caller, who reuses it as soon as this resolves (H96).
     return disk.snapshots.change(gate, () => this.#inner.write(chunk), false)
   }
@@ -81,7 +89,10 @@ class VirtualSink implements SnapshotSink {
     const act = async (): Promise<StoredSnapshot> => {
       const stored = await this.#inner.commit()
       // If the disk was wiped in the meantime, the snapshot was lost with it.
-      if (medium === disk.snapshots.medium) disk.snapshots.committed(stored)
+      if (medium !== disk.snapshots.medium) return stored
+      ORIGINS.set(stored, this.#origin)
+      disk.snapshots.committed(stored)
+      disk.states?.onSnapshot('stored', this.#origin)
       return stored
     }
     return new VirtualStoredSnapshot(this.#access, await disk.snapshots.change(gate, act, true))
@@ -89,6 +100,7 @@ class VirtualSink implements SnapshotSink {
 
   abort(): Promise<void> {
     const { disk, gate } = this.#access
+    if (!gate.isDead) disk.states?.onSnapshot('aborted', this.#origin)
     return disk.later(gate, () => this.#inner.abort())
   }
 }

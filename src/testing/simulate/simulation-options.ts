@@ -14,6 +14,7 @@ import {
   refuse,
   show,
 } from '../../option-checks.js'
+import { findDisks } from '../../node/disks/find-disks.js'
 import type { SimulationOptions } from './report.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { resolveSeed } from '../base/seed.js'
@@ -60,7 +61,7 @@ export function checkClusterOptions(options: {
   checkShared(options)
 }
 
-/** Wraps the factory so that it throws RAFT_INVALID_OPTION unless it returns a new state machine each time. */
+/** Wraps the factory so that it throws RAFT_INVALID_OPTION unless it returns a new state machine without a disk each time. */
 export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): () => SM {
   const made = new WeakSet<object>()
   return () => {
@@ -69,6 +70,7 @@ export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): (
     if (made.has(stateMachine)) {
       refuse('stateMachine() returned the same object twice: create a new one for each node and each restart')
     }
+    refuseDisks(stateMachine)
     made.add(stateMachine)
     return stateMachine
   }
@@ -116,4 +118,14 @@ function checkAction(name: string, value: unknown, hasQuery: boolean): void {
     refuse(`${name}.consistency is ${show(consistency)}: use 'linearizable', 'lease' or 'local'`)
   }
   if (!hasQuery) refuse(`${name} is a read, but there is no option query to answer it: give query(stateMachine, query)`)
+}
+
+/** Real I/O would run outside virtual time, and a simulated crash could not interrupt it. */
+function refuseDisks(stateMachine: AnyStateMachine): void {
+  const names = [...findDisks(stateMachine).states.keys()]
+  if (names.length === 0) return
+  refuse(
+    `what stateMachine() returned has a \`disk\` (${names.map(show).join(', ')}), and a simulation can't schedule, crash or wipe a real one: ` +
+      'simulate the same commands on a state in memory, without `disk`, and test the one on disk with testStateMachine',
+  )
 }

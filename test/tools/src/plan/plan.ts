@@ -78,6 +78,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
   usesTcp: false,
   foundsUnderFaults: false,
   mixesVersions: false,
+  statesOnDisk: false,
   durationMs: 0,
   maxEvents: 100_000,
 })

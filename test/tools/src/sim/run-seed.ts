@@ -25,6 +25,8 @@ import { runChurn, runDeployments } from '../deployments/run-deployments.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import { runLayer } from '../cluster-profile/run-layer.js'
 import { runData } from '../data-profile/run-data.js'
+import { DiskRun } from '../disk-profile/disk-run.js'
+import { LAST_SEED_WITHOUT_STATES, STATES_RATIO } from '../disk-profile/disk-settings.js'
 import type { Internals } from '../../../../dist/node/rules/internals.js'
 import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
@@ -41,7 +43,7 @@ import { expectLeaderThatApplies, expectSnapshotAbandoned } from '../scenarios/h
 import { expectNoStaleReadFromDuplicates } from '../scenarios/late-read-copies.js'
 import { expectWritesDespiteSmallMtu } from '../scenarios/small-mtu.js'
 import { expectResultsOfSlowLeader } from '../scenarios/slow-leader.js'
-import { drawSwarm, isLayerProfile, type Profile } from '../swarm/swarm.js'
+import { drawSwarm, isLayerProfile, type Profile, type SwarmProfile } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'
 import { traceHeader } from '../../../../dist/testing/trace/format.js'
 import { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
@@ -82,7 +84,7 @@ export interface SeedResult {
   /** The check that detected the violation. */
   readonly check: Check | null
   readonly coverage: Readonly<Record<string, number>>
-  /** The client-observed history. Present if it was requested and the run didn't throw. */
+  /** The client-observed history. Present if it was requested, and the run didn't throw and has no states on disk. */
   readonly history?: readonly CountOperation[]
 }
 
@@ -113,9 +115,9 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   const { plan, recorder, profile, like = seed } = options
   if (isLayerProfile(profile)) return runLayerSeed(seed, LAYER_RUNS[profile], options)
   const random = new SimulationRandom(seed)
-  const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
-  const { cluster, checker } = createCluster(settings, random, options, writerOf(seed, settings, options))
-  const caller = createCaller(cluster, recorder)
+  const settings = plan ? swarmSettingsOf(plan) : drawSettings(like, profile, options.bug)
+  const { cluster, checker, disks } = createCluster(settings, random, options, writerOf(seed, settings, options))
+  const caller = createCaller(cluster, disks, recorder)
   recorder?.begin({ seed, settings, cluster })
   const workload =
     plan === undefined
@@ -123,10 +125,10 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
       : new PlannedWorkload(cluster, caller, plan)
   const injectors =
     plan === undefined ? drawFaultInjectors(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
-  const sessions = settings.sessions
-    ? [new SessionClients(cluster, checker, settings.sessions, random.fork('sessions'))]
-    : []
-  await runFaults(cluster, settings, random.fork('start'), [workload, ...injectors, ...sessions])
+  const clients = settings.sessions ?? disks?.settings.sessions
+  const sessions = clients ? [new SessionClients(cluster, checker, clients, random.fork('sessions'))] : []
+  const actors = [workload, ...injectors, ...sessions, ...(disks ? [disks.faults] : [])]
+  await runFaults(cluster, settings, random.fork('start'), actors)
   recorder?.end()
   const { electionTimeoutMs, limits } = settings.shape.options
   const commands = new LivenessCommands()
@@ -163,11 +165,23 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   }
   await settleCalls(cluster, 2 * settings.workload.timeoutMs[1])
   await expectAgreement(cluster, { withinMs: 4 * electionTimeoutMs, query: queryState })
+  await disks?.expectCheckpoints()
   await stopAll(cluster)
   checker.check()
   if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
   const result = resultOf(seed, cluster)
-  return options.wantsHistory === true ? { ...result, history: countHistory(cluster.history.records) } : result
+  // The history is that of one counter, which sessions and several parts don't fit.
+  const hasHistory = options.wantsHistory === true && disks === null
+  return hasHistory ? { ...result, history: countHistory(cluster.history.records) } : result
+}
+
+function drawSettings(seed: bigint, profile: SwarmProfile = 'default', bug?: string): SwarmSettings {
+  const random = new SimulationRandom(seed)
+  const settings = drawSwarm(random.fork('swarm'), profile)
+  // A seeded bug's wrapper around the state machine would hide its disk.
+  const isWrapped = bug !== undefined && BUGS[bug]?.wrappers?.stateMachine !== undefined
+  if (profile !== 'default' || seed <= LAST_SEED_WITHOUT_STATES || isWrapped) return settings
+  return random.fork('has states on disk').chance(STATES_RATIO) ? { ...settings, statesOnDisk: true } : settings
 }
 
 function drawFaultInjectors(
@@ -213,7 +227,7 @@ function createCluster(
   random: SimulationRandom,
   { bug, internals }: SeedOptions,
   traceWriter: TraceWriter | null,
-): { readonly cluster: ChainCluster; readonly checker: SessionChecker } {
+): { readonly cluster: ChainCluster; readonly checker: SessionChecker; readonly disks: DiskRun | null } {
   const seeded = bug === undefined ? undefined : BUGS[bug]
   const usesWireFormat = random.fork('wire').chance(0.25)
   const storedAs = drawStore(random, settings)
@@ -222,15 +236,20 @@ function createCluster(
   const hasDigest = random.fork('digests').chance(0.25)
   let checker: SessionChecker | null = null
   const onApply = (command: Uint8Array, { index }: ApplyContext): void => checker?.applies(command, index)
+  const { electionTimeoutMs } = settings.shape.options
+  const disks = settings.statesOnDisk === true ? new DiskRun(random.fork('states on disk'), electionTimeoutMs) : null
+  const given = internals ?? seeded?.internals
   const cluster: ChainCluster = new Cluster({
     shape: settings.shape,
-    stateMachine: (host) => {
+    stateMachine: (host, process) => {
       // Each process is upgraded to the newer version on its first restart.
       const version = mixesVersions && host.incarnation > 1 ? 2 : 1
-      return new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, hasDigest })
+      const make = () => new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, hasDigest })
+      return disks?.machine(host, process, make) ?? make()
     },
+    onIncarnation: (incarnation) => () => disks?.onStarted(incarnation.node.id),
     codec: seeded?.codec ?? bytesCodec,
-    internals: internals ?? seeded?.internals,
+    internals: disks === null ? given : { ...given, nodeRules: { ...disks.rules, ...given?.nodeRules } },
     wrappers: seeded?.wrappers,
     random,
     storedAs,
@@ -240,13 +259,14 @@ function createCluster(
     traceWriter,
   })
   checker = new SessionChecker(cluster.invariants)
+  disks?.attach(cluster)
   if (storedAs !== 'entries') cluster.coverage.count(`point.${storedAs}Store`)
   if (usesWireFormat) cluster.coverage.count('point.wireFormat')
   if (mixesVersions) cluster.coverage.count('point.mixedVersions')
   if (hasDigest) cluster.coverage.count('point.comparedStates')
   cluster.setLinks(settings.links)
   cluster.setDisks(settings.disk)
-  return { cluster, checker }
+  return { cluster, checker, disks }
 }
 
 /**
@@ -263,10 +283,10 @@ function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainLatency, 
   return { slowRatio: random.pick([0.02, 0.2, 1]), slowMs: [0, unitMs / random.pick([200, 1_000])] }
 }
 
-function createCaller(cluster: ChainCluster, recorder?: PlanRecorder): Caller<Uint8Array, ChainState, ChainMachine> {
+function createCaller(cluster: ChainCluster, disks: DiskRun | null, recorder?: PlanRecorder): Caller<Uint8Array, ChainState, ChainMachine> {
   const { timeline, trace, coverage, history, invariants } = cluster
   const checkValue = (index: number, value: unknown): string | null => {
-    const due = invariants.lastResultUpTo(index)?.result ?? new ChainMachine().state
+    const due = disks?.stateAt(index) ?? invariants.lastResultUpTo(index)?.result ?? new ChainMachine().state
     const isSame = JSON.stringify(due) === JSON.stringify(value)
     return isSame ? null : `at ${index} it read ${JSON.stringify(value)}, where the log gives ${JSON.stringify(due)}`
   }

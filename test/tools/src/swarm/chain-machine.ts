@@ -90,7 +90,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     return this.#wait(pace).then(() => chunksOf(this.#state))
   }
 
-  async restore(chunks: AsyncIterable<Uint8Array>, _meta: SnapshotMeta): Promise<void> {
+  async restore(chunks: AsyncIterable<Uint8Array>, _meta?: SnapshotMeta): Promise<void> {
     const bytes: number[] = []
     for await (const chunk of chunks) bytes.push(...chunk)
     const view = new DataView(Uint8Array.from(bytes).buffer)
@@ -112,7 +112,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
 }
 
 /** Yields the state in two chunks, so that entries can be applied between them. */
-async function* chunksOf({ hash, count }: ChainState): AsyncGenerator<Uint8Array> {
+export async function* chunksOf({ hash, count }: ChainState): AsyncGenerator<Uint8Array> {
   for (const word of [hash, count]) {
     const bytes = new Uint8Array(4)
     new DataView(bytes.buffer).setUint32(0, word)

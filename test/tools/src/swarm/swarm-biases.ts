@@ -25,6 +25,12 @@ export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
   tcp: { voters: [2, 3, 3, 3, 4, 5, 5], electionTimeoutsMs: [1_000, 3_000], draw: drawTcp },
   lease: { voters: [1, 2, 3, 3, 3, 4, 5, 5], draw: drawLease },
   descriptors: { voters: [1, 2, 3, 3, 3, 5], draw: drawDescriptors },
+  disk: { voters: [1, 2, 3, 3, 3, 3, 4, 5], draw: drawStatesOnDisk },
+}
+
+function drawStatesOnDisk(draw: Draw): Partial<BiasedSettings> {
+  const drawFaults = draw.random.pick([drawSnapshots, drawSnapshots, drawStorage, drawSessions, drawMembership])
+  return { ...drawFaults(draw), statesOnDisk: true }
 }
 
 function drawFigure8({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {

@@ -20,6 +20,8 @@ export type BiasedSettings = Pick<
   readonly foundsUnderFaults?: boolean | undefined
   /** Whether nodes communicate over the built-in TCP transport. */
   readonly usesTcp?: boolean | undefined
+  /** Whether the state machines keep their states on disk. */
+  readonly statesOnDisk?: boolean | undefined
 }
 
 export interface Draw {

@@ -1,0 +1,43 @@
+// The state that each part must have at each index, as the first node to apply a command found it. A node that skips
+// or repeats a command differs from it, or makes the other nodes differ.
+import type { LogIndex } from '../../../../dist/core/types.js'
+import { ChainMachine, type ChainState } from '../swarm/chain-machine.js'
+
+const INITIAL = new ChainMachine().state
+
+export class ChainModel {
+  /** For each part, its state after each of its commands, in log order. */
+  readonly #parts: ReadonlyMap<string, { readonly index: LogIndex; readonly state: ChainState }[]>
+
+  constructor(names: readonly string[]) {
+    this.#parts = new Map(names.map((name) => [name, []]))
+  }
+
+  applied(name: string, index: LogIndex, state: ChainState): void {
+    const steps = this.#parts.get(name) ?? []
+    if (index > (steps.at(-1)?.index ?? 0)) steps.push({ index, state })
+  }
+
+  /** Whether `state` is that of the part at `index`. */
+  isAt(name: string, index: LogIndex, { hash, count }: ChainState): boolean {
+    const due = this.#partAt(name, index)
+    return due.hash === hash && due.count === count
+  }
+
+  /** What a read at `index` must return. */
+  stateAt(index: LogIndex): ChainState {
+    return joinStates([...this.#parts.keys()].map((name) => this.#partAt(name, index)))
+  }
+
+  #partAt(name: string, index: LogIndex): ChainState {
+    return this.#parts.get(name)?.findLast((step) => step.index <= index)?.state ?? INITIAL
+  }
+}
+
+/** Folds the states of all parts into one. */
+export function joinStates(states: readonly ChainState[]): ChainState {
+  return states.reduce((all, { hash, count }) => ({
+    hash: (Math.imul(all.hash, 31) + hash) >>> 0,
+    count: all.count + count,
+  }))
+}

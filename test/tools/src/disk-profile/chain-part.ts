@@ -1,0 +1,225 @@
+// One hash chain of a run with states on disk, kept in memory or on the simulated disk. It checks every call against
+// the model and the contract of `StateDisk`. The usual wrapper can't, because a restart spares a state some commands.
+import type { LogIndex } from '../../../../dist/core/types.js'
+import type { StateCommit, StateDisk, StateOpenContext } from '../../../../dist/interfaces/state-disk.js'
+import type {
+  ApplyContext,
+  SnapshotContext,
+  SnapshotMeta,
+  StateMachine,
+} from '../../../../dist/interfaces/state-machine.js'
+import { ENTRY_COST_BYTES } from '../../../../dist/node/options/snapshot-policy.js'
+import { isThenable } from '../../../../dist/node/platform/promises.js'
+import type { Check } from '../../../../dist/testing/checkers/checks.js'
+import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
+import type { MachineHost } from '../../../../dist/testing/world/machine-host.js'
+import type { ProcessGate } from '../../../../dist/testing/world/process-gate.js'
+import { ChainMachine, type ChainState, chunksOf } from '../swarm/chain-machine.js'
+import type { ChainModel } from './chain-model.js'
+import type { DiskSettings } from './disk-settings.js'
+import { indexOf } from './stored-states.js'
+import type { VirtualStates } from './virtual-states.js'
+
+type Chunks = AsyncIterable<Uint8Array>
+
+/** What the parts of one incarnation share. */
+export interface PartContext {
+  readonly settings: DiskSettings
+  readonly model: ChainModel
+  readonly invariants: Invariants
+  readonly states: VirtualStates
+  readonly gate: ProcessGate
+  readonly host: MachineHost
+  readonly makeChain: () => ChainMachine
+}
+
+/** The part that is never kept on disk. */
+export const MEMORY_PART = 'memory'
+
+export class ChainPart implements StateMachine<Uint8Array, ChainState> {
+  readonly chain: ChainMachine
+  readonly version: number
+  readonly digest?: () => string
+  readonly disk?: StateDisk
+  readonly #name: string
+  readonly #context: PartContext
+  /** The state holds everything up to here. */
+  #position: LogIndex = 0
+  /** Index of the last commit, or of the snapshot that was restored since. */
+  #after: LogIndex = 0
+  /** The commands since the last commit began, as the library weighs them. */
+  #uncommittedBytes = 0
+  #phase: 'closed' | 'idle' | 'applying' | 'restoring' | 'restored'
+  #isCommitting = false
+  #reportCorruption: StateOpenContext['reportCorruption'] | null = null
+
+  constructor(name: string, context: PartContext, isOnDisk: boolean) {
+    this.#name = name
+    this.#context = context
+    this.chain = context.makeChain()
+    this.version = this.chain.version
+    if (this.chain.digest !== undefined) this.digest = this.chain.digest
+    this.#phase = isOnDisk ? 'closed' : 'idle'
+    if (!isOnDisk) return
+    this.disk = {
+      open: (opened) => this.#open(opened),
+      commit: (commit) => this.#commit(commit),
+      close: () => this.#close(),
+    }
+  }
+
+  /** Lets a query find the state damaged, if that is due. */
+  onQuery(): void {
+    const damage = this.#phase === 'closed' ? null : this.#damageIn('query')
+    if (damage !== null) this.#reportCorruption?.(damage)
+  }
+
+  readonly apply = (command: Uint8Array, context: ApplyContext): ChainState | Promise<ChainState> => {
+    this.#checkApply(context)
+    const damage = this.#damageIn('apply')
+    if (damage !== null) throw damage
+    this.#position = context.index
+    this.#uncommittedBytes += command.length + ENTRY_COST_BYTES
+    this.#phase = 'applying'
+    if (this.disk !== undefined) this.#live?.points.dirty.add(this.#name)
+    const result = this.chain.apply(command, context)
+    return isThenable(result) ? result.then((state) => this.#applied(context, state)) : this.#applied(context, result)
+  }
+
+  snapshot({ index }: SnapshotContext): Chunks | Promise<Chunks> {
+    const damage = this.#damageIn('snapshot')
+    if (damage !== null) throw damage
+    if (this.disk !== undefined && (this.#phase !== 'idle' || this.#uncommittedBytes > 0))
+      this.#fail('state-contract', `was asked for a snapshot of ${index} before it had committed its changes`)
+    const capture = (chunks: Chunks): Chunks => {
+      this.#checkAt(index, 'snapshot-place', 'gave a snapshot of')
+      return padded(chunks, this.#name === MEMORY_PART ? 0 : this.#context.settings.paddingBytes)
+    }
+    const chunks = this.chain.snapshot()
+    return isThenable(chunks) ? chunks.then(capture) : capture(chunks)
+  }
+
+  async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
+    const { host, settings } = this.#context
+    const isOnDisk = this.disk !== undefined
+    if (isOnDisk) this.#beginRestore(meta)
+    const before = this.#phase
+    this.#phase = 'restoring'
+    try {
+      if (isOnDisk) await host.wait(host.random.between(0, settings.unitMs / 100))
+      await this.chain.restore(chunks, meta)
+    } finally {
+      this.#phase = before
+    }
+    this.#position = meta.lastIncludedIndex
+    this.#after = meta.lastIncludedIndex
+    if (!isOnDisk) return
+    this.#phase = 'restored'
+    const states = this.#live
+    if (states?.points.install === 'withinRestore') states.points.install = 'afterRestore'
+    states?.reach('restored')
+  }
+
+  #beginRestore({ lastIncludedIndex: index }: SnapshotMeta): void {
+    if (this.#isCommitting || this.#phase !== 'idle')
+      this.#fail('state-contract', `was restored while ${this.#isCommitting ? 'committing' : this.#phase}`)
+    if (index <= this.#after) this.#fail('state-contract', `holds ${this.#after}, and was restored to ${index}`)
+    const states = this.#live
+    if (states === null) return
+    if (states.points.install !== null) states.points.install = 'withinRestore'
+    else if (states.stored.size === 0 && this.#context.settings.upgrades) states.count('start.upgraded')
+    states.reach('restoreBegun')
+  }
+
+  async #open({ reportCorruption }: StateOpenContext): Promise<readonly Uint8Array[]> {
+    const { states, gate, host } = this.#context
+    if (this.#phase !== 'closed') this.#fail('state-contract', 'was opened twice')
+    const stored = await states.disk.later(gate, () => states.stored.get(this.#name))
+    await this.chain.restore(chunksOf(stored?.state ?? new ChainMachine().state))
+    this.#position = indexOf(stored)
+    this.#after = this.#position
+    this.#uncommittedBytes = 0
+    this.#phase = 'idle'
+    this.#reportCorruption = reportCorruption
+    if (this.#position > states.disk.snapshots.latestIndex) states.count('start.ahead')
+    return host.random.shuffle(stored?.commits ?? []).map(({ receipt }) => receipt.slice())
+  }
+
+  async #commit({ index, receipt, keepAfter }: StateCommit): Promise<void> {
+    const { states, gate } = this.#context
+    const held = states.stored.get(this.#name)
+    if (this.#isCommitting || (this.#phase !== 'idle' && this.#phase !== 'restored'))
+      this.#fail('state-contract', `was asked to commit while ${this.#isCommitting ? 'committing' : this.#phase}`)
+    if (index <= indexOf(held) || keepAfter >= index)
+      this.#fail('state-contract', `committed ${index} after ${indexOf(held)}, with keepAfter ${keepAfter}`)
+    this.#checkAt(index, 'commit-place', 'committed')
+    const damage = this.#damageIn('commit')
+    if (damage !== null) throw damage
+    const kept = held?.commits.filter((commit) => commit.index > keepAfter) ?? []
+    const commits = [...kept, { after: this.#after, index, receipt: receipt.slice() }]
+    this.#position = index
+    this.#after = index
+    this.#uncommittedBytes = 0
+    this.#phase = 'idle'
+    this.#isCommitting = true
+    this.#live?.points.dirty.delete(this.#name)
+    try {
+      await states.commit(gate, this.#name, { state: this.chain.state, storeId: states.disk.identity?.storeId, commits })
+    } finally {
+      this.#isCommitting = false
+    }
+  }
+
+  #close(): void {
+    if (this.#isCommitting) this.#fail('state-contract', 'was closed during a commit')
+    this.#phase = 'closed'
+  }
+
+  #checkApply(context: ApplyContext): void {
+    const { invariants, settings } = this.#context
+    const { index } = context
+    const states = this.#live
+    if (states === null) return
+    invariants.applies(states.id, Math.max(this.#position, index - 1), context)
+    this.#checkAt(index - 1, 'applied-in-order', `applied ${index} as if it stood at`)
+    if (this.disk === undefined) return
+    if (this.#phase !== 'idle') this.#fail('state-contract', `applied ${index} while ${this.#phase}`)
+    if (this.#isCommitting) states.count('appliedDuringCommit')
+    if (this.#uncommittedBytes >= settings.commitBytes)
+      this.#fail('changes-are-bounded', `applied ${index} on top of ${this.#uncommittedBytes} uncommitted bytes`)
+  }
+
+  #applied({ index }: ApplyContext, state: ChainState): ChainState {
+    const { invariants, model, states, gate } = this.#context
+    if (this.#phase === 'applying') this.#phase = 'idle'
+    if (gate.isDead) return state
+    invariants.applied(states.id, index, state)
+    model.applied(this.#name, index, state)
+    return state
+  }
+
+  #checkAt(index: LogIndex, check: Check, what: string): void {
+    if (this.#position > index) this.#fail(check, `${what} ${index}, but holds ${this.#position}`)
+    else if (!this.#context.model.isAt(this.#name, index, this.chain.state))
+      this.#fail(check, `${what} ${index}, but has another state than the log gives there`)
+  }
+
+  #damageIn(place: Parameters<VirtualStates['damageIn']>[0]): Error | null {
+    return this.disk === undefined ? null : (this.#live?.damageIn(place) ?? null)
+  }
+
+  /** Null once the process has died. It may run on until the event ends, but that has no effect. */
+  get #live(): VirtualStates | null {
+    return this.#context.gate.isDead ? null : this.#context.states
+  }
+
+  #fail(check: Check, problem: string): void {
+    this.#live?.fail(check, `the state '${this.#name}' ${problem}`)
+  }
+}
+
+/** Makes a full snapshot much larger than a checkpoint. */
+async function* padded(chunks: Chunks, paddingBytes: number): AsyncGenerator<Uint8Array> {
+  yield* chunks
+  if (paddingBytes > 0) yield new Uint8Array(paddingBytes)
+}

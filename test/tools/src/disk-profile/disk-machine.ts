@@ -1,0 +1,89 @@
+// The state machine of a run with states on disk. To the workload it is a `ChainMachine`. It passes everything on to
+// one chain on disk, or to `combine` with two chains on disk, one of them nested, and one in memory.
+import type { StateDisk } from '../../../../dist/interfaces/state-disk.js'
+import type {
+  ApplyContext,
+  SnapshotContext,
+  SnapshotMeta,
+  StateMachine,
+} from '../../../../dist/interfaces/state-machine.js'
+import { combine } from '../../../../dist/state-machines/combine.js'
+import { ChainMachine, type ChainState } from '../swarm/chain-machine.js'
+import { joinStates } from './chain-model.js'
+import { ChainPart, MEMORY_PART, type PartContext } from './chain-part.js'
+import type { DiskSettings } from './disk-settings.js'
+
+type Chunks = AsyncIterable<Uint8Array>
+type Machine = StateMachine<Uint8Array, ChainState>
+
+/** The names of the parts, as the library calls them. */
+export function partNames({ isCombined }: DiskSettings): readonly string[] {
+  return isCombined ? ['first', MEMORY_PART, 'nested/second'] : ['main']
+}
+
+export class DiskMachine extends ChainMachine {
+  readonly disk?: StateDisk
+  declare readonly digest?: () => string
+  readonly #parts: readonly ChainPart[]
+  readonly #inner: Machine
+
+  constructor(context: PartContext, version: number) {
+    super(null, undefined, { version })
+    const { settings, host } = context
+    const hasDisk = !settings.upgrades || host.incarnation > 1
+    this.#parts = partNames(settings).map((name) => new ChainPart(name, context, hasDisk && name !== MEMORY_PART))
+    const inner = settings.isCombined ? combined(this.#parts, settings) : (this.#parts[0] as ChainPart)
+    this.#inner = inner
+    if (inner.disk !== undefined) this.disk = inner.disk
+    if (inner.digest !== undefined) this.digest = () => inner.digest?.({ version }) as string
+  }
+
+  override get state(): ChainState {
+    for (const part of this.#parts) part.onQuery()
+    return joinStates(this.#parts.map(({ chain }) => chain.state))
+  }
+
+  override readonly apply = (command: Uint8Array, context: ApplyContext): ChainState | Promise<ChainState> =>
+    this.#inner.apply(command, context)
+
+  override hang(): () => void {
+    const releases = this.#parts.map(({ chain }) => chain.hang())
+    return () => releases.forEach((release) => release())
+  }
+
+  override async slowRead(): Promise<ChainState> {
+    return joinStates(await Promise.all(this.#parts.map(({ chain }) => chain.slowRead())))
+  }
+
+  override snapshot(context?: SnapshotContext): Chunks | Promise<Chunks> {
+    return this.#inner.snapshot(context as SnapshotContext)
+  }
+
+  override async restore(chunks: Chunks, meta?: SnapshotMeta): Promise<void> {
+    await this.#inner.restore(chunks, meta as SnapshotMeta)
+  }
+}
+
+/** Combines the parts, and addresses each command by its number. The log holds only the bytes, as in every other run. */
+function combined(parts: readonly ChainPart[], { firstOfSecondPart }: DiskSettings): Machine {
+  const [first, memory, second] = parts as readonly [ChainPart, ChainPart, ChainPart]
+  const all = combine({ first, memory, nested: combine({ second }) })
+  const apply: Machine['apply'] = (command, context) => {
+    const number = new DataView(command.buffer, command.byteOffset).getUint16(2)
+    const { version = 1 } = context
+    // Stands in for `beforePropose`, which adds the versions to a command.
+    const raise = (name: string) => (version > 1 ? { versions: { [name]: version } } : {})
+    const addressed =
+      number % 3 === 2 && number >= firstOfSecondPart
+        ? ({ part: 'nested', command: { part: 'second', command, ...raise('second') } } as const)
+        : ({ part: number % 3 === 1 ? 'memory' : 'first', command, ...raise('first') } as const)
+    return all.apply(addressed, context)
+  }
+  return {
+    apply,
+    snapshot: (context) => all.snapshot(context),
+    restore: (chunks, meta) => all.restore(chunks, meta),
+    ...(all.digest && { digest: all.digest }),
+    ...(all.disk && { disk: all.disk }),
+  }
+}

@@ -1,0 +1,101 @@
+// Adds states on disk to a run: their state machines, thresholds, faults and checks.
+import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
+import type { DiskRules } from '../../../../dist/node/rules/disk-rules.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
+import type { MachineHost } from '../../../../dist/testing/world/machine-host.js'
+import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
+import { ChainModel } from './chain-model.js'
+import { DiskMachine, partNames } from './disk-machine.js'
+import { type DiskSettings, drawDiskSettings } from './disk-settings.js'
+import { checkSent, expectCheckpoints, LogForPeersChecker } from './snapshot-checks.js'
+import { StateFaults } from './state-faults.js'
+import { VirtualStates } from './virtual-states.js'
+
+type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
+
+export class DiskRun {
+  readonly settings: DiskSettings
+  /** The library's thresholds, scaled down to the size of a run. */
+  readonly rules: Partial<DiskRules>
+  readonly #random: SimulationRandom
+  readonly #model: ChainModel
+  readonly #states = new Map<NodeId, VirtualStates>()
+  #attached: { readonly cluster: ChainCluster; readonly faults: StateFaults } | null = null
+
+  constructor(random: SimulationRandom, electionTimeoutMs: number) {
+    this.settings = drawDiskSettings(random.fork('settings'), electionTimeoutMs)
+    const { commitIntervalMs, commitBytes, limitsLogForPeers } = this.settings
+    this.#random = random
+    this.#model = new ChainModel(partNames(this.settings))
+    this.rules = {
+      isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
+      awaitsCommit: ({ bytes }) => bytes >= commitBytes,
+      leastBytesForPeers: (defaultBytes) => (limitsLogForPeers && this.faults.isActive ? 0 : defaultBytes),
+    }
+  }
+
+  get faults(): StateFaults {
+    return this.#run.faults
+  }
+
+  /** Call it with the cluster that was given `rules`, before any process starts. */
+  attach(cluster: ChainCluster): void {
+    const faults = new StateFaults(cluster, this.#states, this.settings, this.#random.fork('faults'))
+    this.#attached = { cluster, faults }
+    cluster.invariants.limitsLogForPeers = this.settings.limitsLogForPeers
+    cluster.coverage.count('point.statesOnDisk')
+    cluster.onSend = (from, message) => checkSent(cluster, from, message)
+    const logForPeers = new LogForPeersChecker(cluster)
+    cluster.onStep = (id, event, state) => {
+      const states = this.#states.get(id)
+      if (states === undefined) return
+      states.points.core = state
+      if (states.stored.size > 0) logForPeers.onStep(states, event, state)
+    }
+  }
+
+  /** Creates the state machine of an incarnation. */
+  machine(host: MachineHost, process: MachineProcess, makeChain: () => ChainMachine): ChainMachine {
+    const { invariants } = this.#run.cluster
+    const shared = { settings: this.settings, model: this.#model, invariants, states: this.#statesOf(process) }
+    return new DiskMachine({ ...shared, gate: process.gate, host, makeChain }, makeChain().version)
+  }
+
+  /** Called when a node has started. */
+  onStarted(id: NodeId): void {
+    this.#states.get(id)?.onStarted()
+  }
+
+  /** What a read at `index` must return. */
+  stateAt(index: LogIndex): ChainState {
+    return this.#model.stateAt(index)
+  }
+
+  /** Call it when the cluster is healed and idle. */
+  expectCheckpoints(): Promise<void> {
+    return expectCheckpoints(this.#run.cluster, this.#states, this.settings.unitMs)
+  }
+
+  get #run(): { readonly cluster: ChainCluster; readonly faults: StateFaults } {
+    if (this.#attached === null) throw new Error('the run has no cluster yet')
+    return this.#attached
+  }
+
+  #statesOf(process: MachineProcess): VirtualStates {
+    const known = this.#states.get(process.id)
+    if (known !== undefined) return known
+    const { timeline, invariants, coverage } = this.#run.cluster
+    const states = new VirtualStates(process, {
+      timeline,
+      invariants,
+      coverage,
+      onMoment: (id, moment) => this.faults.onMoment(id, moment),
+      staysBehind: () => this.faults.staysBehind(),
+    })
+    this.#states.set(process.id, states)
+    process.disk.states = states
+    return states
+  }
+}

@@ -1,0 +1,125 @@
+// What a seed draws for a run with states on disk, and the coverage that the `disk` profile requires. Everything comes
+// from a stream of its own, so a script needs only `set statesOnDisk true`.
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
+import type { SessionSettings } from '../swarm/session-clients.js'
+
+/** The default profile has no states on disk up to this seed. The corpus, tests and seeded bugs rely on those runs. */
+export const LAST_SEED_WITHOUT_STATES = 1_000n
+/** Fraction of the later seeds that have them. */
+export const STATES_RATIO = 0.2
+
+/** The moments right after which a run may crash a node. */
+export const MOMENTS = [
+  'commitBegun',
+  'commitLanded',
+  'checkpointStored',
+  'snapshotBegun',
+  'snapshotReceived',
+  'restoreBegun',
+  'restored',
+  'restoreCommitted',
+] as const
+
+export type Moment = (typeof MOMENTS)[number]
+
+const STATE_FAULTS = ['crash', 'crash', 'crash', 'lag', 'lag', 'backup', 'fail', 'hang', 'damage', 'swap'] as const
+
+export type StateFault = (typeof STATE_FAULTS)[number]
+
+export interface DiskSettings {
+  /** The election timeout, in ms. */
+  readonly unitMs: number
+  /** Whether two parts on disk and one in memory are combined. Otherwise there is one state, on disk. */
+  readonly isCombined: boolean
+  /** The second part on disk gets no command with a lower number, so it is unused for a while. */
+  readonly firstOfSecondPart: number
+  /** Whether the first incarnation of each node keeps everything in memory. */
+  readonly upgrades: boolean
+  /** The thresholds that replace those of the library. */
+  readonly commitIntervalMs: number
+  readonly commitBytes: number
+  /** Whether the log for peers is limited by the size of the snapshot alone while faults are injected. */
+  readonly limitsLogForPeers: boolean
+  /** What each state on disk adds to a full snapshot, in bytes. */
+  readonly paddingBytes: number
+  /** The longest commit, in writes of the log. */
+  readonly commitWrites: number
+  readonly faults: readonly StateFault[]
+  readonly intervalMs: readonly [min: number, max: number]
+  /** Clients for a run that has no sessions otherwise. */
+  readonly sessions: SessionSettings | undefined
+}
+
+export function drawDiskSettings(random: SimulationRandom, unitMs: number): DiskSettings {
+  const pace = unitMs * random.pick([0.3, 1, 3])
+  const sessions: SessionSettings = {
+    clients: random.integer(1, 4),
+    thinkMs: [0, unitMs / random.pick([4, 20])],
+    timeoutMs: [unitMs / random.pick([20, 4]), unitMs * random.pick([1, 4])],
+    ttlMs: [unitMs / 4, unitMs * 8],
+    expiringRatio: random.pick([0, 0.3]),
+  }
+  return {
+    unitMs,
+    isCombined: random.chance(0.6),
+    firstOfSecondPart: random.pick([0, 0, 30, 100]),
+    upgrades: random.chance(0.25),
+    commitIntervalMs: random.pick([COMMIT_INTERVAL_MS, unitMs / 50, unitMs / 4, 3 * unitMs]),
+    commitBytes: random.pick([COMMIT_BYTES, 1_000, 4_000]),
+    limitsLogForPeers: random.chance(0.4),
+    paddingBytes: random.pick([0, 100, 1_000]),
+    commitWrites: random.pick([1, 1, 4, 20]),
+    faults: STATE_FAULTS.filter(() => random.chance(0.6)),
+    intervalMs: [pace / 4, 2 * pace],
+    sessions: random.chance(0.6) ? sessions : undefined,
+  }
+}
+
+/** Buckets that a long run of the `disk` profile must hit. */
+export const DISK_BUCKETS: readonly string[] = [
+  // Crash points
+  'state.crash.beforeCommit',
+  'state.crash.withinCommit.kept',
+  'state.crash.withinCommit.lost',
+  'state.crash.betweenParts',
+  'state.crash.beforeCheckpoint',
+  'state.crash.beforeCompaction',
+  'state.crash.writingFull',
+  'state.crash.receivingFull',
+  'state.crash.beforeRestore',
+  'state.crash.withinRestore',
+  'state.crash.afterRestore',
+  'state.crash.afterRestoreCommit',
+  // Commits
+  'hit.failedCommit',
+  'hit.hungCommit',
+  'state.appliedDuringCommit',
+  'state.snapshotAbandonedDuringCommit',
+  // What a start finds
+  'state.start.ahead',
+  'state.start.upgraded',
+  'state.caughtUp.older',
+  'state.caughtUp.wiped',
+  'state.refused.damaged',
+  'state.refused.foreign',
+  'state.refused.logOlder',
+  'state.refused.logWiped',
+  'state.refused.lostCommit',
+  'state.refused.older',
+  'state.refused.wiped',
+  'state.putBackWithLog',
+  'state.wipedWithLog',
+  // Damage that shows late
+  'state.damage.apply',
+  'state.damage.commit',
+  'state.damage.query',
+  'state.damage.snapshot',
+  // Snapshots that leave a node
+  'state.backup.done',
+  'state.copyReplaced',
+  'state.logKeptForPeer',
+  'message.installSnapshot',
+  'session.answered',
+  'session.resumed',
+]

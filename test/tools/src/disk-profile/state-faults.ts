@@ -1,0 +1,155 @@
+// Injects the faults of states on disk, next to those of the nemesis, and acts as the operator who restarts or repairs
+// a node afterwards. They are drawn from the seed even when a plan runs, so they bypass `inject` and its recorder.
+import type { NodeId } from '../../../../dist/core/types.js'
+import { CHUNK_TIMEOUT_MS } from '../../../../dist/node/snapshots/snapshotter.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
+import { checkBackup } from './snapshot-checks.js'
+import { type DiskSettings, MOMENTS, type Moment, type StateFault } from './disk-settings.js'
+import { NO_STATES, type StoredStates } from './stored-states.js'
+import { DAMAGE_PLACES, type VirtualStates } from './virtual-states.js'
+
+type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
+type Process = ChainCluster['processes'][number]
+
+/** Long enough to end the current event, and too short for any disk operation, in ms. */
+const INSTANT_MS = 0.001
+/** Fraction of wipes and rollbacks that miss the states, in runs that swap states. */
+const LEFT_BEHIND_RATIO = 0.4
+
+export class StateFaults {
+  readonly #cluster: ChainCluster
+  readonly #states: ReadonlyMap<NodeId, VirtualStates>
+  readonly #settings: DiskSettings
+  readonly #random: SimulationRandom
+  /** The moments at which the next node to reach them crashes. */
+  readonly #armed = new Set<Moment>()
+  /** An earlier version of each node's states. */
+  readonly #copies = new Map<NodeId, StoredStates>()
+  #isActive = false
+
+  constructor(
+    cluster: ChainCluster,
+    states: ReadonlyMap<NodeId, VirtualStates>,
+    settings: DiskSettings,
+    random: SimulationRandom,
+  ) {
+    this.#cluster = cluster
+    this.#states = states
+    this.#settings = settings
+    this.#random = random
+  }
+
+  get isActive(): boolean {
+    return this.#isActive
+  }
+
+  begin(): void {
+    this.#isActive = true
+    for (const states of this.#states.values()) states.commitWrites = this.#settings.commitWrites
+    this.#plan()
+  }
+
+  /** Leaves every node able to start. */
+  end(): void {
+    this.#isActive = false
+    for (const [id, states] of this.#states) {
+      if (states.isUnusable || states.hasFailed) this.#cluster.process(id)?.crash()
+      states.repair()
+    }
+  }
+
+  onMoment(id: NodeId, moment: Moment): void {
+    if (!this.#armed.delete(moment)) return
+    const process = this.#cluster.process(id)
+    if (process === null) return
+    // A snapshot has several writes, and each is a crash point.
+    const writes = moment === 'snapshotBegun' ? this.#random.between(0, 6) : 0
+    this.#later(INSTANT_MS + writes * process.disk.speed.writeMs[1], () => this.#crash(process, 0.5))
+  }
+
+  staysBehind(): boolean {
+    return this.#isActive && this.#settings.faults.includes('swap') && this.#random.chance(LEFT_BEHIND_RATIO)
+  }
+
+  #plan(): void {
+    const { faults, intervalMs } = this.#settings
+    this.#later(this.#random.between(...intervalMs), () => {
+      for (const process of this.#cluster.processes) this.#operate(process)
+      if (faults.length > 0) this.#strike(this.#random.pick(faults), this.#random.pick(this.#cluster.processes))
+      this.#plan()
+    })
+  }
+
+  /** Restarts a node that its states have stopped. They are repaired only once a start has refused them. */
+  #operate(process: Process): void {
+    const states = this.#states.get(process.id)
+    if (states === undefined) return
+    if (this.#random.chance(0.3) && !states.isUnusable) this.#copies.set(process.id, states.stored)
+    if (!states.isUnusable && !states.hasFailed) return
+    if (process.state === 'failed' || states.wasRefused) process.crash()
+    if (states.wasRefused) states.repair()
+    process.start()
+  }
+
+  #strike(fault: StateFault, process: Process): void {
+    const [random, states] = [this.#random, this.#states.get(process.id)]
+    if (states === undefined) return
+    this.#cluster.coverage.count(`fault.state.${fault}`)
+    switch (fault) {
+      case 'crash':
+        return void this.#armed.add(random.pick(MOMENTS))
+      case 'lag':
+        // Down for long enough to need a snapshot.
+        return this.#crash(process, 4)
+      case 'backup':
+        return checkBackup(this.#cluster, process, 4 * this.#settings.unitMs)
+      case 'fail':
+        states.nextCommit = 'fails'
+        return
+      case 'hang':
+        states.nextCommit = random.between(0, random.pick([3 * this.#settings.unitMs, 2 * CHUNK_TIMEOUT_MS]))
+        return
+      case 'damage':
+        states.damagedFor = random.pick(DAMAGE_PLACES)
+        return
+      case 'swap':
+        this.#crash(process, 0.5)
+        // A snapshot that the crash interrupted may still reach the disk in this event.
+        return this.#later(INSTANT_MS, () => this.#swap(process, states))
+    }
+  }
+
+  /** Gives a stopped node states that its log was not written with. */
+  #swap({ id, state, disk }: Process, states: VirtualStates): void {
+    if (state !== 'down' || disk.isRotten || states.stored.size === 0) return
+    const random = this.#random
+    const mistake = random.pick(['older', 'wiped', 'foreign', 'lostCommit'] as const)
+    const name = random.pick([...states.stored.keys()])
+    const other = random.pick([...this.#states.values()]).stored
+    const source = { older: this.#copies.get(id), wiped: NO_STATES, foreign: other, lostCommit: states.stored }[mistake]
+    let stored = source?.get(name)
+    if (stored !== undefined && mistake === 'lostCommit') {
+      const { commits } = stored
+      stored = { ...stored, commits: commits.filter((_, at) => at !== commits.length - 2) }
+    }
+    if (stored === states.stored.get(name) || (stored === undefined && mistake !== 'wiped')) return
+    const wrong = new Map(states.stored)
+    if (stored === undefined) wrong.delete(name)
+    else wrong.set(name, stored)
+    states.swap(wrong, mistake)
+  }
+
+  /** Crashes a node, and restarts it within `timeouts` election timeouts. */
+  #crash(process: Process, timeouts: number): void {
+    process.crash()
+    this.#later(2 * INSTANT_MS + this.#random.between(0, timeouts * this.#settings.unitMs), () => process.start())
+  }
+
+  #later(delayMs: number, act: () => void): void {
+    this.#cluster.timeline.after(delayMs, () => {
+      if (this.#isActive) act()
+    })
+  }
+}

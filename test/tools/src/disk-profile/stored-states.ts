@@ -1,0 +1,58 @@
+// The durable contents of the states on one simulated disk, and what a start must make of them. The verdict is derived
+// from the simulator's own records, never from the bytes of a receipt.
+import type { LogIndex } from '../../../../dist/core/types.js'
+import type { CommittedLog } from '../../../../dist/testing/checkers/committed-log.js'
+import { ORIGINS } from '../../../../dist/testing/disk/states-on-disk.js'
+import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
+import type { ChainState } from '../swarm/chain-machine.js'
+
+interface StoredCommit {
+  /** Index of the previous commit, or of the snapshot that was restored since. */
+  readonly after: LogIndex
+  readonly index: LogIndex
+  readonly receipt: Uint8Array
+}
+
+export interface StoredState {
+  readonly state: ChainState
+  /** The log store next to which it was written. */
+  readonly storeId: string | undefined
+  /** The commits whose receipts are kept, oldest first. Never empty. */
+  readonly commits: readonly StoredCommit[]
+}
+
+/** By name. Never modified, so a reference is a copy. */
+export type StoredStates = ReadonlyMap<string, StoredState>
+
+export const NO_STATES: StoredStates = new Map()
+
+export type RefusalCode = 'RAFT_IDENTITY' | 'RAFT_CORRUPTION'
+
+/** Index of a state's last commit; 0 if there was none. */
+export function indexOf(stored: StoredState | undefined): LogIndex {
+  return stored?.commits.at(-1)?.index ?? 0
+}
+
+/** The states that the disk's latest snapshot omits; none unless it is a checkpoint. */
+export function omittedOn({ snapshots: { latest } }: VirtualDisk): readonly string[] {
+  return (latest === null ? undefined : ORIGINS.get(latest)?.omitted) ?? []
+}
+
+/** Returns the code with which a start on this disk must refuse these states, or null if it must catch up. */
+export function refusalOf(states: StoredStates, disk: VirtualDisk, committed: CommittedLog): RefusalCode | null {
+  const all = [...states.values()]
+  if (all.some(({ storeId }) => storeId !== disk.identity?.storeId)) return 'RAFT_IDENTITY'
+  const { latestIndex } = disk.snapshots
+  const isBehind = omittedOn(disk).some((name) => indexOf(states.get(name)) < latestIndex)
+  // A complete log makes up for a checkpoint that can't be used.
+  if (isBehind && disk.baseIndex > 0) return 'RAFT_CORRUPTION'
+  const snapshotIndex = isBehind ? 0 : latestIndex
+  const isSound = ({ commits }: StoredState): boolean =>
+    commits
+      .filter(({ index }) => index > snapshotIndex)
+      .every(({ after, index }, at, ahead) => {
+        const follows = at === 0 ? after <= snapshotIndex : after === ahead[at - 1]?.index
+        return follows && disk.entryAt(index)?.term === committed.at(index)?.entry.term
+      })
+  return all.every(isSound) ? null : 'RAFT_CORRUPTION'
+}
