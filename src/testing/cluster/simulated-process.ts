@@ -171,7 +171,8 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   #expectStopped(incarnation: Incarnation<Command, Result, SM>, pauses: number): void {
     this.#world.timeline.after(STOP_BOUND_MS, () => {
       if (this.#current !== incarnation || incarnation.pauseCount !== pauses || this.#diskErrorExpected) return
-      if (this.disk.isWriting || this.disk.states?.isCommitting === true) return this.#expectStopped(incarnation, pauses)
+      if (this.disk.isWriting || this.disk.states?.isCommitting === true)
+        return this.#expectStopped(incarnation, pauses)
       this.#fail('stop', `stop() did not resolve within ${STOP_BOUND_MS} ms`)
     })
   }

@@ -153,18 +153,22 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     if (index <= indexOf(held) || keepAfter >= index)
       this.#fail('state-contract', `committed ${index} after ${indexOf(held)}, with keepAfter ${keepAfter}`)
     this.#checkAt(index, 'commit-place', 'committed')
-    const damage = this.#damageIn('commit')
-    if (damage !== null) throw damage
     const kept = held?.commits.filter((commit) => commit.index > keepAfter) ?? []
     const commits = [...kept, { after: this.#after, index, receipt: receipt.slice() }]
     this.#position = index
     this.#after = index
     this.#uncommittedBytes = 0
     this.#phase = 'idle'
+    const damage = this.#damageIn('commit')
+    if (damage !== null) throw damage
     this.#isCommitting = true
     this.#live?.points.dirty.delete(this.#name)
     try {
-      await states.commit(gate, this.#name, { state: this.chain.state, storeId: states.disk.identity?.storeId, commits })
+      await states.commit(gate, this.#name, {
+        state: this.chain.state,
+        storeId: states.disk.identity?.storeId,
+        commits,
+      })
     } finally {
       this.#isCommitting = false
     }

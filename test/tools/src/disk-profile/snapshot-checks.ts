@@ -27,7 +27,11 @@ export function checkSent({ invariants }: ChainCluster, from: NodeId, message: M
 }
 
 /** Streams a backup from a running node, and checks it. */
-export function checkBackup({ invariants, history, coverage }: ChainCluster, process: Process, timeoutMs: number): void {
+export function checkBackup(
+  { invariants, history, coverage }: ChainCluster,
+  process: Process,
+  timeoutMs: number,
+): void {
   const { id, current, isUp } = process
   if (current === null || !isUp) return
   const read = async (): Promise<void> => {

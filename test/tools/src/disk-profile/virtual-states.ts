@@ -13,7 +13,14 @@ import type { ProcessGate } from '../../../../dist/testing/world/process-gate.js
 import type { Timeline } from '../../../../dist/testing/world/timeline.js'
 import { CrashPoints } from './crash-points.js'
 import type { Moment } from './disk-settings.js'
-import { indexOf, NO_STATES, type RefusalCode, refusalOf, type StoredState, type StoredStates } from './stored-states.js'
+import {
+  indexOf,
+  NO_STATES,
+  type RefusalCode,
+  refusalOf,
+  type StoredState,
+  type StoredStates,
+} from './stored-states.js'
 
 /** The calls in which damage can show. */
 export const DAMAGE_PLACES = ['apply', 'snapshot', 'commit', 'query'] as const
@@ -227,7 +234,10 @@ export class VirtualStates implements StatesOnDisk {
   }
 
   /** @param isLive - false if the snapshot reached the disk as its process died */
-  #onSnapshotStored({ meta: { lastIncludedIndex: index }, isReceived, omitted }: SnapshotOrigin, isLive: boolean): void {
+  #onSnapshotStored(
+    { meta: { lastIncludedIndex: index }, isReceived, omitted }: SnapshotOrigin,
+    isLive: boolean,
+  ): void {
     for (const name of isReceived ? [] : omitted) {
       const held = indexOf(this.stored.get(name))
       if (held < index) this.fail('state-is-durable', `its checkpoint of ${index} omits '${name}', durable at ${held}`)

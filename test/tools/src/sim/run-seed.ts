@@ -283,7 +283,11 @@ function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainLatency, 
   return { slowRatio: random.pick([0.02, 0.2, 1]), slowMs: [0, unitMs / random.pick([200, 1_000])] }
 }
 
-function createCaller(cluster: ChainCluster, disks: DiskRun | null, recorder?: PlanRecorder): Caller<Uint8Array, ChainState, ChainMachine> {
+function createCaller(
+  cluster: ChainCluster,
+  disks: DiskRun | null,
+  recorder?: PlanRecorder,
+): Caller<Uint8Array, ChainState, ChainMachine> {
   const { timeline, trace, coverage, history, invariants } = cluster
   const checkValue = (index: number, value: unknown): string | null => {
     const due = disks?.stateAt(index) ?? invariants.lastResultUpTo(index)?.result ?? new ChainMachine().state

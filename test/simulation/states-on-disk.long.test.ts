@@ -1,0 +1,30 @@
+// State machines that keep their states on the simulated disk.
+import { describe, expect, it } from 'vitest'
+import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
+import { parseScript, printScript } from '../tools/src/plan/script.js'
+import { runSeed } from '../tools/src/sim/run-seed.js'
+
+describe('states on disk in the simulator', () => {
+  it.each([
+    [33n, 'a start reports a snapshot whose header is damaged as corruption'],
+    [63n, 'a start reports a part that is found damaged during a restore as corruption'],
+    [114n, 'a start reports a damaged snapshot as corruption although the state on disk already holds it'],
+  ])('seed %i of the disk profile: %s', async (seed) => {
+    expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
+  })
+
+  it('a run with states on disk repeats exactly, and its script still has them', async () => {
+    const recorder = new PlanRecorder()
+    const { traceHash } = await runSeed(1n, { profile: 'disk', recorder })
+    expect(await runSeed(1n, { profile: 'disk' })).toMatchObject({ violation: null, traceHash })
+    const { violation, coverage } = await runSeed(1n, { plan: parseScript(printScript(recorder.plan!)) })
+    expect(violation).toBeNull()
+    expect(coverage['point.statesOnDisk']).toBe(1)
+  })
+
+  it('the default profile draws states on disk for some seeds above 1,000', async () => {
+    const { violation, coverage } = await runSeed(1002n)
+    expect(violation).toBeNull()
+    expect(coverage['point.statesOnDisk']).toBe(1)
+  })
+})
