@@ -90,6 +90,13 @@ export interface SeedResult {
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
+interface World {
+  readonly cluster: ChainCluster
+  readonly checker: SessionChecker
+  /** Null without states on disk. */
+  readonly disks: DiskRun | null
+}
+
 /** A source of faults or calls that is active during the run's fault phase. */
 interface Actor {
   begin(): void
@@ -119,15 +126,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   const { cluster, checker, disks } = createCluster(settings, random, options, writerOf(seed, settings, options))
   const caller = createCaller(cluster, disks, recorder)
   recorder?.begin({ seed, settings, cluster })
-  const workload =
-    plan === undefined
-      ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
-      : new PlannedWorkload(cluster, caller, plan)
-  const injectors =
-    plan === undefined ? drawFaultInjectors(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
-  const clients = settings.sessions ?? disks?.settings.sessions
-  const sessions = clients ? [new SessionClients(cluster, checker, clients, random.fork('sessions'))] : []
-  const actors = [workload, ...injectors, ...sessions, ...(disks ? [disks.faults] : [])]
+  const actors = createActors({ cluster, checker, disks, caller }, settings, random, plan)
   await runFaults(cluster, settings, random.fork('start'), actors)
   recorder?.end()
   const { electionTimeoutMs, limits } = settings.shape.options
@@ -184,6 +183,23 @@ function drawSettings(seed: bigint, profile: SwarmProfile = 'default', bug?: str
   return random.fork('has states on disk').chance(STATES_RATIO) ? { ...settings, statesOnDisk: true } : settings
 }
 
+function createActors(
+  { cluster, checker, disks, caller }: World & { readonly caller: Caller<Uint8Array, ChainState, ChainMachine> },
+  settings: SwarmSettings,
+  random: SimulationRandom,
+  plan: SimulationPlan | undefined,
+): readonly Actor[] {
+  const workload =
+    plan === undefined
+      ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
+      : new PlannedWorkload(cluster, caller, plan)
+  const injectors =
+    plan === undefined ? drawFaultInjectors(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
+  const clients = settings.sessions ?? disks?.settings.sessions
+  const sessions = clients ? [new SessionClients(cluster, checker, clients, random.fork('sessions'))] : []
+  return [workload, ...injectors, ...sessions, ...(disks ? [disks.faults] : [])]
+}
+
 function drawFaultInjectors(
   cluster: ChainCluster,
   { nemesis, shape }: SwarmSettings,
@@ -227,7 +243,7 @@ function createCluster(
   random: SimulationRandom,
   { bug, internals }: SeedOptions,
   traceWriter: TraceWriter | null,
-): { readonly cluster: ChainCluster; readonly checker: SessionChecker; readonly disks: DiskRun | null } {
+): World {
   const seeded = bug === undefined ? undefined : BUGS[bug]
   const usesWireFormat = random.fork('wire').chance(0.25)
   const storedAs = drawStore(random, settings)
