@@ -9,6 +9,7 @@ describe('states on disk in the simulator', () => {
     [33n, 'a start reports a snapshot whose header is damaged as corruption'],
     [63n, 'a start reports a part that is found damaged during a restore as corruption'],
     [114n, 'a start reports a damaged snapshot as corruption although the state on disk already holds it'],
+    [357n, 'a damaged state is marked before the node reports it, although a commit hangs'],
   ])('seed %i of the disk profile: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
   })
