@@ -56,11 +56,19 @@ export async function closeStates(
   disks: DiskStates,
   { id, logger, logStore }: Pick<FixedOptions, 'id' | 'logger' | 'logStore'>,
 ): Promise<void> {
-  await markDamagedState(disks, logStore).catch((error: unknown) => {
-    logger.error({ node: id, reason: textOf(error) }, 'Damaged state not recorded: keep this node off')
-  })
+  await recordDamage(disks, { id, logger, logStore })
   await disks.close().catch((error: unknown) => {
     logger.error({ node: id, part: 'states on disk', reason: textOf(error) }, 'Closing failed')
+  })
+}
+
+/** Writes the marker if a state was found damaged. Logs a failure, and never rejects. */
+export async function recordDamage(
+  disks: DiskStates,
+  { id, logger, logStore }: Pick<FixedOptions, 'id' | 'logger' | 'logStore'>,
+): Promise<void> {
+  await markDamagedState(disks, logStore).catch((error: unknown) => {
+    logger.error({ node: id, reason: textOf(error) }, 'Damaged state not recorded: keep this node off')
   })
 }
 
