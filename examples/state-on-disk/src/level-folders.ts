@@ -57,6 +57,10 @@ export async function syncFolder(folder: string): Promise<void> {
 async function openAt(location: string): Promise<Database> {
   await mkdir(location, { recursive: true })
   await syncFolder(dirname(location))
+  // LevelDB would create a new database, and delete the tables of this one.
+  const names = await readdir(location)
+  if (!names.includes('CURRENT') && names.some((name) => /\.(ldb|log)$/.test(name)))
+    throw new RaftError('RAFT_CORRUPTION', `${location} has lost LevelDB's file CURRENT`)
   const db: Database = new Level(location, OPTIONS)
   await db.open()
   return db

@@ -85,6 +85,18 @@ describe('LevelStore', () => {
     },
   )
 
+  it("a start without LevelDB's file CURRENT reports corruption, and deletes nothing", async () => {
+    const folder = tempDirectory()
+    await (await open(folder, { key: 'old' })).store.disk.close()
+    // The second start turns the journal into a table.
+    await (await open(folder)).store.disk.close()
+    rmSync(join(folder, '0', 'CURRENT'))
+    const names = namesIn(join(folder, '0'))
+
+    await expect(open(folder)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    expect(namesIn(join(folder, '0'))).toEqual(names)
+  })
+
   it('a commit deletes the receipts up to keepAfter, also those from before a restart', async () => {
     const folder = tempDirectory()
     const first = await open(folder)
