@@ -59,6 +59,13 @@ export function foreignStateError(name: string, index: LogIndex, hasLog: boolean
   )
 }
 
+export function misplacedStateError(name: string, writtenAs: string): RaftError {
+  return new RaftError(
+    'RAFT_IDENTITY',
+    `the state '${name}' on disk holds the data of the state '${writtenAs}'; nothing was changed: put each state back into its own folder`,
+  )
+}
+
 export function lostDiskError(name: string): RaftError {
   return new RaftError(
     'RAFT_VERSION',

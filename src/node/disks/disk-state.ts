@@ -142,7 +142,14 @@ export class DiskState implements Machine {
 
   /** Makes the state durable as of the plan's position, at which it must be. Calls the disk synchronously. @throws RaftError */
   async commit({ index, term, storeId, keepAfter }: CommitPlan): Promise<void> {
-    const receipt = encodeReceipt({ after: this.#index, index, term, storeId, results: this.#results })
+    const receipt = encodeReceipt({
+      after: this.#index,
+      index,
+      term,
+      storeId,
+      name: this.#name,
+      results: this.#results,
+    })
     this.#moveTo(index)
     try {
       // The state's index lives in its last receipt, so that one is never expendable.

@@ -5,7 +5,7 @@ import { RaftError } from '../../errors.js'
 import type { LogPosition, StateFolders } from '../../interfaces/log-store.js'
 import { ignore } from '../platform/promises.js'
 import type { DiskRules } from '../rules/disk-rules.js'
-import { foreignStateError, lostDiskError, StateCorruption } from './disk-errors.js'
+import { foreignStateError, lostDiskError, misplacedStateError, StateCorruption } from './disk-errors.js'
 import type { DiskOwner, DiskState } from './disk-state.js'
 import type { NamedDiskStates } from './find-disks.js'
 import type { KeptResult, Receipt } from './receipt.js'
@@ -79,12 +79,14 @@ export class DiskStates implements DiskOwner {
     return [...this.#named].map(([name, { committedIndex }]) => ({ name, committedIndex }))
   }
 
-  /** Call `close` afterwards, also if this rejects. @throws RaftError RAFT_IDENTITY if a state belongs to another log */
+  /** Call `close` afterwards, also if this rejects. @throws RaftError RAFT_IDENTITY if a state belongs to another log or part */
   async open({ storeId, folders }: OwningLog): Promise<void> {
     for (const [name, state] of this.#named) {
       const receipts = await state.open(name, await folders?.folderOf(name), this)
       if (!receipts.every((receipt) => this.rules.isOwnReceipt(receipt.storeId, storeId)))
         throw foreignStateError(name, state.index, storeId !== null)
+      const misplaced = receipts.find((receipt) => receipt.name !== name)
+      if (misplaced !== undefined) throw misplacedStateError(name, misplaced.name)
       this.#receipts.set(name, receipts)
     }
   }

@@ -7,8 +7,8 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
 const FORMAT = 1
-/** Format (1), three numbers (24), length of the store id (4), result count (4), checksum (4). */
-const FIXED_BYTES = 37
+/** Format (1), three numbers (24), lengths of the store id and the name (8), result count (4), checksum (4). */
+const FIXED_BYTES = 41
 /** Index (8), type (1), length (4). */
 const RESULT_BYTES = 13
 const CHECKSUM_BYTES = 4
@@ -28,17 +28,22 @@ export interface Receipt {
   readonly index: LogIndex
   readonly term: Term
   readonly storeId: string
+  /** The state's name. The parts of one node share everything else, so only this tells their folders apart. */
+  readonly name: string
   readonly results: readonly KeptResult[]
 }
 
-export function encodeReceipt({ after, index, term, storeId, results }: Receipt): Uint8Array {
-  const id = new TextEncoder().encode(storeId)
-  const sizeBytes = results.reduce((sum, { data }) => sum + RESULT_BYTES + data.length, FIXED_BYTES + id.length)
+export function encodeReceipt({ after, index, term, storeId, name, results }: Receipt): Uint8Array {
+  const texts = [storeId, name].map((text) => new TextEncoder().encode(text))
+  const headerBytes = texts.reduce((sum, { length }) => sum + length, FIXED_BYTES)
+  const sizeBytes = results.reduce((sum, { data }) => sum + RESULT_BYTES + data.length, headerBytes)
   const writer = new ByteWriter(new Uint8Array(sizeBytes), 0)
   writer.uint8(FORMAT)
   for (const number of [after, index, term]) writer.integer(number)
-  writer.uint32(id.length)
-  writer.raw(id)
+  for (const text of texts) {
+    writer.uint32(text.length)
+    writer.raw(text)
+  }
   writer.uint32(results.length)
   for (const result of results) {
     writer.integer(result.index)
@@ -64,6 +69,7 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
     )
   const [after, index, term] = [reader.integer('after'), reader.integer('index'), reader.integer('term')]
   const storeId = new TextDecoder().decode(reader.copy(reader.uint32('length of the store id'), 'store id'))
+  const name = new TextDecoder().decode(reader.copy(reader.uint32('length of the name'), 'name'))
   const count = reader.uint32('count')
   reader.need(count * RESULT_BYTES, 'results')
   const results = Array.from({ length: count }, () => ({
@@ -72,5 +78,5 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
     data: reader.copy(reader.uint32('length'), 'data'),
   }))
   reader.end()
-  return { after, index, term, storeId, results }
+  return { after, index, term, storeId, name, results }
 }

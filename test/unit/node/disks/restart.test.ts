@@ -178,6 +178,19 @@ describe('a state on disk that does not match its log', () => {
     await expect(cluster.start()).rejects.toMatchObject(refusal('RAFT_IDENTITY', /written next to another log/))
   })
 
+  it("is refused, and left intact, if it is another part's", async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    await cluster.addDurably(a, 'x', 1)
+    await cluster.addDurably(a, 'y', 10)
+    await cluster.stop(a)
+    const { x, y } = cluster.disk()
+    Object.assign(cluster.disk(), { x: y, y: x })
+    await expect(cluster.start()).rejects.toMatchObject(refusal('RAFT_IDENTITY', /'x' .* data of the state 'y'/))
+    Object.assign(cluster.disk(), { x, y })
+    expect(await cluster.totals(await cluster.start())).toEqual([1, 10, 0])
+  })
+
   it.each([
     ['no part has', () => new Counter()],
     ['only another part has', () => new DiskCounter(new Medium())],
