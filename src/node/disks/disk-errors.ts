@@ -27,14 +27,17 @@ export function isCorruption(error: unknown): boolean {
 }
 
 export function damagedError(name: string, cause: unknown): StateCorruption {
-  return cause instanceof StateCorruption ? cause : new StateCorruption(name, `is damaged (${textOf(cause)})`, cause)
+  return cause instanceof StateCorruption ? cause : new StateCorruption(name, `is damaged (${reasonOf(cause)})`, cause)
+}
+
+/** The error's text with its causes, because Level reports why it can't open only in the cause. */
+function reasonOf(error: unknown): string {
+  return causesOf(error).map(textOf).join(': ') || textOf(error)
 }
 
 export function openError(name: string, cause: unknown): RaftError {
   if (isCorruption(cause)) return damagedError(name, cause)
-  // Level reports the reason only in the cause.
-  const reason = causesOf(cause).map(textOf).join(': ') || textOf(cause)
-  const text = `the state '${name}' on disk can't be opened, so the node does not start: ${reason}`
+  const text = `the state '${name}' on disk can't be opened, so the node does not start: ${reasonOf(cause)}`
   return new RaftError(isRaftError(cause) ? cause.code : 'RAFT_STORAGE', text, { cause })
 }
 
@@ -55,7 +58,7 @@ export function foreignStateError(name: string, index: LogIndex, hasLog: boolean
   return new RaftError(
     'RAFT_IDENTITY',
     `the state '${name}' on disk, at index ${index}, ${problem}; nothing was changed: put back the log and the state that belong ` +
-      'together, or move the state away to start without it; keep, copy and wipe the two only together',
+      'together, or else remove the member and add it again with an empty log and an empty state; keep, copy and wipe the two only together',
   )
 }
 

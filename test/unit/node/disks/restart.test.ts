@@ -165,6 +165,15 @@ describe('a state on disk that does not match its log', () => {
     }
   })
 
+  it('is refused with the reason that its database gives only in a cause', async () => {
+    const stateMachine = new DiskCounter(new Medium())
+    const cause = Object.assign(new Error('1 missing files'), { code: 'LEVEL_CORRUPTION' })
+    stateMachine.disk.open = () => Promise.reject(new Error('Database failed to open', { cause }))
+    await expect(new DiskCluster().start('a', { stateMachine })).rejects.toMatchObject(
+      refusal('RAFT_CORRUPTION', /is damaged \(Database failed to open: 1 missing files\)/),
+    )
+  })
+
   it('is refused next to an empty log, which stays empty', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const storage = memoryStorage()
@@ -175,7 +184,9 @@ describe('a state on disk that does not match its log', () => {
   it("is refused if it is another cluster's, even with the same index and term", async () => {
     const [{ cluster }, other] = [await stoppedAfterCheckpoint(), await stoppedAfterCheckpoint()]
     cluster.disk().x = other.cluster.disk().x
-    await expect(cluster.start()).rejects.toMatchObject(refusal('RAFT_IDENTITY', /written next to another log/))
+    await expect(cluster.start()).rejects.toMatchObject(
+      refusal('RAFT_IDENTITY', /written next to another log.*or else remove the member/),
+    )
   })
 
   it("is refused, and left intact, if it is another part's", async () => {
