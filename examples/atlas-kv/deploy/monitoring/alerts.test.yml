@@ -201,8 +201,14 @@ tests:
   # RaftStateCommitHangs: a commit of two states hangs for five minutes, and the node is idle afterwards. Another node is merely slow.
   - interval: 1m
     input_series:
-      - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="orders"}', values: "0.01 60+60x4 300x5" }
-      - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="stock"}', values: "0.01 60+60x4 300x5" }
+      - {
+          series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="orders"}',
+          values: "0.01 60+60x4 300x5",
+        }
+      - {
+          series: 'raft_disk_state_commit_seconds{job="atlas",node="node-1",state="stock"}',
+          values: "0.01 60+60x4 300x5",
+        }
       - { series: 'raft_disk_state_commit_seconds{job="atlas",node="node-2",state="orders"}', values: "1+1x10" }
     alert_rule_test:
       - eval_time: 3m

@@ -1,0 +1,34 @@
+// The stored bytes of receipts and checkpoints, spelled out as in docs/reference/on-disk-format.md. Users' disks hold them.
+import { buffer } from 'node:stream/consumers'
+import { crc32 } from 'node:zlib'
+import { expect, it } from 'vitest'
+import { decodeReceipt, encodeReceipt } from '../../../../src/node/disks/receipt.js'
+import { DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
+
+const RECEIPT = { after: 3, index: 5, term: 2, storeId: 'id', name: 'x' }
+const RESULT = { index: 4, type: 'value', data: Uint8Array.of(100) } as const
+const FIELDS =
+  '0000000000000003 0000000000000005 0000000000000002 00000002 6964 00000001 78 00000001 0000000000000004 01 00000001 64'
+
+function sealed(format: string): Uint8Array {
+  const body = Buffer.from((format + FIELDS).replaceAll(' ', ''), 'hex')
+  return Uint8Array.from([...body, ...Buffer.from(crc32(body).toString(16).padStart(8, '0'), 'hex')])
+}
+
+it('a receipt has the documented bytes', () => {
+  const receipt = { ...RECEIPT, results: [RESULT] }
+  expect([encodeReceipt(receipt), decodeReceipt(sealed('01'))]).toEqual([sealed('01'), receipt])
+})
+
+it('a receipt of a later format is refused as such, and not as damage', () => {
+  expect(() => decodeReceipt(sealed('02'))).toThrow(expect.objectContaining({ code: 'RAFT_VERSION' }))
+})
+
+it('a checkpoint has the documented bytes', async () => {
+  const cluster = new DiskCluster()
+  const { node } = await cluster.start('a', { stateMachine: new DiskCounter(new Medium()) })
+  await cluster.settled(node.propose(1))
+  await cluster.settled(node.takeSnapshot())
+  const stored = await cluster.disk().storage.snapshotStore.latest()
+  expect((await buffer(stored!.read())).toString('latin1')).toBe('HRSTSESS\x02\0\0\0\x04main')
+})
