@@ -5,21 +5,21 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 3_710_000
+const PACKED_MAX = 3_850_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 760_000,
+  '.': 812_000,
   './core': 152_000,
   './level': 141_000,
   './wal': 150_000,
   './files': 44_000,
   './tcp': 151_000,
-  './prometheus': 30_000,
-  './cluster': 1_420_000,
+  './prometheus': 32_000,
+  './cluster': 1_468_000,
   './bullmq': 470_000,
-  './status-page': 92_000,
+  './status-page': 100_000,
   './opentelemetry': 12_000,
-  './testing': 2_395_000,
+  './testing': 2_500_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */

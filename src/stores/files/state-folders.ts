@@ -12,7 +12,8 @@ export function stateFoldersIn(directory: string, guard: DirectoryGuard): StateF
     async folderOf(name) {
       const folder = join(directory, STATES, name)
       // Sync the new names, or a power cut could take a committed state along with its folder.
-      if (guard.isReadOnly !== true) await guard.guard(() => ensureDirectory(folder))
+      // A dry run creates it too, because the state's `open` relies on it.
+      await guard.guard(() => ensureDirectory(folder))
       return folder
     },
   }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { CoreEvent } from '../../../../src/core/event.js'
 import { initialState } from '../../../../src/core/initial-state.js'
+import type { DiskRules } from '../../../../src/node/rules/disk-rules.js'
 import { NODE_RULES, type NodeRules } from '../../../../src/node/rules/node-rules.js'
 import type { ApplyContext, StateMachine } from '../../../../src/interfaces/state-machine.js'
 import { DRIVER_BUGS } from '../../../../src/testing/bugs/driver.js'
@@ -49,7 +50,7 @@ describe('seeded driver bugs', () => {
     const bytes = Uint8Array.of(1)
     const raised = { members: [], votersOutgoing: [], stateVersion: 2 }
     /** For each rule, a call on which the buggy version and the correct one give different results. */
-    const questions: { readonly [Name in keyof NodeRules]: (rules: NodeRules) => unknown } = {
+    const questions: { readonly [Name in Exclude<keyof NodeRules, keyof DiskRules>]: (rules: NodeRules) => unknown } = {
       keepEncoded: (rules) => rules.keepEncoded(bytes) === bytes,
       isOwnEntry: (rules) => rules.isOwnEntry(1, 2),
       outcomeOfEnded: (rules) =>
@@ -90,7 +91,7 @@ describe('seeded driver bugs', () => {
       ...SESSION_BUGS,
       ...VERSION_BUGS,
     })) {
-      const replaced = Object.keys(internals.nodeRules ?? {}) as (keyof NodeRules)[]
+      const replaced = Object.keys(internals.nodeRules ?? {}) as (keyof typeof questions)[]
       for (const rule of replaced) {
         count += 1
         const wrong = { ...NODE_RULES, ...internals.nodeRules }
