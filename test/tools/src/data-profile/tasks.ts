@@ -55,7 +55,11 @@ export async function attempt<T>(process: DataProcess, what: string, call: () =>
   }
 }
 
-/** BullMQ's errors carry the number that its Lua script returns. */
+/**
+ * BullMQ's errors carry the number that its Lua script returns. The exception is that of `obliterate` on a queue which
+ * another process has resumed in the meantime.
+ */
 function isBullmqError(error: unknown): boolean {
+  if (textOf(error) === 'Cannot obliterate non-paused queue') return true
   return typeof (error as { readonly code?: unknown } | null)?.code === 'number'
 }
