@@ -31,6 +31,8 @@ export interface CommitPlan extends LogPosition {
 }
 
 export class DiskState implements Machine {
+  /** Total size of the results in the receipts that `open` found and in those since, in bytes. */
+  resultBytes = 0
   readonly digest?: NonNullable<Machine['digest']>
   readonly #inner: Machine
   readonly #disk: StateDisk
@@ -104,6 +106,7 @@ export class DiskState implements Machine {
     this.#committedIndex = this.#index
     this.#addressedAt = 0
     this.#storedResults = new Map(receipts.flatMap(({ results }) => results.map((each) => [each.index, each])))
+    this.resultBytes = [...this.#storedResults.values()].reduce((sum, { data }) => sum + data.length, 0)
     return receipts
   }
 
@@ -131,6 +134,7 @@ export class DiskState implements Machine {
     const { rules } = this.#requireOwner()
     if (!rules.holdsCommand(result.index, this.#index)) {
       if (rules.keepsResultsInReceipts()) this.#results.push(result)
+      this.resultBytes += result.data.length
       return result
     }
     const stored = this.#storedResults.get(result.index)

@@ -30,8 +30,6 @@ export class DiskStates implements DiskOwner {
   storeId = ''
   /** Receipts up to this index are no longer needed. */
   keepAfter: LogIndex = 0
-  /** Total size of the results that went into receipts since startup, in bytes. */
-  resultBytes = 0
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** What `open` found, until it has been checked. */
@@ -55,6 +53,13 @@ export class DiskStates implements DiskOwner {
 
   get isDirty(): boolean {
     return this.#all.some(isDirty)
+  }
+
+  /** Total size of the results in the receipts found at startup and written since, in bytes. */
+  get resultBytes(): number {
+    let sum = 0
+    for (const state of this.#all) sum += state.resultBytes
+    return sum
   }
 
   get isRestoring(): boolean {
@@ -125,7 +130,6 @@ export class DiskStates implements DiskOwner {
 
   /** Returns the result that a session keeps for the command that was just applied. @throws RaftError RAFT_CORRUPTION */
   keep(result: KeptResult): KeptResult {
-    this.resultBytes += result.data.length
     return this.#all.reduce((kept, state) => state.keep(kept), result)
   }
 

@@ -7,6 +7,11 @@ export const COMMIT_INTERVAL_MS = 100
 export const COMMIT_BYTES: number = 4 * 1024 * 1024
 /** Receipts that only a replay of the whole log would need are kept for at most this many entries. */
 export const MAX_REPLAYABLE_ENTRIES = 100_000
+/**
+ * A start reads all receipts into memory. So this many bytes of results in them make a checkpoint due, and end keeping
+ * them for a replay of the whole log.
+ */
+export const MAX_RESULT_BYTES_IN_RECEIPTS: number = 32 * 1024 * 1024
 
 /** What has been applied since the last commit began. */
 interface Uncommitted {
@@ -20,6 +25,8 @@ interface ReceiptBounds {
   readonly appliedIndex: LogIndex
   /** Whether the log still begins at index 1, so that it can replace a damaged snapshot. */
   readonly isLogComplete: boolean
+  /** Total size of the results in the receipts, if none has been deleted. */
+  readonly resultBytes: number
 }
 
 export interface DiskRules {
@@ -61,8 +68,10 @@ export const DISK_RULES: DiskRules = {
   holdsCommand: (index, stateIndex) => index <= stateIndex,
   holdsSnapshot: (snapshotIndex, stateIndex) => snapshotIndex <= stateIndex,
   keepsResultsInReceipts: () => true,
-  receiptsKeptAfter: ({ snapshotIndex, isLogComplete }) =>
-    isLogComplete && snapshotIndex <= MAX_REPLAYABLE_ENTRIES ? 0 : snapshotIndex,
+  receiptsKeptAfter: ({ snapshotIndex, isLogComplete, resultBytes }) =>
+    isLogComplete && snapshotIndex <= MAX_REPLAYABLE_ENTRIES && resultBytes < MAX_RESULT_BYTES_IN_RECEIPTS
+      ? 0
+      : snapshotIndex,
   indexOfCommit: (appliedIndex) => appliedIndex,
   isCommitDue: ({ ms, bytes }) => ms >= COMMIT_INTERVAL_MS || bytes >= COMMIT_BYTES,
   awaitsCommit: ({ bytes }) => bytes >= COMMIT_BYTES,

@@ -296,6 +296,7 @@ export class Snapshotter {
       !isLogAsLarge({ entries, bytes, snapshotBytes: this.#latestBytes })
     )
       return 'none'
+    if (this.#commits?.hasLargeReceipts === true) return 'now'
     // Fast path for most entries, which avoids reading the clock.
     if (!this.#isIntervalOver && entries < policy.everyEntries && bytes < policy.everyBytes) {
       // The call that asked for a snapshot may have ended, or the threshold may have risen.

@@ -7,6 +7,7 @@ import type { LogPosition } from '../../interfaces/log-store.js'
 import type { DiskStates } from '../disks/disk-states.js'
 import type { NodeLog } from '../log/node-log.js'
 import { ENTRY_COST_BYTES } from '../options/snapshot-policy.js'
+import { MAX_RESULT_BYTES_IN_RECEIPTS } from '../rules/disk-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** A state on disk, as `status()` reports it. */
@@ -30,6 +31,7 @@ export class StateCommits {
   /** The round of commits that is being timed. */
   #round: { readonly beganAt: number; isReported: boolean } | null = null
   #lastCommitMs = 0
+  #resultBytesAtSnapshot = 0
   #closing: Promise<void> | null = null
 
   constructor(runtime: NodeRuntime, log: Applied, disks: DiskStates) {
@@ -60,8 +62,14 @@ export class StateCommits {
     return disks.committing === null && this.#runtime.rules.maySnapshotAt(this.#log.appliedIndex, disks.index)
   }
 
+  /** Whether the receipts since the last snapshot hold so many results that the next one is due. */
+  get hasLargeReceipts(): boolean {
+    return this.#disks.resultBytes - this.#resultBytesAtSnapshot >= MAX_RESULT_BYTES_IN_RECEIPTS
+  }
+
   /** Commits every state in use at the applied index, for a snapshot. @throws RaftError if a commit fails */
   commitAll(): Promise<void> {
+    this.#resultBytesAtSnapshot = this.#disks.resultBytes
     return this.#timed((position) => this.#disks.commitAll(position))
   }
 
@@ -121,8 +129,8 @@ export class StateCommits {
   #timed(commit: (position: LogPosition) => Promise<void>): Promise<void> {
     const { state, clock, rules } = this.#runtime
     const { appliedIndex } = this.#log
-    const bounds = { snapshotIndex: state.snapshotIndex, appliedIndex, isLogComplete: state.log.baseIndex === 0 }
-    this.#disks.keepAfter = rules.receiptsKeptAfter(bounds)
+    const positions = { snapshotIndex: state.snapshotIndex, appliedIndex, isLogComplete: state.log.baseIndex === 0 }
+    this.#disks.keepAfter = rules.receiptsKeptAfter({ ...positions, resultBytes: this.#disks.resultBytes })
     this.#markClean()
     const round = { beganAt: clock.now(), isReported: false }
     this.#round = round

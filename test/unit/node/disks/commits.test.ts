@@ -88,7 +88,7 @@ describe('commits of states on disk', () => {
 
   it('receipts are kept while the log could replace a damaged snapshot, up to a limit', () => {
     const keptAfter = (snapshotIndex: number, isLogComplete: boolean) =>
-      DISK_RULES.receiptsKeptAfter({ snapshotIndex, appliedIndex: snapshotIndex + 5, isLogComplete })
+      DISK_RULES.receiptsKeptAfter({ snapshotIndex, appliedIndex: snapshotIndex + 5, isLogComplete, resultBytes: 0 })
     const limit = MAX_REPLAYABLE_ENTRIES
     expect([keptAfter(7, false), keptAfter(limit, true), keptAfter(limit + 1, true)]).toEqual([7, 0, limit + 1])
   })
