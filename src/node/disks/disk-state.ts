@@ -37,6 +37,7 @@ export class DiskState implements Machine {
   readonly #inner: Machine
   readonly #disk: StateDisk
   #owner: DiskOwner | null = null
+  /** Empty until a node first opens the state. */
   #name = ''
   #index: LogIndex = 0
   #committedIndex: LogIndex = 0
@@ -112,8 +113,11 @@ export class DiskState implements Machine {
 
   beforePropose(command: unknown, context: { readonly version: number }): unknown {
     // Refuse here, because the entry would stop every node that applies it.
-    this.#requireOwner()
-    return this.#inner.beforePropose === undefined ? command : this.#inner.beforePropose(command, context)
+    if (this.#name === '') throw notOpenError()
+    // A session outlives its node. Once that has closed the state, the node rejects the call with the right outcome.
+    return this.#owner === null || this.#inner.beforePropose === undefined
+      ? command
+      : this.#inner.beforePropose(command, context)
   }
 
   readonly apply = (command: unknown, context: ApplyContext): unknown => {

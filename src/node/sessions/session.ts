@@ -150,7 +150,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     what: string,
   ): Promise<readonly Proposed<Result>[]> {
     const call = resolveSessionProposeOptions(options)
-    const encoded = this.#parts.encode(commands)
+    const encoded = this.#encode(commands, call.sequence)
     if (encoded.length === 0) return []
     if (encoded.length > MAX_ANSWERS) {
       const text = `these are ${encoded.length} commands, and a session keeps at most ${MAX_ANSWERS} answers: split them`
@@ -158,6 +158,15 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     }
     const first = this.#admit(encoded, call)
     return (await this.#add(encoded, { call, first, what })) as readonly Proposed<Result>[]
+  }
+
+  #encode(commands: readonly Command[], sequence: number | undefined): readonly Uint8Array[] {
+    try {
+      return this.#parts.encode(commands)
+    } catch (error) {
+      // A refusal that holds only for now, as on a lagging node, says nothing about an earlier attempt.
+      throw isRaftError(error) && error.retryable ? inDoubt(error, sequence) : error
+    }
   }
 
   /** Checks the call, and returns the sequence of its first command. @throws RaftError */
