@@ -150,16 +150,14 @@ export class SessionClients {
 
   /**
    * Checks that at least as many disks hold the entry as the node reports, counting disks that held it before a
-   * rollback.
+   * rollback or a wipe.
    */
   async #countReplicas(node: RaftNode<Uint8Array, ChainState>, index: number, timeoutMs: number): Promise<void> {
     const { processes, coverage } = this.#cluster
     const wanted = this.#random.integer(1, processes.length)
     const count = await node.replicas(index, wanted, { timeoutMs })
     coverage.count(count >= wanted ? 'session.replicas' : 'session.fewReplicas')
-    const holders = processes.filter(({ disk }) =>
-      disk.past.storesOf(undefined).some(({ log }) => log.lastIndex >= index),
-    )
+    const holders = processes.filter(({ disk }) => disk.past.stores.some(({ log }) => log.lastIndex >= index))
     this.#checker.counted({ index, count, holders: holders.length })
   }
 
