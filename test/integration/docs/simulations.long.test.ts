@@ -26,7 +26,7 @@ describe('documentation samples', () => {
     const directory = samplesOf(page)
     const suite = await run(directory, ['--test', 'stock.test.mjs'])
     expect(suite.printed).toMatch(/^# fail 0$/m)
-    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 16])
+    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 28])
     expect((await run(directory, ['faults.mjs'])).printed).toBe('the stock survives\n')
     expect((await run(directory, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
     expect((await run(directory, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
