@@ -85,8 +85,9 @@ describe('socketIoAdapter', () => {
   it("the Socket.IO adapter emits a 'missed' event when a broadcast from another process is lost in a network partition", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
-    // Make sure that no startup message is lost along with the packet.
-    await Promise.all([a.cluster.node.ready(), b.cluster.node.ready()])
+    // The adapters announce themselves at each configuration change, and such a message must not be lost along with
+    // the packet. The last change of a startup records the state version, and the round trip flushes the replies.
+    await poll(() => [a, b].every(({ cluster }) => cluster.node.status().configuration?.stateVersion !== undefined))
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])
     a.io.emit('news', 1)
