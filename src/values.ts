@@ -18,6 +18,10 @@ export function isForeign(bytes: Uint8Array): boolean {
   return !(bytes instanceof Uint8Array)
 }
 
+export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && one.every((byte, at) => byte === other[at])
+}
+
 export function isArrayBuffer(value: unknown): value is ArrayBuffer {
   return value instanceof ArrayBuffer || isTagged(value, 'ArrayBuffer')
 }

@@ -3,6 +3,7 @@
 import { RaftError } from '../errors.js'
 import type { Member } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
+import { equalBytes } from '../values.js'
 
 /** The digest and size that the sender of a snapshot announced. */
 export interface SnapshotSource {
@@ -93,11 +94,6 @@ export function sinkOpenError(kind: 'local' | 'received'): RaftError {
 /** Builds the error for a call on a sink that was committed or aborted, or whose store was closed. */
 export function sinkEndedError(call: string): RaftError {
   return new RaftError('RAFT_STOPPED', `${call} was called on a snapshot sink that has ended. Create a new one.`)
-}
-
-/** Returns whether two byte arrays are equal. */
-export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.byteLength === b.byteLength && a.every((byte, i) => byte === b[i])
 }
 
 /** Formats bytes as lower-case hexadecimal. */

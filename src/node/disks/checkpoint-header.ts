@@ -4,6 +4,7 @@
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
 import type { ChunkBuffer } from '../platform/peekable-stream.js'
+import { equalBytes } from '../../values.js'
 
 /** "HRSTSESS" in ASCII, and the version. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53, 2)
@@ -45,7 +46,7 @@ export function prependCheckpointHeader(
  * @throws RaftError RAFT_CORRUPTION; what the stream throws
  */
 export async function takeCheckpointHeader(pieces: ChunkBuffer): Promise<readonly string[]> {
-  if (!(await pieces.has(MAGIC.length)) || !pieces.peek(MAGIC.length).every((byte, at) => byte === MAGIC[at])) return []
+  if (!(await pieces.has(MAGIC.length)) || !equalBytes(pieces.peek(MAGIC.length), MAGIC)) return []
   const length = (await pieces.has(FIXED_BYTES))
     ? new ByteReader(pieces.peek(FIXED_BYTES).subarray(MAGIC.length), 'A checkpoint').uint32('length')
     : 0

@@ -239,13 +239,14 @@ export class DiskState implements Machine {
 }
 
 function decodeAll(given: unknown): readonly Receipt[] {
-  const wrong: unknown = Array.isArray(given) ? given.findIndex((each) => !isBytes(each)) : null
-  if (wrong !== -1) {
-    const what = Array.isArray(given) ? `an array with ${kindOf(given[wrong as number])}` : kindOf(given)
-    const text = `disk.open returned ${what}: return the stored receipts as an array of Uint8Array, empty for a new state`
-    throw new RaftError('RAFT_STATE_MACHINE', text)
-  }
+  if (!Array.isArray(given)) throw notReceiptsError(kindOf(given))
+  for (const each of given) if (!isBytes(each)) throw notReceiptsError(`an array with ${kindOf(each)}`)
   return (given as Uint8Array[]).map(decodeReceipt).sort((one, other) => one.index - other.index)
+}
+
+function notReceiptsError(what: string): RaftError {
+  const text = `disk.open returned ${what}: return the stored receipts as an array of Uint8Array, empty for a new state`
+  return new RaftError('RAFT_STATE_MACHINE', text)
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array> {}

@@ -164,7 +164,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     try {
       return this.#parts.encode(commands)
     } catch (error) {
-      // A refusal that holds only for now, as on a lagging node, says nothing about an earlier attempt.
+      // A retryable refusal, as on a lagging node, says nothing about an earlier attempt.
       throw isRaftError(error) && error.retryable ? inDoubt(error, sequence) : error
     }
   }

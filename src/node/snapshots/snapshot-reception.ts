@@ -12,6 +12,7 @@ import { ignore } from '../platform/promises.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 import type { SnapshotProgress } from './snapshot-progress.js'
+import { equalBytes } from '../../values.js'
 
 /**
  * Maximum number of chunks queued for the disk. A sender has fewer than this in flight, and resends any that are
@@ -184,6 +185,6 @@ function isSame({ meta, digest, sizeBytes }: Transfer, message: InstallSnapshot)
     meta.lastIncludedTerm === message.meta.lastIncludedTerm &&
     meta.configurationIndex === message.meta.configurationIndex &&
     sizeBytes === message.sizeBytes &&
-    digest.every((byte, at) => byte === message.digest[at])
+    equalBytes(digest, message.digest)
   )
 }

@@ -11,7 +11,7 @@ import { unlessAborted } from '../platform/abort-watch.js'
 import { AwakeWait } from '../platform/awake-wait.js'
 import { ignore, isThenable } from '../platform/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
-import { isBytes, kindOf } from '../../values.js'
+import { equalBytes, isBytes, kindOf } from '../../values.js'
 import { SnapshotPace } from './snapshot-pace.js'
 import type { SnapshotProgress } from './snapshot-progress.js'
 
@@ -220,7 +220,7 @@ export async function commitNewest(store: Pick<SnapshotStore, 'latest'>, sink: S
   const newest = latest?.meta.lastIncludedIndex ?? 0
   if (latest !== null && newest === index) {
     // A checkpoint and a full snapshot may have the same index.
-    if (committed.digest.every((byte, at) => byte === latest.digest[at])) return committed
+    if (equalBytes(committed.digest, latest.digest)) return committed
     const text = `the snapshot of index ${index} was stored, but the snapshot store returns an earlier one of that index`
     throw new RaftError('RAFT_STORAGE', `${text}: of two with the same index, latest() must return the later one`)
   }

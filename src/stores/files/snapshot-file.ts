@@ -7,11 +7,12 @@ import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { checkOffset, equalBytes } from '../snapshot-rules.js'
+import { checkOffset } from '../snapshot-rules.js'
 import { fileFailure } from './directory.js'
 import { type OpenFile, openFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
+import { equalBytes } from '../../values.js'
 
 /** Bytes of each chunk that a read yields; the last one may be smaller. */
 export const READ_CHUNK_BYTES: number = 256 * 1024

@@ -9,7 +9,6 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import {
   DIGEST_BYTES,
   sourceMismatchError,
-  equalBytes,
   excessBytesError,
   type SnapshotSource,
   sinkEndedError,
@@ -19,7 +18,7 @@ import { type OpenFile, openFile } from './open-file.js'
 import { READ_CHUNK_BYTES, readExactly } from './snapshot-file.js'
 import { encodeHeader } from './snapshot-header.js'
 import { WriteBehind, writeExactly } from './write-behind.js'
-import { hasCode } from '../../values.js'
+import { equalBytes, hasCode } from '../../values.js'
 
 const OWNER_ONLY = 0o600
 

@@ -10,11 +10,11 @@ import {
   checkOffset,
   checkSource,
   sourceMismatchError,
-  equalBytes,
   excessBytesError,
   sinkOpenError,
   sinkEndedError,
 } from '../snapshot-rules.js'
+import { equalBytes } from '../../values.js'
 
 interface Content {
   readonly chunks: Uint8Array[]

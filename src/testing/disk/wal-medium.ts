@@ -2,7 +2,6 @@
 // of its sectors. Other file changes are kept or lost independently of it (H80, H81, H86, H123).
 import type { LogStore } from '../../interfaces/log-store.js'
 import { isRaftError } from '../../errors.js'
-import { equalBytes } from '../../stores/snapshot-rules.js'
 import { isSeal } from '../../stores/wal/journal.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
@@ -19,6 +18,7 @@ import {
   sectorsOf,
   VirtualFiles,
 } from './virtual-files.js'
+import { equalBytes } from '../../values.js'
 
 /** Segment size. Kept small, so that each run fills several segments and reuses old ones. */
 const SEGMENT_BYTES = 8 * 1024

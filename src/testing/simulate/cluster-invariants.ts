@@ -3,6 +3,7 @@
 // scanning whole logs.
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ClusterMoment, NodeMoment } from './cluster-moment.js'
+import { equalBytes } from '../../values.js'
 
 /** An invariant over a sequence of cluster states. Returns a description of the violation, or null. */
 export type ClusterInvariant = (moments: readonly ClusterMoment[]) => string | null
@@ -92,5 +93,5 @@ function holds({ log, firstIndex }: NodeMoment, entry: LogEntry): boolean {
 function isSame(one: LogEntry, other: LogEntry): boolean {
   if (one === other) return true
   if (one.index !== other.index || one.term !== other.term || one.type !== other.type) return false
-  return one.data.length === other.data.length && one.data.every((byte, at) => byte === other.data[at])
+  return equalBytes(one.data, other.data)
 }
