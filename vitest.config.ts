@@ -96,6 +96,7 @@ export default defineConfig({
       { find: /^helios-raft\/prometheus$/, replacement: source('prometheus/index.ts') },
       { find: /^helios-raft\/opentelemetry$/, replacement: source('opentelemetry/index.ts') },
       { find: /^helios-raft\/cluster$/, replacement: source('cluster/index.ts') },
+      { find: /^helios-raft\/abstract-level$/, replacement: source('abstract-level/index.ts') },
       { find: /^helios-raft\/bullmq$/, replacement: source('bullmq/index.ts') },
       { find: /^helios-raft\/status-page$/, replacement: source('status-page/index.ts') },
       { find: /^helios-raft\/testing$/, replacement: source('testing/index.ts') },

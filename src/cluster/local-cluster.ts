@@ -158,7 +158,7 @@ export class LocalCluster implements Cluster {
     const machine = this.#states[name] as unknown as StateMachine<Command, Result>
     const propose = async (command: Command, options?: CallOptions): Promise<Result> =>
       (await this.#engine.proposeToUserState({ part: name, command }, options)) as Result
-    return { machine, propose }
+    return { machine, propose, node: this.node }
   }
 
   health(): Health {

@@ -334,6 +334,8 @@ export interface ClusterPart<Command, Result> {
   propose(command: Command, options?: CallOptions): Promise<Result>
   /** The state machine that was passed in `states`. Use it to read the local state. */
   readonly machine: StateMachine<Command, Result>
+  /** The cluster's node, whose `read` makes a read of `machine` linearizable. `cluster.state` always provides it. */
+  readonly node?: AnyRaftNode | undefined
 }
 
 /** Options of `ReplicatedMap.set`. */

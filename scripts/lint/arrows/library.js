@@ -114,6 +114,14 @@ export const library = [
     builtins: NODE_ONLY,
   },
   {
+    // It uses the public API of the node, and the guards of the LevelDB log store.
+    zone: 'abstract-level',
+    values: [...GROUND, 'option-checks.ts', 'codec', 'node/platform', 'stores/files', 'stores/level'],
+    types: ['core', 'interfaces', 'node'],
+    packages: ['level', 'abstract-level'],
+    builtins: NODE_ONLY,
+  },
+  {
     // The command line. It runs programs of users, and knows nothing of what they import.
     zone: 'try-out',
     values: [...GROUND, 'cluster/tiebreaker.ts'],

@@ -57,6 +57,11 @@ export class CountedBatch implements LevelBatch {
   }
 }
 
+/** The last operation of a numbered batch, for a database with string keys that writes arrays. */
+export function countOperation(number: number): { readonly type: 'put'; readonly key: string; readonly value: Buffer } {
+  return { type: 'put', key: String.fromCharCode(...COUNT_KEY), value: Buffer.from(countRecord(number)) }
+}
+
 function countRecord(number: number): Uint8Array {
   const record = new Uint8Array(COUNT_BYTES)
   new DataView(record.buffer).setFloat64(0, number)

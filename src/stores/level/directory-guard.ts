@@ -45,6 +45,18 @@ export interface BlockRepair extends Pick<LogOpenOptions, 'mayDiscard'> {
   readonly folder: string
 }
 
+/** A file of the database is missing or damaged. The message is for a log; other databases word their own. */
+export class DamagedFile extends RaftError {
+  readonly path: string
+  readonly reason: string
+
+  constructor(path: string, reason: string) {
+    super('RAFT_CORRUPTION', `The log is damaged in '${path}': ${reason}. ${CORRUPTION_ADVICE}.`)
+    this.path = path
+    this.reason = reason
+  }
+}
+
 /**
  * Returns whether the folder already has a database. Removes the CURRENT file of a database whose creation was
  * interrupted, because a power cut may have emptied its manifest, which LevelDB treats as corruption.
@@ -66,12 +78,14 @@ export async function hasDatabase(folder: string): Promise<boolean> {
  * Fully verifies the manifest, the journals, and tables up to `verifiedBytes`. Some further tables are read from start
  * to end, and in the rest only the data that startup relies on is verified. In a long log, each start picks tables at
  * random, so that damage that makes LevelDB crash the process is found within a few restarts.
+ * @param options - `verifiesIndexes` also verifies the index and the filter of every table, which lookups by key rely on
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
 export async function verifyDatabase(
   folder: string,
   verifiedBytes: number = VERIFIED_BYTES,
   repair: BlockRepair = { folder },
+  { verifiesIndexes = false }: { readonly verifiesIndexes?: boolean } = {},
 ): Promise<void> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
@@ -80,7 +94,7 @@ export async function verifyDatabase(
   // under another release of this library.
   const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
   await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
-  await checkTables(folder, names, { ...manifest, verifiedBytes }, repair)
+  await checkTables(folder, names, { ...manifest, verifiedBytes, verifiesIndexes }, repair)
 }
 
 async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
@@ -150,7 +164,11 @@ async function checkJournals(
 async function checkTables(
   folder: string,
   names: ReadonlySet<string>,
-  { tables, verifiedBytes }: Manifest & { readonly verifiedBytes: number },
+  {
+    tables,
+    verifiedBytes,
+    verifiesIndexes,
+  }: Manifest & { readonly verifiedBytes: number; readonly verifiesIndexes: boolean },
   { folder: repairedFolder, mayDiscard }: BlockRepair,
 ): Promise<void> {
   const left = shuffled([...tables])
@@ -168,7 +186,7 @@ async function checkTables(
       const isRead = isWhole || read.take(sizeBytes)
       // Parse a table only if it is being fully verified or may hold metadata records. Most tables of a large log
       // contain only log entries, which startup doesn't rely on.
-      const isNeeded = isWhole || (smallestKey[0] as number) < TABLE.entry
+      const isNeeded = isWhole || verifiesIndexes || (smallestKey[0] as number) < TABLE.entry
       const repair = async (block: DamagedBlock): Promise<boolean> => {
         const index = lastIndexIn(block, file)
         if (index === null || (await mayDiscard?.(index, damaged(path, block.problem))) !== true) return false
@@ -230,5 +248,5 @@ function unreadable(damagedAt: number | null): string {
 }
 
 function damaged(path: string, reason: string): RaftError {
-  return new RaftError('RAFT_CORRUPTION', `The log is damaged in '${path}': ${reason}. ${CORRUPTION_ADVICE}.`)
+  return new DamagedFile(path, reason)
 }

@@ -7,6 +7,9 @@ import { lacksDescriptors } from '../files/descriptor-reserve.js'
 import { inodeAdvice, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
 import { hasCode, isError } from '../../values.js'
 
+/** Maximum number of files that LevelDB and its guard have open concurrently while opening a database. */
+export const OPENING_FILES = 12
+
 /** Wraps the error of a failed database call. Such failures are never retried (H78). */
 export function databaseFailure(place: string, doing: string, error: unknown): RaftError {
   if (isRaftError(error)) return error

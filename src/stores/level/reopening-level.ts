@@ -4,7 +4,7 @@
 import type { Level } from 'level'
 import { needDescriptors, retryOnExhaustion } from '../files/exhaustion.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
-import { lacksFiles } from './failures.js'
+import { lacksFiles, OPENING_FILES } from './failures.js'
 import type { JournalWriter } from './journal-writer.js'
 
 /** An open LevelDB instance and its journal writer, replaced on each reopen. */
@@ -12,9 +12,6 @@ export interface OpenedLevel {
   readonly level: Level<Uint8Array, Uint8Array>
   readonly journal: JournalWriter
 }
-
-/** Maximum number of files that LevelDB and the store have open concurrently while opening a log. */
-const OPENING_FILES = 12
 
 interface Gate {
   readonly whenOpen: Promise<void>

@@ -1,0 +1,109 @@
+// Iterates over a view, a page at a time. Between pages it holds no iterator of LevelDB, only the view.
+import { AbstractIterator } from 'abstract-level'
+import { unlessAborted } from '../../node/platform/abort-watch.js'
+import { LevelError } from '../errors.js'
+import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import { valueOf } from '../state/records.js'
+import type { Entry } from '../state/verified-reads.js'
+import type { View } from '../state/view.js'
+
+/** What abstract-level passes to `_iterator`. */
+export interface IteratorOptions extends Bounds {
+  readonly keys?: boolean
+  readonly values?: boolean
+  readonly limit: number
+  readonly signal?: AbortSignal | null | undefined
+  readonly snapshot?: unknown
+}
+
+/** The view that is read, and what to call when the iterator closes. */
+export interface RangeSource {
+  readonly ready: Promise<View>
+  close(): void
+}
+
+type Item = [key: Buffer | undefined, value: Buffer | undefined]
+
+/** Many iterators want only an entry or two, so `next` reads ahead little at first. */
+const FIRST_PAGE_ENTRIES = 16
+
+export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
+  readonly #options: IteratorOptions
+  readonly #space: KeySpace
+  readonly #source: RangeSource
+  readonly #range: Range
+  #unread: Range
+  #page: readonly Entry[] = []
+  #position = 0
+  #readAhead = FIRST_PAGE_ENTRIES
+
+  constructor(db: object, options: IteratorOptions, space: KeySpace, source: RangeSource) {
+    super(db, options as object)
+    this.#options = options
+    this.#space = space
+    this.#source = source
+    this.#range = space.rangeOf(options)
+    this.#unread = this.#range
+  }
+
+  protected async _next(): Promise<Item | undefined> {
+    while (this.#position === this.#page.length) {
+      if (isEmpty(this.#unread)) return undefined
+      await this.#readPage(1)
+    }
+    return this.#take()
+  }
+
+  protected async _nextv(size: number): Promise<Item[]> {
+    while (this.#page.length - this.#position < size && !isEmpty(this.#unread) && !this.#holdsFullPage())
+      await this.#readPage(size - (this.#page.length - this.#position))
+    return Array.from({ length: Math.min(size, this.#page.length - this.#position) }, () => this.#take())
+  }
+
+  protected _seek(target: Buffer): void {
+    this.#unread = startingAt(this.#range, this.#space.keyOf(target))
+    this.#page = []
+    this.#position = 0
+    this.#readAhead = FIRST_PAGE_ENTRIES
+  }
+
+  protected async _close(): Promise<void> {
+    this.#page = []
+    this.#source.close()
+  }
+
+  #take(): Item {
+    const [key, sealed] = this.#page[this.#position++] as Entry
+    const { keys, values } = this.#options
+    // A copy, because the caller may change it, and a write buffer is part of the replicated state.
+    return [
+      keys === false ? undefined : this.#space.bytesOf(key),
+      values === false ? undefined : Buffer.from(valueOf(sealed)),
+    ]
+  }
+
+  #holdsFullPage(): boolean {
+    const held = this.#page.slice(this.#position)
+    return held.reduce((sum, [key, { length }]) => sum + key.length + length, 0) >= LEVEL_LIMITS.pageBytes
+  }
+
+  /** Adds to the entries that are held. If it fails, the iterator stays where it was. */
+  async #readPage(neededCount: number): Promise<void> {
+    const count = Math.max(neededCount, Math.min(this.#readAhead, this.limit - this.count))
+    this.#readAhead = Math.min(4 * this.#readAhead, LEVEL_LIMITS.pageEntries)
+    const { signal } = this.#options
+    const view = await abortable(this.#source.ready, signal)
+    const { entries, range } = await abortable(view.page(this.#unread, count), signal)
+    this.#unread = remainder(this.#unread, range)
+    this.#page = this.#page.slice(this.#position).concat(entries)
+    this.#position = 0
+  }
+}
+
+function abortable<T>(promise: Promise<T>, signal: AbortSignal | null | undefined): Promise<T> {
+  if (signal === undefined || signal === null) return promise
+  return unlessAborted(promise, signal).catch((error: unknown) => {
+    throw signal.aborted ? new LevelError('LEVEL_ABORTED', 'the iterator was aborted', { cause: signal.reason }) : error
+  })
+}

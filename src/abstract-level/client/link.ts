@@ -1,0 +1,82 @@
+// A database's connection to its node: the local store, exactly-once proposals, and the read barrier.
+import { isRaftError } from '../../errors.js'
+import type { CallOptions, ReadConsistency } from '../../node/options/call-options.js'
+import { ignore } from '../../node/platform/promises.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import type { Session } from '../../node/sessions/session.js'
+import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
+import { fromNodeError } from '../errors.js'
+import { storeOfState } from '../state/level-state.js'
+import type { LevelStore } from '../state/level-store.js'
+import type { LevelSource } from '../types.js'
+import type { Conflicts, WriteCommand } from '../write-command.js'
+
+export interface Link {
+  readonly store: LevelStore
+  readonly consistency: ReadConsistency
+  readonly timeoutMs: number
+  /** Resolves once the command is applied here. @throws LevelError */
+  propose(command: WriteCommand): Promise<Conflicts>
+  /** Resolves once the local state is recent enough for a read that began before the call. @throws LevelError */
+  barrier(consistency?: ReadConsistency): Promise<void>
+}
+
+const DEFAULT_TIMEOUT_MS = 30_000
+
+/** One session for all databases of a node, because a cluster keeps a limited number. */
+const sessions = new WeakMap<AnyRaftNode, Promise<Session<unknown, unknown>>>()
+
+/** @throws RaftError RAFT_INVALID_OPTION */
+export function linkTo(
+  source: LevelSource,
+  options: { readonly consistency?: ReadConsistency | undefined; readonly timeoutMs?: number | undefined },
+): Link {
+  const { consistency = 'linearizable', timeoutMs = DEFAULT_TIMEOUT_MS } = options
+  if (!isOptions(source) || typeof source.node?.read !== 'function')
+    refuse(`the first argument of ReplicatedLevel is ${show(source)}: give cluster.state(name), or { node, machine }`)
+  checkGivenKeys(source, ['node', 'machine', 'part', 'propose'], 'member of the first argument')
+  if (!['linearizable', 'lease', 'local'].includes(consistency))
+    refuse(`consistency is ${show(consistency)}: use 'linearizable', 'lease' or 'local'`)
+  if (typeof timeoutMs !== 'number' || !(timeoutMs > 0))
+    refuse(`timeoutMs is ${show(timeoutMs)}: use a number above 0, or Infinity`)
+  const { node, machine, part } = source
+  const store =
+    storeOfState.get(machine) ?? refuse(`the state machine is ${show(machine)}: a ReplicatedLevel needs a LevelState`)
+  const send = (command: WriteCommand): Promise<unknown> =>
+    source.propose?.(command as never, { timeoutMs }) ??
+    proposeInSession(node, part === undefined ? command : { part, command }, { timeoutMs })
+  return {
+    store,
+    consistency,
+    timeoutMs,
+    propose: (command) => send(command).catch(rethrow) as Promise<Conflicts>,
+    // The query is empty, so that the disk is read while the node applies again.
+    barrier: (level = consistency) => node.read(ignore, { consistency: level, timeoutMs }).then(ignore, rethrow),
+  }
+}
+
+async function proposeInSession(node: AnyRaftNode, command: unknown, options: CallOptions): Promise<unknown> {
+  for (;;) {
+    const isNew = !sessions.has(node)
+    const opening = sessions.get(node) ?? node.openSession({ ...options, forgetAbandonedCalls: true })
+    sessions.set(node, opening)
+    const drop = (): void => void (sessions.get(node) === opening && sessions.delete(node))
+    const session = await opening.catch((error: unknown) => {
+      drop()
+      // Whatever became of the session, the command was not sent.
+      throw fromNodeError(error, 'rejected')
+    })
+    try {
+      return (await session.propose(command, options)).result
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_SESSION_EXPIRED', 'RAFT_STOPPED')) throw error
+      drop()
+      // An idle session expires. The command is sent again only if it certainly had no effect.
+      if (isNew || error.outcome === 'unknown') throw error
+    }
+  }
+}
+
+function rethrow(error: unknown): never {
+  throw fromNodeError(error)
+}

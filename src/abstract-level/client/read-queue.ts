@@ -1,0 +1,129 @@
+// Serves the reads of one database. Those that are made together share a read barrier and one call of LevelDB.
+// abstract-level promises that a read doesn't see a later write of the same object, even one that isn't awaited. A read
+// can be served only after its barrier, so such a write waits for that: one round trip, however slowly the result is used.
+import type { Sealed } from '../state/records.js'
+import type { View } from '../state/view.js'
+import type { Pair } from '../write-command.js'
+import type { Link } from './link.js'
+
+/** Reads that wait for their barrier. */
+export interface PendingRead {
+  readonly isPending: boolean
+  /** Never rejects. */
+  readonly done: Promise<void>
+}
+
+type Values = readonly (Sealed | undefined)[]
+
+interface Waiter<T> {
+  readonly resolve: (value: T) => void
+  readonly reject: (error: unknown) => void
+}
+
+const NONE: readonly PendingRead[] = []
+
+class ReadGroup implements PendingRead {
+  isPending = true
+  done: Promise<void> = Promise.resolve()
+  readonly keys: string[] = []
+  readonly gets: (Waiter<Values> & { readonly first: number; readonly count: number })[] = []
+  readonly views: Waiter<View>[] = []
+  /** The keys so far, indexed only if a write asks. */
+  readonly #indexed = new Set<string>()
+  #indexedCount = 0
+
+  wouldSee(writes: readonly Pair[]): boolean {
+    if (this.views.length > 0) return true
+    while (this.#indexedCount < this.keys.length) this.#indexed.add(this.keys[this.#indexedCount++] as string)
+    return writes.some(([key]) => this.#indexed.has(key))
+  }
+}
+
+export class ReadQueue {
+  readonly #link: Link
+  readonly #pending = new Set<ReadGroup>()
+  readonly #running = new Set<Promise<void>>()
+  /** The group that has not asked for its barrier yet. */
+  #gathering: ReadGroup | null = null
+
+  constructor(link: Link) {
+    this.#link = link
+  }
+
+  /** @throws LevelError */
+  getMany(keys: readonly string[]): Promise<Values> {
+    if (this.#link.consistency === 'local') return this.#link.store.getMany(keys)
+    const group = this.#group()
+    return new Promise((resolve, reject) => {
+      group.gets.push({ first: group.keys.length, count: keys.length, resolve, reject })
+      for (const key of keys) group.keys.push(key)
+    })
+  }
+
+  /** Pins the state. The caller closes the view. @throws LevelError, only as a rejection */
+  view(): View | Promise<View> {
+    if (this.#link.consistency !== 'local')
+      return new Promise((resolve, reject) => this.#group().views.push({ resolve, reject }))
+    try {
+      return this.#link.store.clientView()
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  /** Returns the reads that would see these writes if they were sent now. */
+  thatWouldSee(writes: readonly Pair[]): readonly PendingRead[] {
+    return this.#pending.size === 0 ? NONE : [...this.#pending].filter((group) => group.wouldSee(writes))
+  }
+
+  /** Resolves once every `getMany` so far has settled. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#pending].filter(({ gets }) => gets.length > 0).map(({ done }) => done))
+    await Promise.all(this.#running)
+  }
+
+  #group(): ReadGroup {
+    if (this.#gathering !== null) return this.#gathering
+    const group = new ReadGroup()
+    this.#gathering = group
+    this.#pending.add(group)
+    group.done = group.done.then(() => this.#serve(group))
+    return group
+  }
+
+  async #serve(group: ReadGroup): Promise<void> {
+    // A later read needs a barrier of its own, or it could miss a write that was acknowledged in between.
+    this.#gathering = null
+    try {
+      await this.#link.barrier()
+      for (const waiter of group.views) this.#pin(waiter)
+      if (group.gets.length > 0) this.#get(group)
+    } catch (error) {
+      for (const { reject } of [...group.views, ...group.gets]) reject(error)
+    }
+    group.isPending = false
+    this.#pending.delete(group)
+  }
+
+  #pin({ resolve, reject }: Waiter<View>): void {
+    try {
+      resolve(this.#link.store.clientView())
+    } catch (error) {
+      reject(error)
+    }
+  }
+
+  #get({ keys, gets }: ReadGroup): void {
+    const running = this.#link.store.getMany(keys).then(
+      (values) => {
+        this.#running.delete(running)
+        for (const { first, count, resolve } of gets) resolve(values.slice(first, first + count))
+      },
+      (error: unknown) => {
+        this.#running.delete(running)
+        for (const { reject } of gets) reject(error)
+      },
+    )
+    this.#running.add(running)
+  }
+}

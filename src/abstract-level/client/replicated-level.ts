@@ -1,0 +1,320 @@
+// The abstract-level database on a LevelState. abstract-level provides encodings, sublevels, hooks and events; this class
+// implements its private methods, and adds conditional writes and the change feed.
+import {
+  type AbstractBatchOperation,
+  type AbstractBatchOptions,
+  type AbstractChainedBatch,
+  type AbstractDelOptions,
+  AbstractLevel,
+  type AbstractPutOptions,
+  type AbstractSnapshot,
+} from 'abstract-level'
+import { ignore } from '../../node/platform/promises.js'
+import { checkCount, checkGivenKeys, checkMethods, isOptions, refuse, show } from '../../option-checks.js'
+import { coderOf } from '../encodings.js'
+import { LevelError, notOpenError } from '../errors.js'
+import { KeySpace } from '../keys.js'
+import { type Sealed, valueOf } from '../state/records.js'
+import type {
+  ChangesOptions,
+  KeyspaceOptions,
+  LevelChange,
+  LevelSource,
+  ReplicatedLevelOptions,
+  ReplicatedSnapshot,
+  SnapshotOptions,
+  WriteCondition,
+} from '../types.js'
+import type { Pair } from '../write-command.js'
+import { changeFeed } from './change-feed.js'
+import { clearRange } from './clear.js'
+import { ConflictRetries } from './conflict-retries.js'
+import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
+import { type Link, linkTo } from './link.js'
+import { PinnedView } from './pinned-view.js'
+import { ReadQueue } from './read-queue.js'
+import { Snapshot } from './snapshot.js'
+import { Conflict, WriteQueue } from './write-queue.js'
+
+type Format = string | Buffer | Uint8Array
+type Base<K, V> = AbstractLevel<Format, K, V>
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter for a parent is invariant
+type AnyLevel = any
+type ReadOptions = { readonly snapshot?: unknown }
+/** An operation as abstract-level passes it on: encoded, and with the options that the caller gave it. */
+type Operation = WriteCondition & { readonly type: 'put' | 'del'; readonly key: Buffer; readonly value?: Buffer }
+
+const KEYSPACE_KEYS = ['sublevel', 'keyEncoding', 'valueEncoding']
+const NO_PAIRS: readonly Pair[] = []
+
+/**
+ * A replicated, sorted key-value database with the API of Level. Each write is applied exactly once, in the order of the
+ * calls, and resolves when a majority has stored it. Reads are linearizable by default. Failures are `LevelError`s.
+ * @example
+ * import { mkdtemp } from 'node:fs/promises'
+ * import { tmpdir } from 'node:os'
+ * import { join } from 'node:path'
+ * import { MemoryNetwork } from 'helios-raft'
+ * import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
+ * import { openCluster } from 'helios-raft/cluster'
+ *
+ * const folder = await mkdtemp(join(tmpdir(), 'shop-'))
+ * const transport = new MemoryNetwork().transport('a')
+ * const cluster = await openCluster({ folder, transport, states: { data: new LevelState() } })
+ * const db = new ReplicatedLevel<string, number>(cluster.state('data'), 'shop', { valueEncoding: 'json' })
+ * await db.put('bolts', 20)
+ * console.log(await db.update('bolts', (stock = 0) => stock - 1)) // 19
+ * await cluster.close()
+ */
+export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Format, K, V> {
+  /** As in abstract-level, and with the option `ifUnchanged`. */
+  declare put: Base<K, V>['put'] &
+    ((key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition) => Promise<void>)
+  /** As in abstract-level, and with the option `ifUnchanged`. */
+  declare del: Base<K, V>['del'] & ((key: K, options: AbstractDelOptions<K> & WriteCondition) => Promise<void>)
+  /** As in abstract-level, and with the option `ifUnchanged`. */
+  declare batch: {
+    (operations: AbstractBatchOperation<AnyLevel, K, V>[]): Promise<void>
+    <Key = K, Value = V>(
+      operations: AbstractBatchOperation<AnyLevel, Key, Value>[],
+      options: AbstractBatchOptions<Key, Value> & WriteCondition,
+    ): Promise<void>
+    (): AbstractChainedBatch<AnyLevel, K, V>
+  }
+  /** As in abstract-level, and with the option `track`. */
+  declare snapshot: (options?: SnapshotOptions) => ReplicatedSnapshot
+  readonly #link: Link
+  readonly #space: KeySpace
+  readonly #reads: ReadQueue
+  readonly #writes: WriteQueue
+  readonly #retries: ConflictRetries
+  /** Aborted when the database closes. */
+  #opened = new AbortController()
+
+  /**
+   * @param source - `cluster.state(name)`, or `{ node, machine }`
+   * @param name - the database within the state. Every process that uses this name shares it
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
+  constructor(source: LevelSource, name: string, options: ReplicatedLevelOptions<K, V> = {}) {
+    if (!isOptions(options)) refuse(`the options of ReplicatedLevel are ${show(options)}: give an object`)
+    const { consistency, timeoutMs, ...inherited } = options
+    const link = linkTo(source, { consistency, timeoutMs })
+    const space = new KeySpace(name)
+    super(manifestFor(link), inherited)
+    this.#link = link
+    this.#space = space
+    this.#reads = new ReadQueue(link)
+    this.#writes = new WriteQueue(link)
+    this.#retries = new ConflictRetries(link.timeoutMs)
+  }
+
+  /**
+   * Atomically replaces a key's value with `change(value)`, and resolves with the new value. `change` is called again after a
+   * conflict, so it must have no side effects.
+   * @throws LevelError LEVEL_CONFLICT if it has conflicted for `timeoutMs`; what `change` throws
+   */
+  async update<Key = K, Value = V>(
+    key: NoInfer<Key>,
+    change: (value: NoInfer<Value> | undefined) => NoInfer<Value> | Promise<NoInfer<Value>>,
+    options: KeyspaceOptions<Key, Value> = {},
+  ): Promise<Value> {
+    if (typeof change !== 'function') refuse(`update takes a function that returns the new value, not ${show(change)}`)
+    checkGivenKeys(options, KEYSPACE_KEYS, 'option of update')
+    const { sublevel, ...encodings } = options
+    let value: Value | undefined
+    await this.transact(async (snapshot) => {
+      value = await change(await this.#keyspaceOf(sublevel).get<Key, Value>(key, { ...encodings, snapshot }))
+      if (value === undefined || value === null)
+        refuse(`the function of update returned ${String(value)}: return the new value; to delete a key, use transact`)
+      return [{ type: 'put', key, value, sublevel, ...encodings }]
+    })
+    return value as Value
+  }
+
+  /**
+   * Runs a serializable transaction over any keys of the state. `prepare` reads them from the snapshot, and returns a batch,
+   * which is written only if none of them has changed. Otherwise `prepare` is called again, so it must have no side effects.
+   * @throws LevelError LEVEL_CONFLICT if it has conflicted for `timeoutMs`; what `prepare` throws
+   */
+  async transact(
+    // eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
+    prepare: (snapshot: ReplicatedSnapshot) => Promise<AbstractBatchOperation<any, any, any>[]>,
+  ): Promise<void> {
+    if (typeof prepare !== 'function') refuse(`transact takes a function that returns a batch, not ${show(prepare)}`)
+    // Unlike other calls, `snapshot` doesn't wait for the database to open.
+    if (this.status === 'opening') return this.deferAsync(() => this.transact(prepare))
+    return this.#retries.run(async () => {
+      const snapshot = this.snapshot({ track: true })
+      try {
+        const operations = await prepare(snapshot)
+        if (!Array.isArray(operations))
+          refuse(
+            `the function of transact returned ${show(operations)}: return an array of operations, or an empty one`,
+          )
+        return await this.batch(operations, { ifUnchanged: snapshot }).then(() => null, conflictIn)
+      } finally {
+        await snapshot.close()
+      }
+    })
+  }
+
+  /**
+   * Yields the changes of this database in log order, whichever process made them. A slow reader delays nobody. The feed ends
+   * when the database closes.
+   * @throws LevelError LEVEL_FEED_GAP from the iteration if this node no longer holds the next change
+   */
+  changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
+    checkGivenKeys(options, ['after', 'signal', ...KEYSPACE_KEYS], 'option of changes')
+    const { store } = this.#link
+    if (this.status === 'closing' || this.status === 'closed')
+      throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
+    if (!store.isOpen) throw notOpenError()
+    const { after = store.summary.index, signal, sublevel } = options
+    checkCount('after', after, 0)
+    if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
+    const keyspace = this.#keyspaceOf(sublevel)
+    // abstract-level doesn't call `_close` for a database that is closed in the turn that created it.
+    if (this.status === 'opening') this.open({ passive: true }).catch(() => this.#endFeeds())
+    return changeFeed(this.#link, {
+      after,
+      prefix: this.#space.keyOf(Buffer.from(sublevel?.prefix ?? '')),
+      keys: coderOf<Key>(options.keyEncoding ?? keyspace.keyEncoding()),
+      values: coderOf<Value>(options.valueEncoding ?? keyspace.valueEncoding()),
+      signals: signal === undefined ? [this.#opened.signal] : [this.#opened.signal, signal],
+    })
+  }
+
+  /** @internal */
+  protected async _close(): Promise<void> {
+    this.#endFeeds()
+    await Promise.all([this.#writes.idle(), this.#reads.idle()])
+  }
+
+  /** @internal */
+  protected async _get(key: Buffer, options: ReadOptions): Promise<Buffer | undefined> {
+    return copyOf((await this.#read([key], options))[0])
+  }
+
+  /** @internal */
+  protected _getSync(key: Buffer, { snapshot }: ReadOptions): Buffer | undefined {
+    if (this.#link.consistency !== 'local')
+      throw new LevelError(
+        'LEVEL_NOT_SUPPORTED',
+        "getSync can't wait for the cluster: use get, or the option consistency: 'local'",
+      )
+    return copyOf((this.#snapshotIn(snapshot) ?? this.#link.store).getSync(this.#space.keyOf(key)))
+  }
+
+  /** @internal */
+  protected async _getMany(keys: readonly Buffer[], options: ReadOptions): Promise<(Buffer | undefined)[]> {
+    return (await this.#read(keys, options)).map(copyOf)
+  }
+
+  /** @internal */
+  protected async _has(key: Buffer, options: ReadOptions): Promise<boolean> {
+    return (await this.#read([key], options))[0] !== undefined
+  }
+
+  /** @internal */
+  protected async _hasMany(keys: readonly Buffer[], options: ReadOptions): Promise<boolean[]> {
+    return (await this.#read(keys, options)).map((sealed) => sealed !== undefined)
+  }
+
+  /** @internal */
+  protected _put(key: Buffer, value: Buffer, { ifUnchanged }: WriteCondition): Promise<void> {
+    return this.#write(
+      [[this.#space.keyOf(key), value]],
+      ifUnchanged === undefined ? NO_PAIRS : this.#conditionsOf([ifUnchanged]),
+    )
+  }
+
+  /** @internal */
+  protected _del(key: Buffer, options: WriteCondition): Promise<void> {
+    return this._batch([{ type: 'del', key }], options)
+  }
+
+  /** @internal */
+  protected async _batch(operations: readonly Operation[], options: WriteCondition): Promise<void> {
+    const writes = operations.map(
+      ({ type, key, value }): Pair => [this.#space.keyOf(key), type === 'put' ? (value as Buffer) : null],
+    )
+    await this.#write(writes, this.#conditionsOf([options, ...operations].map(({ ifUnchanged }) => ifUnchanged)))
+  }
+
+  /** @internal */
+  protected async _clear(options: IteratorOptions & WriteCondition): Promise<void> {
+    if (options.ifUnchanged !== undefined)
+      throw new LevelError('LEVEL_NOT_SUPPORTED', "clear isn't atomic, so it can't be conditional: use a batch")
+    const wanted = { range: this.#space.rangeOf(options), limit: options.limit }
+    const clearing = clearRange(this.#rangeSource(options), wanted, (key) => this.#write([[key, null]], NO_PAIRS))
+    // As a resource, so that `close` waits for it.
+    const resource = { close: () => clearing.catch(ignore) }
+    this.attachResource(resource as never)
+    await clearing.finally(() => this.detachResource(resource as never))
+  }
+
+  /** @internal */
+  protected _iterator(options: IteratorOptions): object {
+    return new ViewIterator(this, options, this.#space, this.#rangeSource(options))
+  }
+
+  /** @internal */
+  protected _snapshot(options: SnapshotOptions): AbstractSnapshot {
+    return new Snapshot(options, this.#link.store, this.#reads.view())
+  }
+
+  #endFeeds(): void {
+    this.#opened.abort()
+    this.#opened = new AbortController()
+  }
+
+  #read(keys: readonly Buffer[], { snapshot }: ReadOptions): Promise<readonly (Sealed | undefined)[]> {
+    return (this.#snapshotIn(snapshot) ?? this.#reads).getMany(keys.map((key) => this.#space.keyOf(key)))
+  }
+
+  #write(writes: readonly Pair[], conditions: readonly Pair[]): Promise<void> {
+    return this.#writes.add({ writes, conditions }, this.#reads.thatWouldSee(writes))
+  }
+
+  #conditionsOf(snapshots: readonly unknown[]): readonly Pair[] {
+    const given = [...new Set(snapshots)].filter((snapshot) => snapshot !== undefined)
+    return given.flatMap((snapshot) => [...Snapshot.of('ifUnchanged', snapshot, this.#link.store).conditions])
+  }
+
+  #snapshotIn(given: unknown): Snapshot | null {
+    return given === undefined || given === null ? null : Snapshot.of('snapshot', given, this.#link.store)
+  }
+
+  #rangeSource({ snapshot }: ReadOptions): RangeSource {
+    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view())
+  }
+
+  #keyspaceOf(sublevel: { readonly db: unknown } | undefined): Base<unknown, unknown> {
+    if (sublevel !== undefined && sublevel?.db !== this)
+      refuse(`sublevel is ${show(sublevel)}: give a sublevel of this database`)
+    return (sublevel ?? this) as unknown as Base<unknown, unknown>
+  }
+}
+
+function manifestFor({ consistency }: Link): object {
+  return {
+    encodings: { buffer: true },
+    permanence: true,
+    has: true,
+    explicitSnapshots: true,
+    getSync: consistency === 'local',
+    signals: { iterators: true },
+    additionalMethods: { update: true, transact: true, changes: true },
+  }
+}
+
+/** A copy, because the caller may change it, and a write buffer is part of the replicated state. */
+function copyOf(sealed: Sealed | undefined): Buffer | undefined {
+  return sealed === undefined ? undefined : Buffer.from(valueOf(sealed))
+}
+
+function conflictIn(error: unknown): Conflict {
+  if (error instanceof Conflict) return error
+  throw error
+}

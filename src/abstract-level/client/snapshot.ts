@@ -1,0 +1,85 @@
+// An explicit snapshot. With `track`, it records what was read, as the conditions of a later write.
+import { AbstractSnapshot } from 'abstract-level'
+import type { LogIndex } from '../../core/types.js'
+import { ignore } from '../../node/platform/promises.js'
+import { refuse, show } from '../../option-checks.js'
+import { LevelError } from '../errors.js'
+import type { LevelStore } from '../state/level-store.js'
+import { type Sealed, valueOf } from '../state/records.js'
+import type { View } from '../state/view.js'
+import type { ReplicatedSnapshot, SnapshotOptions } from '../types.js'
+import { fingerprint, type Pair } from '../write-command.js'
+import type { RangeSource } from './iterator.js'
+import { PinnedView } from './pinned-view.js'
+
+/** abstract-level's types omit the constructor. */
+const Base: new (options: object) => AbstractSnapshot = AbstractSnapshot
+
+export class Snapshot extends Base implements ReplicatedSnapshot {
+  readonly #store: LevelStore
+  readonly #pinned: PinnedView
+  /** The fingerprint of each value that was read; null without `track`. */
+  readonly #reads: Map<string, Buffer | null> | null
+
+  constructor(options: SnapshotOptions, store: LevelStore, view: View | Promise<View>) {
+    super(options)
+    this.#store = store
+    this.#pinned = new PinnedView(view)
+    this.#reads = options.track === true ? new Map() : null
+  }
+
+  /** @throws RaftError RAFT_INVALID_OPTION unless `given` is a snapshot of `store` */
+  static of(option: string, given: unknown, store: LevelStore): Snapshot {
+    if (given instanceof Snapshot && given.#store === store) return given
+    return refuse(`${option} is ${show(given)}: give a snapshot of this database, or of another on the same LevelState`)
+  }
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  get conditions(): Iterable<Pair> {
+    return this.#reads ?? refuse('ifUnchanged needs a snapshot that records its reads: use snapshot({ track: true })')
+  }
+
+  async index(): Promise<LogIndex> {
+    return (await this.#pinned.ready).index
+  }
+
+  async getMany(keys: readonly string[]): Promise<readonly (Sealed | undefined)[]> {
+    // abstract-level 3.1 releases its own reference too early in `has` and `hasMany`.
+    this.ref()
+    try {
+      const values = await (await this.#pinned.ready).getMany(keys)
+      keys.forEach((key, at) => this.#track(key, values[at]))
+      return values
+    } finally {
+      this.unref()
+    }
+  }
+
+  getSync(key: string): Sealed | undefined {
+    const { view } = this.#pinned
+    if (view === null)
+      throw new LevelError(
+        'LEVEL_NOT_SUPPORTED',
+        'the snapshot is not ready or was refused: await its index() before getSync',
+      )
+    const sealed = view.getSync(key)
+    this.#track(key, sealed)
+    return sealed
+  }
+
+  /** Returns the view for reading a range, which rejects with LEVEL_NOT_SUPPORTED if the snapshot tracks its reads. */
+  forRange(): RangeSource {
+    if (this.#reads === null) return { ready: this.#pinned.ready, close: ignore }
+    const advice = 'read single keys with get or getMany, or put the logic into a command of a LevelState'
+    const text = `a condition can't cover a range, so a snapshot with track can't read one: ${advice}`
+    return new PinnedView(Promise.reject(new LevelError('LEVEL_NOT_SUPPORTED', text)))
+  }
+
+  protected async _close(): Promise<void> {
+    this.#pinned.close()
+  }
+
+  #track(key: string, sealed: Sealed | undefined): void {
+    this.#reads?.set(key, fingerprint(sealed === undefined ? undefined : valueOf(sealed)))
+  }
+}

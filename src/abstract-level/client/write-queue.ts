@@ -1,0 +1,142 @@
+// Sends the writes of one database in the order of their calls. One command is in flight at a time, and the writes that
+// arrive in the meantime share the next one, so the cost of a log entry is paid per group rather than per call.
+import { Queue } from '../../node/platform/queue.js'
+import { hasCode } from '../../values.js'
+import { LevelError } from '../errors.js'
+import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
+import { type Batch, type Conflicts, encodeBatch, type Pair, writeCommand } from '../write-command.js'
+import type { Link } from './link.js'
+import type { PendingRead } from './read-queue.js'
+
+interface Write {
+  readonly bytes: Buffer
+  readonly conditions: readonly Pair[]
+  /** Earlier reads that must not see this write. */
+  readonly after: readonly PendingRead[]
+  readonly resolve: () => void
+  readonly reject: (error: unknown) => void
+}
+
+/** A write whose condition failed. */
+export class Conflict extends LevelError {
+  readonly #key: string
+
+  constructor(key: string) {
+    super(
+      'LEVEL_CONFLICT',
+      'a key has changed since it was read, so nothing was written: read it again, or use update or transact',
+    )
+    this.#key = key
+  }
+
+  /** Not a property, so that logging the error doesn't log the application's data. */
+  static keyOf(conflict: Conflict): string {
+    return conflict.#key
+  }
+}
+
+export class WriteQueue {
+  readonly #link: Link
+  readonly #queued = new Queue<Write>()
+  #queuedBytes = 0
+  #groupBytes = LEVEL_LIMITS.groupBytes
+  #draining: Promise<void> | null = null
+
+  constructor(link: Link) {
+    this.#link = link
+  }
+
+  /** Copies the batch before it returns. @throws LevelError */
+  add(batch: Batch, after: readonly PendingRead[]): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
+      const bytes = encodeBatch(batch)
+      this.#queued.push({ bytes, conditions: batch.conditions, after, resolve, reject })
+      this.#queuedBytes += WRITE_OVERHEAD_BYTES + bytes.length
+      this.#draining ??= this.#drain()
+    })
+  }
+
+  /** Resolves once every write so far has settled. */
+  async idle(): Promise<void> {
+    await this.#draining
+  }
+
+  async #drain(): Promise<void> {
+    // Callers that were resumed together have all made their next write after this.
+    await Promise.resolve()
+    for (let first = this.#queued.first; first !== undefined; first = this.#queued.first) {
+      for (const read of first.after) if (read.isPending) await read.done
+      await this.#send(this.#takeGroup())
+    }
+    this.#draining = null
+  }
+
+  #takeGroup(): readonly Write[] {
+    const first = this.#take()
+    const group = [first]
+    let bytes = first.bytes.length
+    for (let next = this.#queued.first; next !== undefined; next = this.#queued.first) {
+      bytes += next.bytes.length
+      if (bytes > this.#groupBytes || next.after.some(({ isPending }) => isPending)) break
+      group.push(this.#take())
+    }
+    return group
+  }
+
+  #take(): Write {
+    const write = this.#queued.shift() as Write
+    this.#queuedBytes -= WRITE_OVERHEAD_BYTES + write.bytes.length
+    return write
+  }
+
+  /** Settles the writes, and never rejects. */
+  async #send(group: readonly Write[]): Promise<void> {
+    try {
+      this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
+    } catch (error) {
+      if (!hasCode(error, 'LEVEL_TOO_LARGE')) return this.#fail(group, error)
+      if (group.length === 1) return group[0]?.reject(tooLargeError(group[0], error))
+      // The node's `commandBytes` is below the size of a group.
+      this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
+      await this.#send(group.slice(0, group.length >>> 1))
+      await this.#send(group.slice(group.length >>> 1))
+    }
+  }
+
+  #settle(group: readonly Write[], conflicts: Conflicts): void {
+    this.#link.store.refusals.conflicts += conflicts.length
+    for (const [batch, condition] of conflicts) {
+      const { conditions, reject } = group[batch] as Write
+      reject(new Conflict((conditions[condition] as Pair)[0]))
+    }
+    // A rejected promise ignores this.
+    for (const { resolve } of group) resolve()
+  }
+
+  /** Fails the queued writes too. Each group would otherwise wait for the same outage in turn. */
+  #fail(group: readonly Write[], error: unknown): void {
+    if (hasCode(error, 'LEVEL_OVERLOADED')) this.#link.store.refusals.overloads += group.length + this.#queued.size
+    for (const { reject } of group) reject(error)
+    const unsent =
+      error instanceof LevelError
+        ? new LevelError(error.code, `the write was not sent, because an earlier one failed: ${error.message}`, {
+            cause: error.cause,
+            retryable: error.retryable || error.code === 'LEVEL_CONNECTION_LOST',
+          })
+        : error
+    while (this.#queued.size > 0) this.#take().reject(unsent)
+  }
+
+  #overloadedError(): LevelError {
+    this.#link.store.refusals.overloads += 1
+    const text = `${this.#queued.size} writes of this database are waiting, which take ${LEVEL_LIMITS.queuedBytes / 2 ** 20} MiB`
+    return new LevelError('LEVEL_OVERLOADED', `${text}: await earlier writes before making more`, { retryable: true })
+  }
+}
+
+function tooLargeError({ bytes }: Write, error: unknown): LevelError {
+  const advice = 'split the batch or the value, or raise limits.commandBytes on every node'
+  const text = `the write takes ${bytes.length} bytes, which doesn't fit in a log entry: ${advice}`
+  return new LevelError('LEVEL_TOO_LARGE', text, { cause: (error as LevelError).cause })
+}

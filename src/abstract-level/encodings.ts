@@ -1,0 +1,21 @@
+// Resolves abstract-level's encodings outside a database, so that commands and feeds encode exactly as one does.
+import { AbstractLevel } from 'abstract-level'
+import { textOf } from '../errors.js'
+import { refuse } from '../option-checks.js'
+
+export interface Coder<T> {
+  encode(value: T): Buffer
+  decode(bytes: Buffer): T
+}
+
+let resolver: AbstractLevel<Buffer> | null = null
+
+/** @param encoding - a name or an encoding object; `utf8` if undefined. @throws RaftError RAFT_INVALID_OPTION */
+export function coderOf<T>(encoding: unknown): Coder<T> {
+  resolver ??= new AbstractLevel({ encodings: { buffer: true } })
+  try {
+    return resolver.keyEncoding(encoding as 'utf8') as unknown as Coder<T>
+  } catch (error) {
+    return refuse(`${textOf(error)}: use utf8, json, buffer, view, hex, base64 or an encoding object`)
+  }
+}

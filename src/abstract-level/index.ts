@@ -1,0 +1,20 @@
+// helios-raft/abstract-level: a replicated, sorted key-value database with the API of Level.
+export { ReplicatedLevel } from './client/replicated-level.js'
+export { LevelError, type LevelErrorCode } from './errors.js'
+export { LevelState } from './state/level-state.js'
+export type {
+  ChangesOptions,
+  DatabaseEncodings,
+  EntriesOptions,
+  KeyspaceOptions,
+  LevelChange,
+  LevelSource,
+  LevelStateOptions,
+  LevelStateStats,
+  LevelTransaction,
+  ReplicatedLevelOptions,
+  ReplicatedSnapshot,
+  SnapshotOptions,
+  TransactionDatabase,
+  WriteCondition,
+} from './types.js'

@@ -1,0 +1,85 @@
+// Keys and ranges. Internally a key is a string with one character per byte (Latin-1), which sorts like its bytes and
+// can index a Map. It begins with its database's name and a zero byte.
+import { isWellFormed } from '../codec/plain-value.js'
+import { refuse, show } from '../option-checks.js'
+import { LEVEL_LIMITS } from './limits.js'
+
+/** The keys from `gte` up to but excluding `lt`, and the direction in which they are read. */
+export interface Range {
+  readonly gte: string
+  readonly lt: string
+  readonly reverse: boolean
+}
+
+/** abstract-level's range options, with encoded keys. */
+export interface Bounds {
+  readonly gt?: Buffer | undefined
+  readonly gte?: Buffer | undefined
+  readonly lt?: Buffer | undefined
+  readonly lte?: Buffer | undefined
+  readonly reverse?: boolean | undefined
+}
+
+export const ALL_KEYS: Range = { gte: '', lt: '\u0100', reverse: false }
+
+/** The keys of one named database. */
+export class KeySpace {
+  readonly prefix: string
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  constructor(name: unknown) {
+    const { nameLength } = LEVEL_LIMITS
+    const isValid = typeof name === 'string' && name !== '' && name.length <= nameLength && isWellFormed(name)
+    if (!isValid || name.includes('\0'))
+      refuse(`the name of the database is ${show(name)}: use 1 to ${nameLength} characters, without NUL`)
+    this.prefix = `${Buffer.from(name).toString('latin1')}\0`
+  }
+
+  keyOf(bytes: Buffer): string {
+    return this.prefix + bytes.toString('latin1')
+  }
+
+  bytesOf(key: string): Buffer {
+    return Buffer.from(key.slice(this.prefix.length), 'latin1')
+  }
+
+  /** As in abstract-level, `gte` takes precedence over `gt`, and `lte` over `lt`. */
+  rangeOf({ gt, gte, lt, lte, reverse }: Bounds): Range {
+    const lower = gt === undefined ? this.prefix : successor(this.keyOf(gt))
+    const upper = lt === undefined ? this.prefix + ALL_KEYS.lt : this.keyOf(lt)
+    return {
+      gte: gte === undefined ? lower : this.keyOf(gte),
+      lt: lte === undefined ? upper : successor(this.keyOf(lte)),
+      reverse: reverse === true,
+    }
+  }
+}
+
+export function contains({ gte, lt }: Range, key: string): boolean {
+  return key >= gte && key < lt
+}
+
+/** The part of `range` that is read up to and including `key`. */
+export function through({ gte, lt, reverse }: Range, key: string): Range {
+  return reverse ? { gte: key, lt, reverse } : { gte, lt: successor(key), reverse }
+}
+
+/** The part of `range` that is read from `key` on; empty if `key` is outside. */
+export function startingAt(range: Range, key: string): Range {
+  const { gte, lt, reverse } = range
+  if (!contains(range, key)) return { gte, lt: gte, reverse }
+  return reverse ? { gte, lt: successor(key), reverse } : { gte: key, lt, reverse }
+}
+
+/** What is left of `range` once its beginning, `read`, has been read. */
+export function remainder({ gte, lt, reverse }: Range, read: Range): Range {
+  return reverse ? { gte, lt: read.gte, reverse } : { gte: read.lt, lt, reverse }
+}
+
+export function isEmpty({ gte, lt }: Range): boolean {
+  return gte >= lt
+}
+
+function successor(key: string): string {
+  return `${key}\0`
+}

@@ -1,0 +1,59 @@
+// The most recent changes, in memory, for change feeds. It never waits for a reader: one that falls behind finds a gap.
+import type { LogIndex } from '../../core/types.js'
+import { Queue } from '../../node/platform/queue.js'
+import { WRITE_OVERHEAD_BYTES } from '../limits.js'
+import type { Sealed } from './records.js'
+
+/** The last write of each key in one log entry; null for a deletion. */
+export type Writes = ReadonlyMap<string, Sealed | null>
+
+interface Change {
+  readonly index: LogIndex
+  readonly writes: Writes
+  readonly sizeBytes: number
+}
+
+export class ChangeLog {
+  /** Called after each change, and when the log is reset. They run inside `apply`, so they only wake a reader. */
+  readonly listeners: Set<() => void> = new Set()
+  /** The log holds every change after this index. */
+  floor: LogIndex = 0
+  readonly #maxBytes: number
+  #changes = new Queue<Change>()
+  #sizeBytes = 0
+
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
+  }
+
+  add(index: LogIndex, writes: Writes): void {
+    let sizeBytes = WRITE_OVERHEAD_BYTES
+    for (const [key, sealed] of writes) sizeBytes += WRITE_OVERHEAD_BYTES + key.length + (sealed?.length ?? 0)
+    this.#changes.push({ index, writes, sizeBytes })
+    this.#sizeBytes += sizeBytes
+    while (this.#sizeBytes > this.#maxBytes && this.#changes.size > 1) {
+      const evicted = this.#changes.shift() as Change
+      this.#sizeBytes -= evicted.sizeBytes
+      this.floor = evicted.index
+    }
+    for (const wake of this.listeners) wake()
+  }
+
+  /** Drops all changes, because the state was opened, restored or closed. */
+  reset(index: LogIndex): void {
+    this.#changes = new Queue()
+    this.#sizeBytes = 0
+    this.floor = index
+    for (const wake of this.listeners) wake()
+  }
+
+  firstAfter(index: LogIndex): Change | undefined {
+    let [low, high] = [0, this.#changes.size]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#changes.at(middle) as Change).index <= index) low = middle + 1
+      else high = middle
+    }
+    return this.#changes.at(low)
+  }
+}

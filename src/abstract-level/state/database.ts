@@ -1,0 +1,30 @@
+// What a LevelStore needs from the disk. `level-databases.ts` implements it with LevelDB, and the simulator in memory.
+import type { AbstractIterator, AbstractIteratorOptions, AbstractLevel } from 'abstract-level'
+
+/** The reads of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
+export interface Reader extends Pick<AbstractLevel<unknown, string, Buffer>, 'getSync' | 'getMany' | 'snapshot'> {
+  iterator(options: AbstractIteratorOptions<string, Buffer>): AbstractIterator<unknown, string, Buffer>
+}
+
+export type Operation =
+  | { readonly type: 'put'; readonly key: string; readonly value: Buffer }
+  | { readonly type: 'del'; readonly key: string }
+
+export interface Database {
+  readonly reader: Reader
+  /** Atomic, and durable once it resolves. Calls don't overlap. */
+  write(operations: readonly Operation[]): Promise<void>
+  close(): Promise<void>
+  /** Closes and deletes the database. */
+  destroy(): Promise<void>
+}
+
+/** The databases of one state: the current one, and the one that a restore fills beside it. */
+export interface Databases {
+  /** Opens the database of the last commit, and deletes all others. */
+  openCurrent(): Promise<Database>
+  /** Creates an empty database. */
+  openNext(): Promise<Database>
+  /** Atomically and durably makes `database` the one that `openCurrent` finds. */
+  makeCurrent(database: Database): Promise<void>
+}

@@ -1,0 +1,41 @@
+// Tracks the open databases of a store. One that a restore has replaced is deleted when its last view has closed.
+import { textOf } from '../../errors.js'
+import type { Database } from './database.js'
+
+export class Generations {
+  /** The number of users of each database: the store itself, and its views. */
+  readonly #users = new Map<Database, number>()
+  readonly #deletions = new Set<Promise<void>>()
+
+  hold(database: Database): Database {
+    this.#users.set(database, (this.#users.get(database) ?? 0) + 1)
+    return database
+  }
+
+  release(database: Database): void {
+    const users = this.#users.get(database)
+    // A view may outlive its node.
+    if (users === undefined) return
+    this.#users.set(database, users - 1)
+    if (users > 1) return
+    this.#users.delete(database)
+    const deletion = database
+      .destroy()
+      .catch(warnOfLeftover)
+      .finally(() => this.#deletions.delete(deletion))
+    this.#deletions.add(deletion)
+  }
+
+  /** Closes every database, whatever views are open, and deletes no further one. */
+  async close(): Promise<void> {
+    const closing = [...this.#users.keys()].map((database) => database.close())
+    this.#users.clear()
+    for (const result of await Promise.allSettled([...closing, ...this.#deletions]))
+      if (result.status === 'rejected') throw result.reason
+  }
+}
+
+function warnOfLeftover(error: unknown): void {
+  const text = `A LevelState could not delete a database that it no longer needs, and tries again at its next start: ${textOf(error)}`
+  process.emitWarning(text, 'HeliosRaftWarning')
+}

@@ -1,0 +1,114 @@
+// One LevelDB of a state, with the guards of the LevelDB log store: its files are verified before LevelDB opens them, its
+// writes are numbered so that a lost one is noticed, and it is reopened after a shortage of file descriptors (H78, H81, H85).
+import { rm } from 'node:fs/promises'
+import { Level } from 'level'
+import { RaftError } from '../../errors.js'
+import { ensureDirectory, syncDirectory } from '../../stores/files/directory.js'
+import { needDescriptors, retryOnExhaustion } from '../../stores/files/exhaustion.js'
+import { countOperation } from '../../stores/level/counted-batch.js'
+import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/directory-guard.js'
+import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
+import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
+import type { Database, Operation } from './database.js'
+
+export interface GuardedLevelOptions {
+  /** Size of LevelDB's cache of uncompressed blocks. */
+  readonly cacheBytes: number
+  /** Total size of the tables that a start verifies completely. Of the others it verifies the index and the filter. */
+  readonly verifiedBytes: number
+}
+
+const MIB = 1024 * 1024
+const TUNING = {
+  // LevelDB keeps up to two write buffers in memory, and a start replays them.
+  writeBufferSize: 16 * MIB,
+  // It keeps up to 1,000 tables open, each with an index of its blocks in memory.
+  maxFileSize: 16 * MIB,
+  // A read that misses the cache decompresses a block; smaller blocks need a larger index.
+  blockSize: 8 * 1024,
+}
+/** The node holds the lock on the directory, and stops if it loses it. */
+const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
+
+export class GuardedLevel implements Database {
+  readonly reader: Level<string, Buffer>
+  readonly location: string
+  #journal: JournalWriter | null = null
+  /** Whether LevelDB rejects every write until it is reopened. */
+  #mustReopen = false
+
+  private constructor(location: string, cacheSize: number) {
+    this.location = location
+    this.reader = new Level(location, { ...TUNING, cacheSize, keyEncoding: 'utf8', valueEncoding: 'buffer' })
+  }
+
+  /** Opens the database in `location`, or creates one. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; LevelDB's errors */
+  static open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
+    return retryOnExhaustion(async () => {
+      await ensureDirectory(location)
+      await verify(location, verifiedBytes)
+      // Constructed only now, because a Level opens itself.
+      const database = new GuardedLevel(location, cacheBytes)
+      await database.#open().catch(async (error: unknown) => {
+        await database.close()
+        throw error
+      })
+      return database
+    }, lacksFiles)
+  }
+
+  async write(operations: readonly Operation[]): Promise<void> {
+    // A write that lacked a descriptor has not reached the disk, so it is safe to repeat.
+    await retryOnExhaustion(async () => {
+      if (this.#mustReopen) await this.#reopen()
+      try {
+        await (this.#journal as JournalWriter).commit((number, options) =>
+          this.reader.batch([...operations, countOperation(number)], options),
+        )
+      } catch (error) {
+        this.#mustReopen = lacksFiles(error)
+        throw error
+      }
+    }, lacksFiles)
+    // The write may have begun a new journal, whose name LevelDB doesn't sync.
+    await syncDirectory(this.location)
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.reader.close()
+    } finally {
+      await this.#journal?.close()
+    }
+  }
+
+  async destroy(): Promise<void> {
+    await this.close()
+    await retryOnExhaustion(() => rm(this.location, { recursive: true, force: true }))
+  }
+
+  async #open(): Promise<void> {
+    await this.reader.open()
+    // The guard treats a missing journal as corruption.
+    await syncDirectory(this.location)
+    this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
+  }
+
+  async #reopen(): Promise<void> {
+    // Check before closing, because reads still work until then.
+    await needDescriptors(this.location, OPENING_FILES)
+    await this.close()
+    await verify(this.location, 0)
+    await this.#open()
+    this.#mustReopen = false
+  }
+}
+
+async function verify(folder: string, verifiedBytes: number): Promise<void> {
+  try {
+    if (await hasDatabase(folder)) await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true })
+  } catch (error) {
+    // Without the log's advice, because the node adds its own.
+    throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
+  }
+}

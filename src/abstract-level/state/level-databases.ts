@@ -1,0 +1,71 @@
+// The folder of a LevelState. It holds numbered databases, so that a restore can fill a new one beside the old, and the
+// file `current`, which names the one that counts.
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { RaftError } from '../../errors.js'
+import { refuse } from '../../option-checks.js'
+import { syncDirectory } from '../../stores/files/directory.js'
+import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
+import { namesIn } from '../../stores/files/open-file.js'
+import type { Database, Databases } from './database.js'
+import { GuardedLevel, type GuardedLevelOptions } from './guarded-level.js'
+
+const CURRENT = 'current-db'
+const NEXT = 'next-db'
+const DATABASE = /^db-(\d+)$/
+const FIRST = 'db-0'
+
+export class LevelDatabases implements Databases {
+  readonly #folder: string
+  readonly #options: GuardedLevelOptions
+  #newest = 0
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  constructor(folder: string | undefined, options: GuardedLevelOptions) {
+    this.#folder =
+      folder ??
+      refuse('a LevelState needs a storage with a directory: use walStorage, or the folder option of openCluster')
+    this.#options = options
+  }
+
+  /** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+  async openCurrent(): Promise<Database> {
+    const names = await namesIn(this.#folder)
+    const databases = names.filter((name) => DATABASE.test(name))
+    const isNamed = names.includes(CURRENT)
+    const current = isNamed ? await retryOnExhaustion(() => readFile(join(this.#folder, CURRENT), 'latin1')) : FIRST
+    if (databases.length === 0 && !isNamed) this.#refuseForeign(names)
+    else if (!databases.includes(current))
+      throw new RaftError(
+        'RAFT_CORRUPTION',
+        `'${this.#folder}' has lost its current database, or the file '${CURRENT}'`,
+      )
+    // An interrupted restore has left these, or a reader kept them past the last stop.
+    for (const name of databases)
+      if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
+    this.#newest = Number(DATABASE.exec(current)?.[1])
+    return await GuardedLevel.open(join(this.#folder, current), this.#options)
+  }
+
+  openNext(): Promise<Database> {
+    this.#newest += 1
+    return GuardedLevel.open(join(this.#folder, `db-${this.#newest}`), this.#options)
+  }
+
+  async makeCurrent(database: Database): Promise<void> {
+    const next = join(this.#folder, NEXT)
+    await retryOnExhaustion(() => writeFile(next, basename((database as GuardedLevel).location), { flush: true }))
+    await rename(next, join(this.#folder, CURRENT))
+    await syncDirectory(this.#folder)
+  }
+
+  /** Otherwise the state would look empty, and the node would take its folder for damaged. */
+  #refuseForeign(names: readonly string[]): void {
+    const foreign = names.find((name) => !/^(\.|lost\+found$|Thumbs\.db$|desktop\.ini$)/.test(name))
+    if (foreign === undefined) return
+    throw new RaftError(
+      'RAFT_VERSION',
+      `'${this.#folder}' holds '${foreign}', which no LevelState has written; nothing was changed: give the LevelState a new name, and import the data through a ReplicatedLevel`,
+    )
+  }
+}

@@ -1,0 +1,199 @@
+// The state machine behind ReplicatedLevel, and the base class for an application's own commands on the same data.
+import { RaftError } from '../../errors.js'
+import type { StateDisk } from '../../interfaces/state-disk.js'
+import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
+import { isThenable } from '../../node/platform/promises.js'
+import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
+import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
+import { isShortage } from '../errors.js'
+import type {
+  DatabaseEncodings,
+  LevelStateOptions,
+  LevelStateStats,
+  LevelTransaction,
+  TransactionDatabase,
+} from '../types.js'
+import {
+  type Conflicts,
+  decodeBatches,
+  fingerprint,
+  isWriteCommand,
+  type Pair,
+  type WriteCommand,
+} from '../write-command.js'
+import { LevelDatabases } from './level-databases.js'
+import { LevelStore, type LevelStoreOptions } from './level-store.js'
+import { Transaction } from './transaction.js'
+import { TypedDatabase } from './typed-database.js'
+
+const MIB = 1024 * 1024
+const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
+
+/** The store of each LevelState, kept out of the class so that it is no part of the public API. */
+export const storeOfState: WeakMap<object, LevelStore> = new WeakMap()
+/** Replaces LevelDB for a state that is constructed with these options. Only the simulator and tests use it. */
+export const databasesOfOptions: WeakMap<LevelStateOptions, LevelStoreOptions['databasesIn']> = new WeakMap()
+
+/**
+ * A state machine that keeps sorted keys and values in LevelDB, in any number of named databases. Read and write them
+ * with a `ReplicatedLevel`. To add commands of your own, extend this class and implement `execute`.
+ * @example
+ * import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+ *
+ * class Counters extends LevelState<string, number> {
+ *   protected override execute(name: string, transaction: LevelTransaction): number {
+ *     const counters = transaction.database<string, number>('counters', { valueEncoding: 'json' })
+ *     const count = (counters.get(name) ?? 0) + 1
+ *     counters.put(name, count)
+ *     return count
+ *   }
+ * }
+ * console.log(new Counters().stats().openViews) // 0
+ */
+export class LevelState<Command = unknown, Result = unknown> implements StateMachine<Command, Result> {
+  /** Called by the node. */
+  readonly disk: StateDisk
+  /** Called by the node. Implement `execute` instead. */
+  readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
+  readonly #store: LevelStore
+
+  /** Does no I/O: the node opens the state when it starts. @throws RaftError RAFT_INVALID_OPTION */
+  constructor(options: LevelStateOptions = {}) {
+    checkGivenKeys(options, Object.keys(DEFAULTS), 'option of LevelState')
+    const {
+      cacheBytes = DEFAULTS.cacheBytes,
+      feedBytes = DEFAULTS.feedBytes,
+      verifiedBytes = DEFAULTS.verifiedBytes,
+    } = options
+    for (const [name, value] of Object.entries({ cacheBytes, feedBytes })) checkCount(name, value, 0)
+    if (cacheBytes >= 2 ** 32) refuse(`cacheBytes is ${cacheBytes}: LevelDB takes less than 4 GiB`)
+    if (verifiedBytes !== Number.POSITIVE_INFINITY) checkCount('verifiedBytes', verifiedBytes, 0)
+    if ('apply' in new.target.prototype) refuse('a subclass of LevelState has a method `apply`: name it `execute`')
+    const onDisk = (folder: string | undefined): LevelDatabases =>
+      new LevelDatabases(folder, { cacheBytes, verifiedBytes })
+    this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
+    storeOfState.set(this, this.#store)
+    this.disk = this.#store.disk
+    this.apply = (command, context) => this.#apply(command, context)
+  }
+
+  /**
+   * Applies one of your own commands. Like `apply`, it must be deterministic, and an error that it throws stops the node:
+   * to reject a command, return a value. Its writes take effect together when it returns. Keep all state in the
+   * transaction, because the method is called again if a read had to wait for a file descriptor.
+   */
+  protected execute?(command: Command, transaction: LevelTransaction, context: ApplyContext): Result | Promise<Result>
+
+  /**
+   * Checks one of your own commands on the node that proposes it. Throw to keep it out of the log.
+   * @defaultValue none: every command is accepted
+   */
+  protected validate?(command: Command, context: { readonly version: number }): void
+
+  /**
+   * Reads a named database in this node's state, however stale. For a linearizable read, call `get` inside `node.read`, or
+   * use a `ReplicatedLevel`.
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
+  database<K = string, V = string>(
+    name: string,
+    encodings: DatabaseEncodings<K, V> = {},
+  ): Pick<TransactionDatabase<K, V>, 'get'> {
+    const database = new TypedDatabase(new Transaction(this.#store), name, encodings)
+    return { get: (key) => database.get(key) }
+  }
+
+  /** Returns what this process keeps open, and how many of its calls were refused. */
+  stats(): LevelStateStats {
+    return { ...this.#store.viewUsage, ...this.#store.refusals }
+  }
+
+  /** Called by the node. Implement `validate` instead. */
+  beforePropose(command: Command, context: { readonly version: number }): unknown {
+    // Refuse here what would stop every node that applies it.
+    if (isWriteCommand(command)) decodeBatches(command)
+    else if (this.execute === undefined)
+      refuse(
+        'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',
+      )
+    else this.validate?.(command, context)
+    return command
+  }
+
+  /** Called by the node. It covers every write so far, in order. */
+  digest(): string {
+    const { hash, index } = this.#store.summary
+    return `${hash.toString(16)}@${index}`
+  }
+
+  /** Called by the node. */
+  snapshot(): AsyncIterable<Uint8Array> {
+    return this.#store.snapshot()
+  }
+
+  /** Called by the node. */
+  restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#store.restore(chunks)
+  }
+
+  #apply(command: Command, context: ApplyContext): Result | Promise<Result> {
+    const retry = (error: unknown): Promise<Result> => {
+      if (!isShortage(error)) throw error
+      return retryOnExhaustion(async () => this.#attempt(command, context), isShortage)
+    }
+    try {
+      const result = this.#attempt(command, context)
+      return isThenable(result) ? (result as Promise<Result>).catch(retry) : result
+    } catch (error) {
+      return retry(error)
+    }
+  }
+
+  #attempt(command: Command, context: ApplyContext): Result | Promise<Result> {
+    const transaction = new Transaction(this.#store)
+    const succeed = (result: Result): Result => {
+      this.#store.write(context.index, transaction.end())
+      return result
+    }
+    const fail = (error: unknown): never => {
+      // A failed read is the cause, however the application has wrapped its error.
+      transaction.end()
+      throw error
+    }
+    let result: Result | Promise<Result>
+    try {
+      result = isWriteCommand(command)
+        ? (applyBatches(command, transaction) as Result)
+        : this.#execute(command, transaction, context)
+    } catch (error) {
+      return fail(error)
+    }
+    return isThenable(result) ? Promise.resolve(result).then(succeed, fail) : succeed(result)
+  }
+
+  #execute(command: Command, transaction: Transaction, context: ApplyContext): Result | Promise<Result> {
+    if (this.execute === undefined) {
+      const text = `entry ${context.index} is a command for a subclass of LevelState: start the program that has its \`execute\``
+      throw new RaftError('RAFT_VERSION', text)
+    }
+    return this.execute(
+      command,
+      { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings) },
+      context,
+    )
+  }
+}
+
+function applyBatches(command: WriteCommand, transaction: Transaction): Conflicts {
+  const fails = ([key, expected]: Pair): boolean => {
+    const found = fingerprint(transaction.get(key))
+    return found === null || expected === null ? found !== expected : !found.equals(expected)
+  }
+  const conflicts: [number, number][] = []
+  decodeBatches(command).forEach(({ conditions, writes }, at) => {
+    const failed = conditions.findIndex(fails)
+    if (failed !== -1) conflicts.push([at, failed])
+    else for (const [key, value] of writes) transaction.set(key, value)
+  })
+  return conflicts
+}

@@ -1,0 +1,110 @@
+// The layout of a state in LevelDB. classic-level verifies no checksum when it reads, so each value has its own. That
+// can't reveal a record which a flipped bit has hidden, in whose place LevelDB returns nothing or an older value. So each
+// key has a second, small record, its witness, in another part of the key space, and every read compares the two.
+import { crc32 } from 'node:zlib'
+import type { LogIndex } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
+import { LevelError } from '../errors.js'
+import type { Operation } from './database.js'
+
+// The guard of the log store verifies the blocks with keys below 4 at every start. Key 0 holds the number of each write.
+export const SUMMARY_KEY = '\x01'
+export const RECEIPTS: { readonly gte: string; readonly lt: string } = { gte: '\x02', lt: '\x03' }
+export const VALUES = '\x05'
+export const WITNESSES = '\x06'
+
+const FORMAT = 1
+const CHECKSUM_BYTES = 4
+/** Checksum of the record (4), its size (4). */
+const WITNESS_BYTES = 8
+/** Format (1), hash (4), index (8). */
+const SUMMARY_BYTES = 13
+
+/** A value, preceded by the CRC-32 of its key and itself. */
+export type Sealed = Buffer
+
+/** What identifies the state apart from its keys. It is the same on every node. */
+export interface Summary {
+  /** A hash of all writes so far, in order. */
+  readonly hash: number
+  /** Index of the last entry that wrote something; 0 if none has. */
+  readonly index: LogIndex
+}
+
+export function seal(key: string, value: Uint8Array): Sealed {
+  const sealed = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length)
+  sealed.set(value, CHECKSUM_BYTES)
+  sealed.writeUInt32BE(checksumOf(key, value))
+  return sealed
+}
+
+/** Returns a view, which must not be modified. */
+export function valueOf(sealed: Sealed): Buffer {
+  return sealed.subarray(CHECKSUM_BYTES)
+}
+
+export function isIntact(key: string, sealed: Sealed): boolean {
+  return sealed.length >= CHECKSUM_BYTES && sealed.readUInt32BE() === checksumOf(key, valueOf(sealed))
+}
+
+/** Whether a key's two records are both missing, or both intact and from the same write. */
+export function agree(key: string, sealed: Sealed | undefined, witness: Buffer | undefined): boolean {
+  if (sealed === undefined || witness === undefined) return sealed === witness
+  return sizeIn(witness) === sealed.length && isIntact(key, sealed) && witness.readUInt32BE() === sealed.readUInt32BE()
+}
+
+/** The size of the record that a witness stands for; -1 if the witness is damaged. */
+export function sizeIn(witness: Buffer): number {
+  return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
+}
+
+/** Appends the operations that store a key's value, or delete the key. */
+export function addRecords(operations: Operation[], key: string, sealed: Sealed | null): void {
+  if (sealed === null) {
+    operations.push({ type: 'del', key: VALUES + key }, { type: 'del', key: WITNESSES + key })
+    return
+  }
+  const witness = Buffer.allocUnsafe(WITNESS_BYTES)
+  witness.writeUInt32BE(sealed.length, witness.writeUInt32BE(sealed.readUInt32BE()))
+  operations.push(
+    { type: 'put', key: VALUES + key, value: sealed },
+    { type: 'put', key: WITNESSES + key, value: witness },
+  )
+}
+
+export function receiptKey(index: LogIndex): string {
+  return RECEIPTS.gte + String(index).padStart(16, '0')
+}
+
+/** Returns the hash of the writes after one more. */
+export function nextHash(hash: number, key: string, sealed: Sealed | null): number {
+  const FNV_PRIME = 0x01000193
+  return Math.imul(hash ^ (sealed?.readUInt32BE() ?? ~crc32(key)), FNV_PRIME) >>> 0
+}
+
+export function encodeSummary({ hash, index }: Summary): Sealed {
+  const bytes = Buffer.alloc(SUMMARY_BYTES)
+  bytes.writeDoubleBE(index, bytes.writeUInt32BE(hash, bytes.writeUInt8(FORMAT)))
+  return seal(SUMMARY_KEY, bytes)
+}
+
+/** @throws LevelError LEVEL_CORRUPTION; RaftError RAFT_VERSION */
+export function decodeSummary(sealed: Sealed): Summary {
+  if (!isIntact(SUMMARY_KEY, sealed)) throw corruptionError()
+  const bytes = valueOf(sealed)
+  if (bytes[0] !== FORMAT) {
+    const text = `the LevelState has format ${bytes[0]}, not ${FORMAT}: start the release that wrote it`
+    throw new RaftError('RAFT_VERSION', text)
+  }
+  return { hash: bytes.readUInt32BE(1), index: bytes.readDoubleBE(5) }
+}
+
+/** It names no key, because keys are the application's data. */
+export function corruptionError(): LevelError {
+  return new LevelError('LEVEL_CORRUPTION', 'a record in LevelDB is missing, outdated or fails its checksum')
+}
+
+function checksumOf(key: string, value: Uint8Array): number {
+  // zlib resets the checksum when it is given an empty buffer that has no memory.
+  return value.length === 0 ? crc32(key) : crc32(value, crc32(key))
+}

@@ -1,0 +1,58 @@
+// Gives an application's commands one named database of a transaction, with abstract-level's encodings.
+import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
+import { type Coder, coderOf } from '../encodings.js'
+import { KeySpace } from '../keys.js'
+import type { DatabaseEncodings, EntriesOptions, TransactionDatabase } from '../types.js'
+import { valueOf } from './records.js'
+import type { Transaction } from './transaction.js'
+
+const RANGE_KEYS = ['gt', 'gte', 'lt', 'lte', 'reverse', 'limit']
+
+export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
+  readonly #transaction: Transaction
+  readonly #space: KeySpace
+  readonly #keys: Coder<K>
+  readonly #values: Coder<V>
+
+  /** @throws RaftError RAFT_INVALID_OPTION */
+  constructor(transaction: Transaction, name: string, encodings: DatabaseEncodings<K, V>) {
+    checkGivenKeys(encodings, ['keyEncoding', 'valueEncoding'], 'option of database')
+    this.#transaction = transaction
+    this.#space = new KeySpace(name)
+    this.#keys = coderOf(encodings.keyEncoding)
+    this.#values = coderOf(encodings.valueEncoding)
+  }
+
+  get(key: K): V | undefined {
+    const value = this.#transaction.get(this.#keyOf(key))
+    return value === undefined ? undefined : this.#values.decode(Buffer.from(value))
+  }
+
+  put(key: K, value: V): void {
+    if (value === undefined || value === null) refuse(`the value is ${String(value)}: use del to delete a key`)
+    this.#transaction.set(this.#keyOf(key), this.#values.encode(value))
+  }
+
+  del(key: K): void {
+    this.#transaction.set(this.#keyOf(key), null)
+  }
+
+  async entries(options: EntriesOptions<K> = {}): Promise<[K, V][]> {
+    checkGivenKeys(options, RANGE_KEYS, 'option of entries')
+    const { limit = Number.POSITIVE_INFINITY, reverse } = options
+    if (limit !== Number.POSITIVE_INFINITY) checkCount('limit', limit, 0)
+    const [gt, gte, lt, lte] = [options.gt, options.gte, options.lt, options.lte].map((key) =>
+      key === undefined ? undefined : this.#keys.encode(key),
+    )
+    const entries = await this.#transaction.entries(this.#space.rangeOf({ gt, gte, lt, lte, reverse }), limit)
+    return entries.map(([key, sealed]) => [
+      this.#keys.decode(this.#space.bytesOf(key)),
+      this.#values.decode(Buffer.from(valueOf(sealed))),
+    ])
+  }
+
+  #keyOf(key: K): string {
+    if (key === undefined || key === null) refuse(`the key is ${String(key)}: give a key`)
+    return this.#space.keyOf(this.#keys.encode(key))
+  }
+}

@@ -1,0 +1,113 @@
+// Reads committed records, and compares each with its witness (see `records.ts`). Throws LEVEL_CORRUPTION if they
+// differ, and otherwise what LevelDB throws.
+import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
+import { type Range, through } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import type { Reader } from './database.js'
+import { agree, corruptionError, type Sealed, sizeIn, VALUES, WITNESSES } from './records.js'
+
+export type Entry = readonly [key: string, sealed: Sealed]
+
+/** All entries of `range`, which is the beginning of the range that was asked for. */
+export interface Page {
+  readonly entries: readonly Entry[]
+  readonly range: Range
+}
+
+type Iterator = AbstractIterator<unknown, string, Buffer>
+
+/** The caller must know that no commit of this key is in progress, or give a snapshot. */
+export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapshot): Sealed | undefined {
+  // As bytes, because classic-level 3.0.0's `getSync` can cut off a string key that isn't ASCII.
+  const options = { keyEncoding: 'buffer', valueEncoding: 'buffer', snapshot }
+  const sealed = reader.getSync<Buffer, Buffer>(Buffer.from(VALUES + key), options)
+  const witness = reader.getSync<Buffer, Buffer>(Buffer.from(WITNESSES + key), options)
+  if (!agree(key, sealed, witness)) throw corruptionError()
+  return sealed
+}
+
+/** Without a snapshot, reads the state at the time of the call. */
+export async function readMany(
+  reader: Reader,
+  keys: readonly string[],
+  snapshot?: AbstractSnapshot,
+): Promise<(Sealed | undefined)[]> {
+  const wanted: string[] = []
+  for (const key of keys) wanted.push(VALUES + key, WITNESSES + key)
+  const found = await (snapshot === undefined ? reader.getMany(wanted) : reader.getMany(wanted, { snapshot }))
+  return keys.map((key, at) => {
+    if (!agree(key, found[2 * at], found[2 * at + 1])) throw corruptionError()
+    return found[2 * at]
+  })
+}
+
+/**
+ * Reads up to `count` entries. A LevelDB iterator skips a table that it can't read, and classic-level reports that only
+ * at the end of the range. So the witnesses decide where the page ends, and the values are read to the end of just that
+ * range.
+ */
+export async function readPage(
+  reader: Reader,
+  snapshot: AbstractSnapshot,
+  wanted: Range,
+  count: number,
+): Promise<Page> {
+  const iterators: Iterator[] = []
+  const iterate = (table: string, { gte, lt, reverse }: Range): Iterator => {
+    // This throws if the snapshot is closed. classic-level would use its freed memory.
+    snapshot.ref()
+    snapshot.unref()
+    const options = {
+      gte: table + gte,
+      lt: table + lt,
+      reverse,
+      snapshot,
+      highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes,
+    }
+    iterators.push(reader.iterator(options))
+    return iterators.at(-1) as Iterator
+  }
+  try {
+    const { witnesses, isAll } = await readWitnesses(iterate(WITNESSES, wanted), count)
+    const range = isAll ? wanted : through(wanted, (witnesses.at(-1) as Entry)[0].slice(1))
+    const values = await readAll(iterate(VALUES, range), witnesses.length + 1)
+    const entries = values.map(([key, sealed]): Entry => [key.slice(1), sealed])
+    const matches = ([key, sealed]: Entry, at: number): boolean => {
+      const [witnessKey, witness] = witnesses[at] as Entry
+      return witnessKey === WITNESSES + key && agree(key, sealed, witness)
+    }
+    if (entries.length === witnesses.length && entries.every(matches)) return { entries, range }
+    for (const iterator of iterators) await throwIfUnreadable(iterator)
+    throw corruptionError()
+  } finally {
+    await Promise.all(iterators.map((iterator) => iterator.close()))
+  }
+}
+
+async function readWitnesses(iterator: Iterator, count: number): Promise<{ witnesses: Entry[]; isAll: boolean }> {
+  const witnesses = await iterator.nextv(count)
+  let bytes = 0
+  const last = witnesses.findIndex(
+    ([key, witness]) => (bytes += key.length + sizeIn(witness)) >= LEVEL_LIMITS.pageBytes,
+  )
+  if (last !== -1) return { witnesses: witnesses.slice(0, last + 1), isAll: false }
+  const isAll = witnesses.length === 0 || (witnesses.length < count && (await iterator.nextv(1)).length === 0)
+  return { witnesses, isAll }
+}
+
+/** Reads to the end of the range, or `limit` entries. */
+async function readAll(iterator: Iterator, limit: number): Promise<Entry[]> {
+  let entries: Entry[] = []
+  while (entries.length < limit) {
+    const more = await iterator.nextv(limit - entries.length)
+    if (more.length === 0) break
+    entries = entries.length === 0 ? more : entries.concat(more)
+  }
+  return entries
+}
+
+/** Moves the iterator to its end, where it reports a table that it has skipped. That needn't be corruption. */
+async function throwIfUnreadable(iterator: Iterator): Promise<void> {
+  iterator.seek('\0')
+  await iterator.nextv(1)
+}

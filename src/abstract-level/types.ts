@@ -1,0 +1,146 @@
+// The public types of helios-raft/abstract-level.
+import type { AbstractDatabaseOptions, AbstractSnapshot, AbstractSublevel, Transcoder } from 'abstract-level'
+import type { LogIndex } from '../core/types.js'
+import type { CallOptions, ReadConsistency } from '../node/options/call-options.js'
+import type { AnyRaftNode } from '../node/raft-node.js'
+
+/** Options of `new LevelState`. They may differ from node to node. */
+export interface LevelStateOptions {
+  /** Size of LevelDB's cache of uncompressed blocks. The system caches the files as well. @defaultValue 16 MiB */
+  readonly cacheBytes?: number | undefined
+  /** Memory for the most recent changes, from which change feeds read. Each write counts 256 bytes extra. @defaultValue 16 MiB */
+  readonly feedBytes?: number | undefined
+  /**
+   * How much of LevelDB's tables each start verifies, chosen at random; `Infinity` for all. Reads are always verified.
+   * @defaultValue 64 MiB
+   */
+  readonly verifiedBytes?: number | undefined
+}
+
+/** What `LevelState.stats` returns. The counts are of this process, since the state was constructed. */
+export interface LevelStateStats {
+  /** Open iterators and snapshots. At 10,000, further ones are refused. */
+  readonly openViews: number
+  /** Memory of old writes that only they keep. Above 256 MiB, further ones are refused. */
+  readonly viewBytes: number
+  /** Calls that were refused with LEVEL_OVERLOADED. */
+  readonly overloads: number
+  /** Conditional writes whose condition failed, including those that `update` and `transact` then retried. */
+  readonly conflicts: number
+  /** Change feeds that ended with LEVEL_FEED_GAP. */
+  readonly feedGaps: number
+}
+
+/** How keys and values are stored, as in abstract-level. */
+export interface DatabaseEncodings<K, V> {
+  /** The name of an encoding, or an encoding object. @defaultValue 'utf8' */
+  readonly keyEncoding?: string | Transcoder.PartialEncoding<K> | undefined
+  /** The name of an encoding, or an encoding object. @defaultValue 'utf8' */
+  readonly valueEncoding?: string | Transcoder.PartialEncoding<V> | undefined
+}
+
+/** The access of one command to the state. It is valid until `execute` has returned. */
+export interface LevelTransaction {
+  /**
+   * Returns the database that a `ReplicatedLevel` of this name reads and writes.
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
+  database<K = string, V = string>(name: string, encodings?: DatabaseEncodings<K, V>): TransactionDatabase<K, V>
+}
+
+/** One named database within a transaction. Reads see the transaction's writes. */
+export interface TransactionDatabase<K, V> {
+  /** Returns a key's value, or undefined. Blocks the event loop if the value has to come from the disk. */
+  get(key: K): V | undefined
+  /** Sets a key's value. */
+  put(key: K, value: V): void
+  /** Deletes a key, if it exists. */
+  del(key: K): void
+  /** Reads a range into memory. Later commands wait in the meantime, so give a `limit` if it may be long. */
+  entries(options?: EntriesOptions<K>): Promise<[K, V][]>
+}
+
+/** A range of keys, as in abstract-level. */
+export interface EntriesOptions<K> {
+  /** Only greater keys. @defaultValue no bound */
+  readonly gt?: K | undefined
+  /** Only this key and greater ones. @defaultValue no bound */
+  readonly gte?: K | undefined
+  /** Only smaller keys. @defaultValue no bound */
+  readonly lt?: K | undefined
+  /** Only this key and smaller ones. @defaultValue no bound */
+  readonly lte?: K | undefined
+  /** Begins with the greatest key. @defaultValue false */
+  readonly reverse?: boolean | undefined
+  /** The maximum number of entries. @defaultValue all */
+  readonly limit?: number | undefined
+}
+
+/** Where a `ReplicatedLevel` finds its state: `cluster.state(name)`, or `{ node, machine }` for a `RaftNode`. */
+export interface LevelSource {
+  /** The node whose state machine is `machine`, or has it as a part. Required. */
+  readonly node?: AnyRaftNode | undefined
+  /** The node's `LevelState`. */
+  readonly machine: object
+  /** The name of `machine` in the node's combined state machine. @defaultValue none: it is the node's state machine */
+  readonly part?: string | undefined
+  /** Applies a command exactly once. @defaultValue through a session of `node` */
+  propose?(command: never, options?: CallOptions): Promise<unknown>
+}
+
+/** Options of `new ReplicatedLevel`. */
+export interface ReplicatedLevelOptions<K, V> extends AbstractDatabaseOptions<K, V> {
+  /** The consistency of all reads. Only `local` supports `getSync`. @defaultValue 'linearizable' */
+  readonly consistency?: ReadConsistency | undefined
+  /**
+   * How long a read or write waits for the cluster, and how long `update` and `transact` retry, in ms. It is long because
+   * packages built on Level don't retry.
+   * @defaultValue 30,000
+   */
+  readonly timeoutMs?: number | undefined
+}
+
+/** Options of `ReplicatedLevel.snapshot`. */
+export interface SnapshotOptions {
+  /** Records the keys that are read, for `ifUnchanged`. Such a snapshot can't be iterated. @defaultValue false */
+  readonly track?: boolean | undefined
+}
+
+/** The state as of one log index. Close it after use. */
+export interface ReplicatedSnapshot extends AbstractSnapshot {
+  /** Resolves with the index of the last change that the snapshot includes. Pass it to `changes` as `after`, on any node. */
+  index(): Promise<LogIndex>
+}
+
+/** The condition of a write. */
+export interface WriteCondition {
+  /**
+   * A `snapshot({ track: true })`. The write is rejected with LEVEL_CONFLICT unless every key that was read from it still has
+   * the same value, or is still missing.
+   * @defaultValue none
+   */
+  readonly ifUnchanged?: AbstractSnapshot | undefined
+}
+
+/** Selects a sublevel, or other encodings than those of the database. */
+export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
+  /** A sublevel of this database, whose keys and encodings are used. @defaultValue the database itself */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- for sublevels of any parent, as in abstract-level
+  readonly sublevel?: AbstractSublevel<any, any, K, V> | undefined
+}
+
+/** Options of `ReplicatedLevel.changes`. */
+export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
+  /** The `index` of the last change or snapshot that was handled. @defaultValue the last change that this node has applied */
+  readonly after?: LogIndex | undefined
+  /** Ends the feed without an error. @defaultValue none */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** What one log entry has written: one or more whole batches, or one command. */
+export interface LevelChange<K, V> {
+  /** The entry's index, the same on every node. */
+  readonly index: LogIndex
+  /** The last write of each key. */
+  readonly operations: ({ type: 'put'; key: K; value: V } | { type: 'del'; key: K })[]
+}
