@@ -13,6 +13,7 @@ export const tools = [
   folder('disk-profile', ['swarm']),
   folder('data-profile', ['cluster-profile']),
   folder('deployments', ['cluster-profile']),
+  { ...folder('level-profile', ['scenarios', 'swarm', 'cluster-profile']), packages: ['memory-level'] },
   folder('plan', ['swarm']),
   folder('sim', [
     'base',
@@ -22,6 +23,7 @@ export const tools = [
     'data-profile',
     'disk-profile',
     'deployments',
+    'level-profile',
     'plan',
   ]),
   folder('soak', ['base', 'swarm', 'sim']),

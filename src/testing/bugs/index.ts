@@ -6,6 +6,7 @@ import { ELECTION_BUGS } from './elections.js'
 import { FORWARD_BUGS } from './forwards.js'
 import { IDENTITY_BUGS } from './identity.js'
 import { LEASE_BUGS } from './leases.js'
+import { LEVEL_BUGS } from './level.js'
 import { LOG_FILE_BUGS } from './log-files.js'
 import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
@@ -41,6 +42,7 @@ export const BUGS: BugTable = Object.freeze({
   ...DISK_ROLLBACK_BUGS,
   ...SESSION_BUGS,
   ...STATE_BUGS,
+  ...LEVEL_BUGS,
   ...LEASE_BUGS,
   ...RESTART_BUGS,
   ...VERSION_BUGS,

@@ -92,6 +92,8 @@ export type Check =
   | 'checkpoint-stays'
   /** A full snapshot was kept next to the states on disk after it had served. */
   | 'copy-is-replaced'
+  /** A LevelState keeps a view or a replaced database open that no reader uses. */
+  | 'views-closed'
   // Checks on how a node handles stalls, leadership and commit announcements
   | 'stood-still'
   | 'sent-as-leader'

@@ -16,6 +16,7 @@ import { checkFirstUse, type Program } from './first-use.js'
 import { createEngine } from './create-engine.js'
 import { runFaultPhase } from './fault-phase.js'
 import type { ClusterLayerBug } from '../../../../dist/testing/bugs/cluster-layer-bug.js'
+import type { LevelBug } from '../../../../dist/testing/bugs/seeded-bug.js'
 import { LayerMachine } from './layer-machine.js'
 import { drawLayer, type LayerSettings } from './layer-settings.js'
 import type { LayerIncarnation } from './member.js'
@@ -30,6 +31,7 @@ const FIRST_USE_RATIO = 0.5
 
 export interface LayerRunOptions {
   readonly bug?: ClusterLayerBug | undefined
+  readonly level?: LevelBug | undefined
   readonly internals?: Internals | undefined
   readonly wrappers?: ProcessWrappers | undefined
   readonly writerOf: (shape: ClusterShape) => TraceWriter | null

@@ -5,6 +5,7 @@ import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../cluster-profile/layer-settings.js'
 import { DATA_BUCKETS } from '../data-profile/data-settings.js'
 import { DISK_BUCKETS } from '../disk-profile/disk-settings.js'
+import { LEVEL_BUCKETS } from '../level-profile/level-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -376,6 +377,7 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   deployments: DEPLOYMENT_BUCKETS,
   churn: CHURN_BUCKETS,
   disk: DISK_BUCKETS,
+  level: LEVEL_BUCKETS,
   descriptors: ['hit.failedOpenAtStart', 'hit.failedOpenWhileRunning', 'hit.writeAfterFailedOpen'],
   storage: [
     'hit.failedSnapshot',

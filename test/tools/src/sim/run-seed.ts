@@ -27,6 +27,7 @@ import { runLayer } from '../cluster-profile/run-layer.js'
 import { runData } from '../data-profile/run-data.js'
 import { DiskRun } from '../disk-profile/disk-run.js'
 import { LAST_SEED_WITHOUT_STATES, STATES_RATIO } from '../disk-profile/disk-settings.js'
+import { type LevelCluster, runLevel } from '../level-profile/run-level.js'
 import type { Internals } from '../../../../dist/node/rules/internals.js'
 import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
@@ -103,7 +104,7 @@ interface Actor {
   end(): void
 }
 
-const LAYER_RUNS = { cluster: runLayer, data: runData, deployments: runDeployments, churn: runChurn }
+const LAYER_RUNS = { cluster: runLayer, data: runData, deployments: runDeployments, churn: runChurn, level: runLevel }
 
 const queryState = (machine: ChainMachine): ChainState => machine.state
 
@@ -212,13 +213,13 @@ function drawFaultInjectors(
 }
 
 /** Runs a seed of a cluster layer profile. */
-async function runLayerSeed(seed: bigint, run: typeof runLayer, options: SeedOptions): Promise<SeedResult> {
+async function runLayerSeed(seed: bigint, run: typeof runLayer | typeof runLevel, options: SeedOptions): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
   const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
   return resultOf(
     seed,
-    await run(seed, { bug: seeded?.layer, internals, wrappers: seeded?.wrappers, writerOf: writer }),
+    await run(seed, { bug: seeded?.layer, level: seeded?.level, internals, wrappers: seeded?.wrappers, writerOf: writer }),
   )
 }
 
@@ -363,7 +364,7 @@ async function bootstrapWithoutFaults(
   cluster.setDisks(settings.disk)
 }
 
-function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster): SeedResult {
+function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster | LevelCluster): SeedResult {
   const { eventCount: events, nowMs: simulatedMs, faultCount: faults, history, trace, invariants } = cluster
   trace.writer?.end(simulatedMs, { violation: invariants.violation, traceHash: trace.hash })
   const coverage = cluster.coverage.toRecord()

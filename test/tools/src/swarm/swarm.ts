@@ -15,8 +15,11 @@ const MAX_EVENTS = 4_000
 /** Profiles that run nodes with a simple state machine. `default` is a mix; each of the others uses a single bias. */
 export type SwarmProfile = 'default' | Bias
 
-/** Profiles that test `helios-raft/cluster`. They don't support plans; see `cluster-profile/`, `data-profile/` and `deployments/`. */
-const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn'] as const
+/**
+ * Profiles that test `helios-raft/cluster` and `helios-raft/abstract-level`. They don't support plans; see
+ * `cluster-profile/`, `data-profile/`, `deployments/` and `level-profile/`.
+ */
+const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn', 'level'] as const
 
 type LayerProfile = (typeof LAYER_PROFILES)[number]
 

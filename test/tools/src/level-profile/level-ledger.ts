@@ -1,0 +1,163 @@
+// Records the calls of all clients and the commands of the log, and checks one against the other. The log is replayed
+// on the model, so what a node must hold at an index never comes from a LevelState.
+import { type Batch, decodeBatches, isWriteCommand, type WriteCommand } from '../../../../dist/abstract-level/write-command.js'
+import type { LogIndex } from '../../../../dist/core/types.js'
+import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
+import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
+import { checkLinearizability } from '../../../../dist/testing/linearizability/check.js'
+import type { Operation } from '../../../../dist/testing/linearizability/operation.js'
+import type { Timeline } from '../../../../dist/testing/world/timeline.js'
+import type { Trace } from '../../../../dist/testing/trace/trace.js'
+import {
+  type Contents,
+  type Input,
+  LEVEL_MODEL,
+  type Output,
+  outcomeOf,
+  type OwnCommand,
+  type Pair,
+  withWrites,
+  type Write,
+} from './level-model.js'
+
+export type LevelCommand = WriteCommand | OwnCommand
+type Call = { -readonly [Field in keyof Operation<Input, Output>]: Operation<Input, Output>[Field] }
+
+/** The parts of the simulated cluster that the profile's components use. */
+export interface LevelWorld {
+  readonly timeline: Timeline
+  readonly invariants: Invariants
+  readonly coverage: Coverage
+  readonly trace: Trace
+}
+
+/** What one log entry did to a database. */
+interface Change {
+  readonly index: LogIndex
+  /** The last write of each key. */
+  readonly writes: readonly Pair[]
+  readonly contents: Contents
+}
+
+/** A write or a command in the log. */
+interface Applied {
+  readonly index: LogIndex
+  readonly atMs: number
+  readonly output: Output
+}
+
+export class LevelLedger {
+  readonly #world: LevelWorld
+  readonly #readCalls: Call[] = []
+  /** The calls of writes and commands, by `signatureOf`. */
+  readonly #changeCalls = new Map<string, Call[]>()
+  readonly #changes = new Map<string, Change[]>()
+  /** By `signatureOf`. */
+  readonly #applied = new Map<string, Applied[]>()
+  /** The outputs of each entry's command, or of its batches. */
+  readonly #outputs = new Map<LogIndex, readonly Output[]>()
+  #lastIndex: LogIndex = 0
+
+  constructor(world: LevelWorld) {
+    this.#world = world
+  }
+
+  /** Records a call. Its outcome is `unknown` until the caller fills it in. */
+  begin(client: number, input: Input): Call {
+    const call: Call = { client, input, invokedMs: this.#world.timeline.nowMs, returnedMs: Infinity, outcome: 'unknown' }
+    if (isChange(input)) append(this.#changeCalls, signatureOf(input), call)
+    else this.#readCalls.push(call)
+    return call
+  }
+
+  /** Called whenever a node applies a command. Returns the outputs that are due. */
+  outputsOf(index: LogIndex, command: LevelCommand): readonly Output[] {
+    const known = this.#outputs.get(index)
+    if (known !== undefined) return known
+    if (index < this.#lastIndex)
+      this.#world.invariants.fail('applied-in-order', `one node applied the command at ${index}, and another skipped it`)
+    const inputs = isWriteCommand(command) ? decodeBatches(command).map((batch) => this.#writeOf(batch)) : [command]
+    if (inputs.length > 1) this.#world.coverage.count('level.sharedEntry')
+    const outputs = inputs.map((input) => this.#replay(index, input))
+    this.#outputs.set(index, outputs)
+    this.#lastIndex = index
+    return outputs
+  }
+
+  contentsAt(database: string, index: LogIndex = this.#lastIndex): Contents {
+    return this.#changes.get(database)?.findLast((change) => change.index <= index)?.contents ?? {}
+  }
+
+  changeAfter(database: string, index: LogIndex): Change | undefined {
+    return this.#changes.get(database)?.find((change) => change.index > index)
+  }
+
+  /** Call it at the end of the run, when no further entry can commit. */
+  check(): void {
+    const { invariants } = this.#world
+    const history = this.#readCalls.filter(({ outcome }) => outcome === 'ok')
+    for (const [signature, calls] of this.#changeCalls) history.push(...this.#checkCount(signature, calls))
+    if (invariants.violation !== null) return
+    const { verdict, failure } = checkLinearizability(LEVEL_MODEL, history)
+    if (verdict !== 'ok') invariants.fail('linearizability', `the history is ${verdict}: ${failure?.text ?? ''}`)
+  }
+
+  /** The conditions come from the call, because the log holds only their fingerprints. */
+  #writeOf(batch: Batch): Write {
+    const split = (stored: string): string[] => Buffer.from(stored, 'latin1').toString().split('\0')
+    const [database = ''] = split(batch.writes[0]?.[0] ?? '')
+    const writes = batch.writes.map(([key, value]): Pair => [split(key)[1] ?? '', value?.toString() ?? null])
+    const logged: Write = { type: 'write', database, conditions: [], writes }
+    const called = this.#changeCalls.get(signatureOf(logged))?.[0]
+    if (called === undefined) this.#world.invariants.fail('call-count', `no client wrote ${signatureOf(logged)}`)
+    return (called?.input as Write | undefined) ?? logged
+  }
+
+  #replay(index: LogIndex, input: Write | OwnCommand): Output {
+    const { database } = input
+    const before = this.contentsAt(database, index)
+    const { output, writes } = outcomeOf(before, input)
+    append(this.#applied, signatureOf(input), { index, atMs: this.#world.timeline.nowMs, output })
+    if (writes.length === 0) return output
+    const changes = this.#changes.get(database)
+    const earlier = changes?.at(-1)?.index === index ? (changes.pop()?.writes ?? []) : []
+    const merged = [...new Map([...earlier, ...writes])]
+    append(this.#changes, database, { index, writes: merged, contents: withWrites(before, writes) })
+    return output
+  }
+
+  /**
+   * Checks that each call was applied as often as its outcome allows. Returns the calls, with the unknown outcomes that
+   * the log reveals filled in, because each one left open can double the search.
+   */
+  #checkCount(signature: string, calls: readonly Call[]): readonly Call[] {
+    const applied = this.#applied.get(signature) ?? []
+    const known = calls.filter(({ outcome }) => outcome === 'ok')
+    const unknown = calls.filter(({ outcome }) => outcome === 'unknown')
+    if (applied.length < known.length || applied.length > known.length + unknown.length) {
+      const [outcomes, indexes] = [calls.map(({ outcome }) => outcome), applied.map(({ index }) => index)]
+      const problem = `${signature} ended as [${outcomes.join()}], and was applied at [${indexes.join()}]`
+      this.#world.invariants.fail('call-count', problem)
+    }
+    if (applied.length === known.length) return known
+    this.#world.coverage.count('level.unknownWasApplied')
+    if (known.length + unknown.length > 1) return [...known, ...unknown]
+    const [{ atMs, output }] = applied as [Applied]
+    return unknown.map((call) => ({ ...call, outcome: 'ok', returnedMs: atMs, output }))
+  }
+}
+
+function isChange(input: Input): input is Write | OwnCommand {
+  return input.type === 'write' || input.type === 'command'
+}
+
+/** Identifies a call in the log. Values are unique, so only plain deletions of one key share a signature. */
+function signatureOf(input: Write | OwnCommand): string {
+  return JSON.stringify([input.database, input.type === 'write' ? input.writes : input.value])
+}
+
+function append<T>(lists: Map<string, T[]>, key: string, item: T): void {
+  const list = lists.get(key) ?? []
+  list.push(item)
+  lists.set(key, list)
+}

@@ -1,0 +1,121 @@
+// The nodes' state machine in the `level` profile: a subclass of the production LevelState on simulated databases.
+// Every result is compared with the ledger's.
+import { LevelState, type LevelTransaction } from '../../../../dist/abstract-level/index.js'
+import { databasesOfOptions, storeOfState } from '../../../../dist/abstract-level/state/level-state.js'
+import type { LevelStore } from '../../../../dist/abstract-level/state/level-store.js'
+import { type Conflicts, isWriteCommand } from '../../../../dist/abstract-level/write-command.js'
+import type { LogIndex } from '../../../../dist/core/types.js'
+import type { StateDisk } from '../../../../dist/interfaces/state-disk.js'
+import type { ApplyContext, StateMachine } from '../../../../dist/interfaces/state-machine.js'
+import type { LevelBug } from '../../../../dist/testing/bugs/seeded-bug.js'
+import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
+import type { LevelCommand, LevelLedger, LevelWorld } from './level-ledger.js'
+import { isSame, type OwnCommand, type Pair } from './level-model.js'
+import type { LevelSettings } from './level-settings.js'
+import type { VirtualLevels } from './virtual-levels.js'
+
+/** What all nodes of a run share. */
+export interface LevelContext {
+  readonly world: LevelWorld
+  readonly settings: LevelSettings
+  readonly ledger: LevelLedger
+  readonly bug: LevelBug | undefined
+}
+
+class StateWithCommand extends LevelState<LevelCommand> {
+  protected override execute(command: LevelCommand, transaction: LevelTransaction): Pair[] | Promise<Pair[]> {
+    const { database: name, key, value, range } = command as OwnCommand
+    const database = transaction.database(name)
+    const replaced: Pair = [key, database.get(key) ?? null]
+    database.put(key, value)
+    if (range === null) return [replaced]
+    return database.entries(range).then((entries) => {
+      for (const [last] of entries.slice(-1)) database.del(last)
+      return [replaced, ...entries]
+    })
+  }
+}
+
+export class LevelMachine implements StateMachine<LevelCommand, unknown> {
+  readonly state: LevelState<LevelCommand>
+  readonly disk: StateDisk
+  readonly levels: VirtualLevels
+  commitCount = 0
+  restoreCount = 0
+  /** Index of the last change that the state got by being opened or restored. Feeds can't deliver those. */
+  resetIndex: LogIndex = 0
+  readonly #process: MachineProcess
+  readonly #context: LevelContext
+  readonly #store: LevelStore
+
+  constructor(process: MachineProcess, levels: VirtualLevels, context: LevelContext) {
+    const options = { feedBytes: context.settings.feedBytes }
+    databasesOfOptions.set(options, () => levels.attach(process.gate))
+    this.state = new StateWithCommand(options)
+    this.levels = levels
+    this.#process = process
+    this.#context = context
+    this.#store = storeOfState.get(this.state) as LevelStore
+    const { disk } = this.state
+    this.disk = {
+      ...disk,
+      open: async (given) => {
+        const receipts = await disk.open(given)
+        this.resetIndex = this.lastChangeIndex
+        return receipts
+      },
+      commit: async (commit) => {
+        await disk.commit(commit)
+        this.commitCount += 1
+      },
+    }
+  }
+
+  get lastChangeIndex(): LogIndex {
+    return this.#store.summary.index
+  }
+
+  readonly apply = (command: LevelCommand, context: ApplyContext): unknown => {
+    // A process that crashed during this event keeps applying until the event ends, which nothing can observe.
+    if (this.#process.gate.isDead) return this.state.apply(command, context)
+    const { world, ledger } = this.#context
+    const { index } = context
+    const { id } = this.#process
+    if (index <= this.lastChangeIndex)
+      world.invariants.fail('applied-in-order', `${id}: applied ${index} to a state that holds ${this.lastChangeIndex}`)
+    if (this.levels.isCommitting) world.coverage.count('level.appliedDuringCommit')
+    const due = ledger.outputsOf(index, command)
+    const check = (result: unknown): unknown => {
+      const found = isWriteCommand(command)
+        ? due.map((_, at) => !(result as Conflicts).some(([batch]) => batch === at))
+        : [result]
+      if (!isSame(found, due))
+        world.invariants.fail('same-results', `${id}: ${index} gave ${JSON.stringify(found)}, not ${JSON.stringify(due)}`)
+      return result
+    }
+    const result = this.state.apply(command, context)
+    return result instanceof Promise ? result.then(check) : check(result)
+  }
+
+  beforePropose(command: LevelCommand, context: { readonly version: number }): unknown {
+    return this.state.beforePropose(command, context)
+  }
+
+  digest(): string {
+    return this.state.digest()
+  }
+
+  snapshot(): AsyncIterable<Uint8Array> {
+    if (this.#context.bug === 'viewLeaked') this.#store.view()
+    return this.state.snapshot()
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.levels.isRestored = false
+    await this.state.restore(chunks)
+    this.levels.isRestored = !this.#process.gate.isDead
+    this.restoreCount += 1
+    this.resetIndex = this.lastChangeIndex
+    if (this.#context.bug === 'gapHidden') this.#store.changes.floor = 0
+  }
+}

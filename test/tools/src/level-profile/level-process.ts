@@ -1,0 +1,98 @@
+// What the clients and feed readers of one incarnation share: its databases, its virtual time, and the recording of
+// calls. Their tasks end with the process, because a dead process receives no events.
+import { LevelError, type LevelSource, ReplicatedLevel } from '../../../../dist/abstract-level/index.js'
+import { isRaftError, textOf } from '../../../../dist/errors.js'
+import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
+import type { Check } from '../../../../dist/testing/checkers/checks.js'
+import type { Incarnation } from '../../../../dist/testing/cluster/incarnation.js'
+import type { LevelCommand } from './level-ledger.js'
+import type { LevelContext, LevelMachine } from './level-machine.js'
+import type { Input, Output } from './level-model.js'
+
+export type LevelIncarnation = Incarnation<LevelCommand, unknown, LevelMachine>
+
+/** The codes that the injected faults explain. */
+const EXPECTED_CODES = ['LEVEL_CONNECTION_LOST', 'LEVEL_DATABASE_NOT_OPEN', 'LEVEL_IO_ERROR']
+
+export class LevelProcess {
+  readonly incarnation: LevelIncarnation
+  readonly context: LevelContext
+  /** By name. */
+  readonly databases: ReadonlyMap<string, ReplicatedLevel>
+  /** The tasks that have not ended. */
+  taskCount = 0
+
+  constructor(incarnation: LevelIncarnation, context: LevelContext) {
+    this.incarnation = incarnation
+    this.context = context
+    const { databases, timeoutMs } = context.settings
+    const source = sourceOf(incarnation, context)
+    this.databases = new Map(databases.map((name) => [name, new ReplicatedLevel(source, name, { timeoutMs })]))
+  }
+
+  /** Runs a task. An error that it throws is a violation. */
+  spawn(task: () => Promise<void>): void {
+    this.taskCount += 1
+    task().then(
+      () => (this.taskCount -= 1),
+      (error: unknown) => this.fail('exception', textOf(error)),
+    )
+  }
+
+  pause(ms: number): Promise<void> {
+    const { timeline } = this.context.world
+    return new Promise((resolve) => timeline.after(ms, () => this.incarnation.gate.enter('work', resolve)))
+  }
+
+  /**
+   * Makes a call and records it. Returns its output, or undefined if it failed.
+   * @param run - calls `onPinned` if the state that it reads is fixed before it returns
+   */
+  async call<T extends Output>(client: number, input: Input, run: (onPinned: () => void) => Promise<T>): Promise<T | undefined> {
+    const { node, gate } = this.incarnation
+    const { timeline, trace } = this.context.world
+    const call = this.context.ledger.begin(client, input)
+    const end = (): void => void (call.returnedMs = Math.min(call.returnedMs, timeline.nowMs))
+    const { outcome, output } = await run(end).then(
+      (result) => ({ outcome: 'ok' as const, output: result }),
+      (error: unknown) => ({ outcome: this.outcomeOf(error), output: undefined }),
+    )
+    if (gate.isDead) return undefined
+    call.outcome = outcome
+    if (outcome !== 'unknown') end()
+    if (output !== undefined) call.output = output
+    this.count(`${input.type}.${outcome}`)
+    trace.record(timeline.nowMs, node.id, 'level', { client, outcome, output: JSON.stringify(output ?? null) })
+    return output
+  }
+
+  /** Returns what an error means for its call. One that no fault explains is a violation. */
+  outcomeOf(error: unknown): 'rejected' | 'unknown' {
+    if (error instanceof LevelError && EXPECTED_CODES.includes(error.code)) return error.outcome
+    if (isRaftError(error) && error.code !== 'RAFT_INVALID_OPTION') return error.outcome
+    this.fail('call-error', `a call rejected with ${textOf(error)}`)
+    return 'unknown'
+  }
+
+  count(bucket: string): void {
+    this.context.world.coverage.count(`level.${bucket}`)
+  }
+
+  fail(check: Check, problem: string): void {
+    const { node, gate } = this.incarnation
+    if (!gate.isDead) this.context.world.invariants.fail(check, `${node.id}: ${problem}`)
+  }
+}
+
+function sourceOf(incarnation: LevelIncarnation, { bug }: LevelContext): LevelSource {
+  const node = incarnation.node as unknown as AnyRaftNode
+  const machine = incarnation.stateMachine.state
+  if (bug === 'barrierSkipped') {
+    const openSession = node.openSession.bind(node)
+    return { machine, node: { openSession, read: () => Promise.resolve() } as unknown as AnyRaftNode }
+  }
+  if (bug !== 'writeRetried') return { node, machine }
+  const propose: LevelSource['propose'] = async (command, options) =>
+    (await node.propose(command, options).catch(() => node.propose(command, options))).result
+  return { node, machine, propose }
+}

@@ -1,0 +1,114 @@
+// What a seed draws for a run of the `level` profile, and the coverage that the profile requires.
+import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
+import type { NemesisKind } from '../swarm/nemesis-kinds.js'
+
+/** The kinds of writes to a simulated LevelDB. `switch` makes a restored database the current one. */
+const WRITE_KINDS = ['commit', 'restore', 'restoreCommit', 'switch'] as const
+
+export type WriteKind = (typeof WRITE_KINDS)[number]
+
+export interface LevelSettings
+  extends Pick<LayerSettings, 'shape' | 'links' | 'disk' | 'nemesis' | 'durationMs' | 'maxEvents'> {
+  /** The election timeout, in ms. */
+  readonly unitMs: number
+  /** The thresholds that replace those of the library. */
+  readonly commitIntervalMs: number
+  readonly commitBytes: number
+  /** The longest write to LevelDB, in writes of the log. */
+  readonly commitWrites: number
+  /** Fraction of the writes of each kind around which the power is cut. */
+  readonly cutRatios: Readonly<Record<WriteKind, number>>
+  /** Fraction of the reads from LevelDB that let other events happen before they return. */
+  readonly slowReadRatio: number
+  readonly feedBytes: number
+  readonly databases: readonly string[]
+  /** The keys of each database, sorted. */
+  readonly keys: readonly string[]
+  readonly clientsPerNode: number
+  readonly thinkMs: number
+  readonly timeoutMs: number
+}
+
+/** A feed of this size holds every change of a run. */
+export const AMPLE_FEED_BYTES = 16 * 1024 * 1024
+
+/** One name begins with the other, so that a range which leaves its database shows. */
+const DATABASES = ['shop', 'shops']
+
+const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
+  ['isolateLeader', 'partition', 'cut', 'snapshot'],
+  ['crash', 'crashLeader', 'installLate', 'snapshot'],
+  ['crashLoop', 'crashNewLeader', 'crashAll', 'crashStarting', 'crashAtEffect'],
+  ['pause', 'pauseLeader', 'sleepingMinority', 'partition'],
+  ['wipe', 'crash', 'partition', 'installLate'],
+  ['stop', 'stop', 'failWrite', 'fullDisk', 'hangDisk', 'slowDisk'],
+  ['deafLeader', 'strandWrites', 'clog', 'reset', 'transfer', 'partition'],
+]
+
+export function drawLevel(random: SimulationRandom): LevelSettings {
+  const { shape, links, disk, maxEvents } = drawLayer(random.fork('layer'))
+  const unitMs = shape.options.electionTimeoutMs
+  const snapshot = { everyEntries: random.pick([5, 15, 60]), trailingEntries: random.pick([0, 0, 5]) }
+  const cutRatio = (): number => random.pick([0, 0.1, 0.3])
+  // An iterator's first page has 16 entries, and a write buffer sorts its keys above 64.
+  const keyCount = random.pick([3, 10, 45])
+  return {
+    ...{ links, disk, maxEvents, unitMs },
+    shape: { ...shape, options: { ...shape.options, snapshot } },
+    nemesis: {
+      kinds: random.pick(FAULT_MIXES),
+      intervalMs: [unitMs, 5 * unitMs],
+      durationMs: [unitMs / 2, unitMs * random.pick([2, 5])],
+    },
+    durationMs: unitMs * random.integer(15, 40),
+    commitIntervalMs: random.pick([COMMIT_INTERVAL_MS, unitMs / 20, 3 * unitMs]),
+    commitBytes: random.pick([COMMIT_BYTES, 1_000]),
+    commitWrites: random.pick([1, 4, 10]),
+    cutRatios: { commit: cutRatio() / 8, restore: cutRatio(), restoreCommit: cutRatio(), switch: cutRatio() },
+    slowReadRatio: random.pick([0, 0.1, 0.5]),
+    feedBytes: random.pick([AMPLE_FEED_BYTES, AMPLE_FEED_BYTES, 4_000]),
+    databases: DATABASES.slice(0, random.integer(1, 2)),
+    // Not ASCII, and many keys begin with another.
+    keys: Array.from({ length: keyCount }, (_, at) => `é${at}`).sort(),
+    clientsPerNode: random.integer(1, 3),
+    thinkMs: unitMs * random.pick([0.2, 1]),
+    timeoutMs: unitMs * random.pick([0.5, 2, 8]),
+  }
+}
+
+/** Buckets that a long run of the `level` profile must hit. */
+export const LEVEL_BUCKETS: readonly string[] = [
+  // Crashes and failures of the disk
+  ...WRITE_KINDS.flatMap((kind) => [`level.crash.${kind}.kept`, `level.crash.${kind}.lost`]),
+  'level.crash.afterRestore',
+  'level.failedWrite',
+  'level.putBack',
+  'level.wiped',
+  'message.installSnapshot',
+  // Calls
+  'level.read.ok',
+  'level.range.ok',
+  'level.write.ok',
+  'level.write.rejected',
+  'level.write.unknown',
+  'level.command.ok',
+  'level.command.unknown',
+  'level.conflict',
+  'level.conditionHeld',
+  'level.sharedEntry',
+  'level.unknownWasApplied',
+  'level.appliedDuringCommit',
+  // Iterators
+  'level.iterator.forward',
+  'level.iterator.reverse',
+  'level.iterator.severalPages',
+  'level.iterator.spansCommit',
+  'level.iterator.spansRestore',
+  // Change feeds
+  'level.feed.change',
+  'level.feed.fromNodeAhead',
+  'level.feed.gap.evicted',
+  'level.feed.gap.reset',
+]

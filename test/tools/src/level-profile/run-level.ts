@@ -1,0 +1,176 @@
+// One run of the `level` profile: clients and change feeds of ReplicatedLevel on every node, a fault phase with power
+// cuts around the writes to LevelDB, and then a recovery check.
+import type { NodeId } from '../../../../dist/core/types.js'
+import type { DiskRules } from '../../../../dist/node/rules/disk-rules.js'
+import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Check } from '../../../../dist/testing/checkers/checks.js'
+import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
+import { canMakeProgress, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
+import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
+import { expectSettledMembership, healAll } from '../../../../dist/testing/liveness/liveness.js'
+import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
+import { replaceWiped } from '../scenarios/replace-wiped.js'
+import { Nemesis } from '../swarm/nemesis.js'
+import { RollbackFaults } from '../swarm/rollback-faults.js'
+import { FeedReader } from './feed-reader.js'
+import { LevelClient } from './level-client.js'
+import { type LevelCommand, LevelLedger } from './level-ledger.js'
+import { type LevelContext, LevelMachine } from './level-machine.js'
+import { type LevelIncarnation, LevelProcess } from './level-process.js'
+import { drawLevel, type LevelSettings, type WriteKind } from './level-settings.js'
+import { VirtualLevels } from './virtual-levels.js'
+
+export type LevelCluster = Cluster<LevelCommand, unknown, LevelMachine>
+
+/** The deadline of each step of the recovery, in election timeouts. */
+const RECOVERY_TIMEOUTS = 60
+
+interface Member {
+  readonly process: LevelProcess
+  readonly feeds: readonly FeedReader[]
+}
+
+/** Runs one seed, and returns the cluster with the checkers' findings. */
+export async function runLevel(seed: bigint, options: LayerRunOptions): Promise<LevelCluster> {
+  const random = new SimulationRandom(seed)
+  const run = new LevelRun(drawLevel(random.fork('level')), random, options)
+  await run.injectFaults()
+  await run.recover()
+  return run.cluster
+}
+
+class LevelRun {
+  readonly cluster: LevelCluster
+  readonly #context: LevelContext
+  readonly #random: SimulationRandom
+  readonly #cuts: SimulationRandom
+  readonly #levels = new Map<NodeId, VirtualLevels>()
+  /** The latest incarnation of each node that has started. */
+  readonly #members = new Map<NodeId, Member>()
+  readonly #feedsEnd = new AbortController()
+  #phase: 'bootstrap' | 'faults' | 'recovery' = 'bootstrap'
+  #clientCount = 0
+
+  constructor(settings: LevelSettings, random: SimulationRandom, { internals, ...options }: LayerRunOptions) {
+    const { shape, commitIntervalMs, commitBytes } = settings
+    const rules: Partial<DiskRules> = {
+      isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
+      awaitsCommit: ({ bytes }) => bytes >= commitBytes,
+      // Otherwise a peer that lags would mostly get the log, and no snapshot.
+      leastBytesForPeers: (defaultBytes) => (this.#phase === 'faults' ? 0 : defaultBytes),
+    }
+    this.#random = random
+    this.#cuts = random.fork('power cuts')
+    this.cluster = new Cluster({
+      ...{ shape, random, wrappers: options.wrappers },
+      internals: { ...internals, nodeRules: { ...rules, ...internals?.nodeRules } },
+      stateMachine: (_host, process) => new LevelMachine(process, this.#levelsOf(process), this.#context),
+      onIncarnation: (incarnation) => () => this.#onStarted(incarnation),
+      traceWriter: options.writerOf(shape),
+    })
+    this.cluster.invariants.limitsLogForPeers = true
+    this.cluster.setLinks(settings.links)
+    this.cluster.setDisks(settings.disk)
+    this.#context = { world: this.cluster, settings, ledger: new LevelLedger(this.cluster), bug: options.level }
+  }
+
+  async injectFaults(): Promise<void> {
+    const { cluster } = this
+    const { nemesis, unitMs, durationMs, maxEvents } = this.#context.settings
+    cluster.startAll()
+    await cluster.untilBootstrapped()
+    const injectors = [
+      new Nemesis(cluster, nemesis, this.#random.fork('nemesis')),
+      new RollbackFaults(cluster, unitMs, this.#random.fork('old disks')),
+    ]
+    this.#phase = 'faults'
+    for (const injector of injectors) injector.begin()
+    await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
+    for (const injector of injectors) injector.end()
+    cluster.changes.end()
+    this.#phase = 'recovery'
+  }
+
+  async recover(): Promise<void> {
+    const { cluster } = this
+    const { unitMs } = this.#context.settings
+    healAll(cluster)
+    await expectSettledMembership(cluster, unitMs)
+    await replaceWiped(cluster, unitMs)
+    if (canMakeProgress(cluster, cluster.soundIds)) await this.#expectService()
+    await expectAgreement(cluster, { withinMs: 10 * unitMs, query: (machine) => machine.digest() })
+    await stopAll(cluster)
+    if (cluster.invariants.violation === null) this.#context.ledger.check()
+  }
+
+  async #expectService(): Promise<void> {
+    const hasOnlyFeeds = ({ process, feeds }: Member): boolean => process.taskCount === feeds.length
+    await this.#expectOfAll('liveness', 'its clients could not write and read', hasOnlyFeeds)
+    await this.#expectOfAll('watch-complete', 'a feed lacks changes', ({ feeds }) =>
+      feeds.every(({ hasAllChanges }) => hasAllChanges),
+    )
+    this.#feedsEnd.abort()
+    for (const { process, feeds } of this.#members.values())
+      if (isMember(this.cluster, process.incarnation.node.id)) for (const feed of feeds) process.spawn(() => feed.checkContents())
+    await this.#expectOfAll('liveness', 'it could not read its contents', ({ process }) => process.taskCount === 0)
+    await this.#expectOfAll('views-closed', 'a view or a replaced database is still open', ({ process }) => {
+      const { state, levels } = process.incarnation.stateMachine
+      return state.stats().openViews === 0 && levels.open.size === 1
+    })
+  }
+
+  /** Runs until every member of the cluster is up and satisfies `holds`. */
+  async #expectOfAll(check: Check, problem: string, holds: (member: Member) => boolean): Promise<void> {
+    const { cluster } = this
+    const failing = (): NodeId | undefined =>
+      cluster.processes.find(({ id, current }) => {
+        const member = this.#members.get(id)
+        return isMember(cluster, id) && !(member?.process.incarnation === current && holds(member))
+      })?.id
+    const withinMs = RECOVERY_TIMEOUTS * this.#context.settings.unitMs
+    await cluster.run(cluster.nowMs + withinMs, () => failing() === undefined)
+    const id = failing()
+    if (id !== undefined) cluster.invariants.fail(check, `${id}: ${problem}, ${withinMs} ms after it was due`)
+  }
+
+  #levelsOf(process: MachineProcess): VirtualLevels {
+    const { id, disk } = process
+    const onWrite = (kind: WriteKind, durationMs: number): void => this.#maybeCutPower(id, kind, durationMs)
+    const levels = this.#levels.get(id) ?? new VirtualLevels(process, { ...this.#context, onWrite })
+    this.#levels.set(id, levels)
+    disk.states = levels
+    return levels
+  }
+
+  /** Sometimes crashes a node during a write or soon after it, and restarts it. */
+  #maybeCutPower(node: NodeId, kind: WriteKind, durationMs: number): void {
+    const { cutRatios, unitMs } = this.#context.settings
+    if (this.#phase !== 'faults' || !this.#cuts.chance(cutRatios[kind])) return
+    const crashMs = this.#cuts.between(0, 1.5 * durationMs)
+    const restartMs = crashMs + this.#cuts.between(0, unitMs * this.#cuts.pick([0.5, 3]))
+    for (const [type, delayMs] of [['crash', crashMs], ['restart', restartMs]] as const)
+      this.cluster.timeline.after(delayMs, () => {
+        if (this.#phase === 'faults') this.cluster.inject({ type, node })
+      })
+  }
+
+  #onStarted(incarnation: LevelIncarnation): void {
+    const { databases, clientsPerNode } = this.#context.settings
+    const random = this.#random.fork(`member ${incarnation.node.id} ${incarnation.number}`)
+    const process = new LevelProcess(incarnation, this.#context)
+    for (let count = 0; count < clientsPerNode; count++) {
+      const number = this.#clientCount++
+      const client = new LevelClient(process, { number, database: random.pick(databases), random: random.fork(`${number}`) })
+      process.spawn(() => client.run(() => this.#phase === 'recovery'))
+    }
+    // Each reader takes over from that of any node, which may be ahead of this one or far behind.
+    const others = [...this.#members.values()]
+    const feeds = databases.map((database, at) => {
+      const after = others.length === 0 ? 0 : (random.pick(others).feeds[at]?.after ?? 0)
+      return new FeedReader(process, { database, after, random: random.fork(database) })
+    })
+    for (const feed of feeds) process.spawn(() => feed.run(this.#feedsEnd.signal))
+    this.#members.set(incarnation.node.id, { process, feeds })
+  }
+}
