@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 3_850_000
+const PACKED_MAX = 3_980_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 812_000,
@@ -16,6 +16,7 @@ const LOADED_MAX = {
   './tcp': 151_000,
   './prometheus': 32_000,
   './cluster': 1_468_000,
+  './abstract-level': 170_000,
   './bullmq': 470_000,
   './status-page': 100_000,
   './opentelemetry': 12_000,

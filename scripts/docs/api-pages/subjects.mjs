@@ -13,6 +13,7 @@ export const ABOUT = {
   tcp: `Connects nodes over TCP, with TLS or a shared secret. ${page('Secure a cluster', 'how-to/secure-a-cluster.md')}.`,
   prometheus: `Metrics of a node for \`prom-client\`. ${page('All metrics', 'how-to/watch-a-cluster.md')}.`,
   cluster: `Locks, roles, jobs and maps for the processes of an application, without a state machine of your own. ${page('What each of them promises', 'reference/cluster.md')}.`,
+  'abstract-level': `A replicated, sorted key-value database with the API of Level. ${page('Use it', 'how-to/use-a-replicated-level.md')}; ${page('its guarantees, errors and limits', 'reference/replicated-level.md')}.`,
   bullmq: `A backend for BullMQ 6 on the cluster, in place of Redis.`,
   'status-page': `A web page that shows the state of the cluster. ${page('See the cluster', 'how-to/see-the-cluster.md')}.`,
   opentelemetry: `Traces of writes for OpenTelemetry. ${page('Trace a write', 'how-to/trace-a-write.md')}.`,
