@@ -49,7 +49,8 @@ export class FeedReader {
 
   /** Compares the whole database with the ledger, as soon as it can be read. */
   async checkContents(): Promise<void> {
-    const attempt = (): Promise<unknown> => this.#readSnapshot().catch((error: unknown) => this.#process.outcomeOf(error))
+    const attempt = (): Promise<unknown> =>
+      this.#readSnapshot().catch((error: unknown) => this.#process.outcomeOf(error))
     while (typeof (await attempt()) !== 'number') await this.#process.pause(this.#process.context.settings.unitMs)
   }
 

@@ -1,11 +1,25 @@
-// One client of the `level` profile. It makes one call at a time, except where it checks the order of two.
+// One client of the `level` profile. It makes one call at a time, except for slow iterators and where it checks the
+// order of two calls.
 import type { ReplicatedLevel, WriteCondition } from '../../../../dist/abstract-level/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { hasCode } from '../../../../dist/values.js'
 import type { Entry, KeyRange, OwnCommand, Pair } from './level-model.js'
 import type { LevelProcess } from './level-process.js'
 
-const ACTIONS = ['get', 'get', 'put', 'del', 'batch', 'batch', 'swap', 'swap', 'range', 'range', 'command', 'overtake'] as const
+const ACTIONS = [
+  'get',
+  'get',
+  'put',
+  'del',
+  'batch',
+  'batch',
+  'swap',
+  'swap',
+  'range',
+  'range',
+  'command',
+  'overtake',
+] as const
 
 /** The size of an iterator's first page, in entries. */
 const FIRST_PAGE_ENTRIES = 16
@@ -73,7 +87,11 @@ export class LevelClient {
     })
   }
 
-  #write(writes: readonly Pair[], conditions: readonly Pair[] = [], options: WriteCondition = {}): Promise<boolean | undefined> {
+  #write(
+    writes: readonly Pair[],
+    conditions: readonly Pair[] = [],
+    options: WriteCondition = {},
+  ): Promise<boolean | undefined> {
     const send = (): Promise<void> => {
       const [[key, value]] = writes as [Pair]
       if (writes.length > 1) return this.#db.batch(writes.map(operationOf), options)
@@ -105,19 +123,25 @@ export class LevelClient {
     if (read?.[0]?.[1] === value) this.#process.fail('call-order', `a read saw the later write of ${value}`)
   }
 
-  async #iterate(range: KeyRange): Promise<void> {
+  /** Returns once the iterator has its view. A task of its own reads the rest, however slowly. */
+  #iterate(range: KeyRange): Promise<void> {
+    return new Promise((resolve) => this.#process.spawn(() => this.#readRange(range, resolve).finally(resolve)))
+  }
+
+  async #readRange(range: KeyRange, onStarted: () => void): Promise<void> {
     const [process, random] = [this.#process, this.#random]
     const machine = process.incarnation.stateMachine
-    const pauseMs = process.context.settings.unitMs * random.pick([0, 0.2, 2])
+    const pauseMs = process.context.settings.unitMs * random.pick([0, 0.5, 6])
     const iterator = this.#db.iterator(range)
     await process.call(this.#number, { type: 'range', database: this.#database, range }, async (onPinned) => {
       const entries: Entry[] = await iterator.nextv(1)
       onPinned()
+      onStarted()
       const { commitCount, restoreCount } = machine
       // Seeking drops the entries that were read ahead, so that the rest comes from the view after the pause.
-      const rereads = entries.length > 0 && range.limit === undefined && random.chance(0.5)
+      const rereads = entries.length > 0 && range.limit === undefined && random.chance(0.8)
       if (rereads) iterator.seek((entries.pop() as Entry)[0])
-      await process.pause(random.between(0, pauseMs))
+      await process.pause(random.between(pauseMs / 2, pauseMs))
       const readsLate = (): void => {
         if (machine.commitCount > commitCount) process.count('iterator.spansCommit')
         if (machine.restoreCount > restoreCount) process.count('iterator.spansRestore')

@@ -1,6 +1,11 @@
 // Records the calls of all clients and the commands of the log, and checks one against the other. The log is replayed
 // on the model, so what a node must hold at an index never comes from a LevelState.
-import { type Batch, decodeBatches, isWriteCommand, type WriteCommand } from '../../../../dist/abstract-level/write-command.js'
+import {
+  type Batch,
+  decodeBatches,
+  isWriteCommand,
+  type WriteCommand,
+} from '../../../../dist/abstract-level/write-command.js'
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
@@ -64,7 +69,13 @@ export class LevelLedger {
 
   /** Records a call. Its outcome is `unknown` until the caller fills it in. */
   begin(client: number, input: Input): Call {
-    const call: Call = { client, input, invokedMs: this.#world.timeline.nowMs, returnedMs: Infinity, outcome: 'unknown' }
+    const call: Call = {
+      client,
+      input,
+      invokedMs: this.#world.timeline.nowMs,
+      returnedMs: Infinity,
+      outcome: 'unknown',
+    }
     if (isChange(input)) append(this.#changeCalls, signatureOf(input), call)
     else this.#readCalls.push(call)
     return call
@@ -75,7 +86,10 @@ export class LevelLedger {
     const known = this.#outputs.get(index)
     if (known !== undefined) return known
     if (index < this.#lastIndex)
-      this.#world.invariants.fail('applied-in-order', `one node applied the command at ${index}, and another skipped it`)
+      this.#world.invariants.fail(
+        'applied-in-order',
+        `one node applied the command at ${index}, and another skipped it`,
+      )
     const inputs = isWriteCommand(command) ? decodeBatches(command).map((batch) => this.#writeOf(batch)) : [command]
     if (inputs.length > 1) this.#world.coverage.count('level.sharedEntry')
     const outputs = inputs.map((input) => this.#replay(index, input))

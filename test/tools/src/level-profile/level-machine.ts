@@ -90,7 +90,10 @@ export class LevelMachine implements StateMachine<LevelCommand, unknown> {
         ? due.map((_, at) => !(result as Conflicts).some(([batch]) => batch === at))
         : [result]
       if (!isSame(found, due))
-        world.invariants.fail('same-results', `${id}: ${index} gave ${JSON.stringify(found)}, not ${JSON.stringify(due)}`)
+        world.invariants.fail(
+          'same-results',
+          `${id}: ${index} gave ${JSON.stringify(found)}, not ${JSON.stringify(due)}`,
+        )
       return result
     }
     const result = this.state.apply(command, context)

@@ -48,7 +48,11 @@ export class LevelProcess {
    * Makes a call and records it. Returns its output, or undefined if it failed.
    * @param run - calls `onPinned` if the state that it reads is fixed before it returns
    */
-  async call<T extends Output>(client: number, input: Input, run: (onPinned: () => void) => Promise<T>): Promise<T | undefined> {
+  async call<T extends Output>(
+    client: number,
+    input: Input,
+    run: (onPinned: () => void) => Promise<T>,
+  ): Promise<T | undefined> {
     const { node, gate } = this.incarnation
     const { timeline, trace } = this.context.world
     const call = this.context.ledger.begin(client, input)

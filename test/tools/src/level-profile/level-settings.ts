@@ -22,6 +22,8 @@ export interface LevelSettings
   readonly cutRatios: Readonly<Record<WriteKind, number>>
   /** Fraction of the reads from LevelDB that let other events happen before they return. */
   readonly slowReadRatio: number
+  /** Whether nodes are also isolated in turn, for long enough to need a snapshot. */
+  readonly hasLaggards: boolean
   readonly feedBytes: number
   readonly databases: readonly string[]
   /** The keys of each database, sorted. */
@@ -30,6 +32,9 @@ export interface LevelSettings
   readonly thinkMs: number
   readonly timeoutMs: number
 }
+
+/** Of the fault phase. */
+const MAX_EVENTS = 1_600
 
 /** A feed of this size holds every change of a run. */
 export const AMPLE_FEED_BYTES = 16 * 1024 * 1024
@@ -48,32 +53,34 @@ const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
 ]
 
 export function drawLevel(random: SimulationRandom): LevelSettings {
-  const { shape, links, disk, maxEvents } = drawLayer(random.fork('layer'))
+  const { shape, links, disk } = drawLayer(random.fork('layer'))
   const unitMs = shape.options.electionTimeoutMs
-  const snapshot = { everyEntries: random.pick([5, 15, 60]), trailingEntries: random.pick([0, 0, 5]) }
-  const cutRatio = (): number => random.pick([0, 0.1, 0.3])
+  const snapshot = { everyEntries: random.pick([3, 3, 8, 40]), trailingEntries: random.pick([0, 0, 0, 5]) }
+  const cutRatio = (): number => random.pick([0, 0.2, 0.6])
   // An iterator's first page has 16 entries, and a write buffer sorts its keys above 64.
   const keyCount = random.pick([3, 10, 45])
   return {
-    ...{ links, disk, maxEvents, unitMs },
-    shape: { ...shape, options: { ...shape.options, snapshot } },
+    ...{ links, disk, unitMs },
+    maxEvents: MAX_EVENTS,
+    shape: { voters: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 5]), options: { ...shape.options, snapshot } },
     nemesis: {
       kinds: random.pick(FAULT_MIXES),
-      intervalMs: [unitMs, 5 * unitMs],
+      intervalMs: [unitMs / 2, 3 * unitMs],
       durationMs: [unitMs / 2, unitMs * random.pick([2, 5])],
     },
     durationMs: unitMs * random.integer(15, 40),
     commitIntervalMs: random.pick([COMMIT_INTERVAL_MS, unitMs / 20, 3 * unitMs]),
     commitBytes: random.pick([COMMIT_BYTES, 1_000]),
     commitWrites: random.pick([1, 4, 10]),
-    cutRatios: { commit: cutRatio() / 8, restore: cutRatio(), restoreCommit: cutRatio(), switch: cutRatio() },
+    cutRatios: { commit: cutRatio() / 15, restore: cutRatio(), restoreCommit: cutRatio(), switch: cutRatio() },
     slowReadRatio: random.pick([0, 0.1, 0.5]),
+    hasLaggards: random.chance(0.7),
     feedBytes: random.pick([AMPLE_FEED_BYTES, AMPLE_FEED_BYTES, 4_000]),
     databases: DATABASES.slice(0, random.integer(1, 2)),
     // Not ASCII, and many keys begin with another.
     keys: Array.from({ length: keyCount }, (_, at) => `é${at}`).sort(),
     clientsPerNode: random.integer(1, 3),
-    thinkMs: unitMs * random.pick([0.2, 1]),
+    thinkMs: unitMs * random.pick([0.1, 0.3, 0.6]),
     timeoutMs: unitMs * random.pick([0.5, 2, 8]),
   }
 }

@@ -1,7 +1,7 @@
 // One run of the `level` profile: clients and change feeds of ReplicatedLevel on every node, a fault phase with power
 // cuts around the writes to LevelDB, and then a recovery check.
 import type { NodeId } from '../../../../dist/core/types.js'
-import type { DiskRules } from '../../../../dist/node/rules/disk-rules.js'
+import { DISK_RULES, type DiskRules } from '../../../../dist/node/rules/disk-rules.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -59,6 +59,7 @@ class LevelRun {
       awaitsCommit: ({ bytes }) => bytes >= commitBytes,
       // Otherwise a peer that lags would mostly get the log, and no snapshot.
       leastBytesForPeers: (defaultBytes) => (this.#phase === 'faults' ? 0 : defaultBytes),
+      snapshotBytesForPeers: (sizes) => (this.#phase === 'faults' ? 0 : DISK_RULES.snapshotBytesForPeers(sizes)),
     }
     this.#random = random
     this.#cuts = random.fork('power cuts')
@@ -77,7 +78,7 @@ class LevelRun {
 
   async injectFaults(): Promise<void> {
     const { cluster } = this
-    const { nemesis, unitMs, durationMs, maxEvents } = this.#context.settings
+    const { nemesis, unitMs, durationMs, maxEvents, hasLaggards } = this.#context.settings
     cluster.startAll()
     await cluster.untilBootstrapped()
     const injectors = [
@@ -86,7 +87,9 @@ class LevelRun {
     ]
     this.#phase = 'faults'
     for (const injector of injectors) injector.begin()
-    await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
+    if (hasLaggards && cluster.ids.length > 2) this.#isolateInTurn(this.#random.fork('laggards'))
+    const lastEvent = cluster.eventCount + maxEvents
+    await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= lastEvent)
     for (const injector of injectors) injector.end()
     cluster.changes.end()
     this.#phase = 'recovery'
@@ -112,7 +115,8 @@ class LevelRun {
     )
     this.#feedsEnd.abort()
     for (const { process, feeds } of this.#members.values())
-      if (isMember(this.cluster, process.incarnation.node.id)) for (const feed of feeds) process.spawn(() => feed.checkContents())
+      if (isMember(this.cluster, process.incarnation.node.id))
+        for (const feed of feeds) process.spawn(() => feed.checkContents())
     await this.#expectOfAll('liveness', 'it could not read its contents', ({ process }) => process.taskCount === 0)
     await this.#expectOfAll('views-closed', 'a view or a replaced database is still open', ({ process }) => {
       const { state, levels } = process.incarnation.stateMachine
@@ -149,10 +153,29 @@ class LevelRun {
     if (this.#phase !== 'faults' || !this.#cuts.chance(cutRatios[kind])) return
     const crashMs = this.#cuts.between(0, 1.5 * durationMs)
     const restartMs = crashMs + this.#cuts.between(0, unitMs * this.#cuts.pick([0.5, 3]))
-    for (const [type, delayMs] of [['crash', crashMs], ['restart', restartMs]] as const)
-      this.cluster.timeline.after(delayMs, () => {
-        if (this.#phase === 'faults') this.cluster.inject({ type, node })
+    this.#later(crashMs, () => this.cluster.inject({ type: 'crash', node }))
+    this.#later(restartMs, () => this.cluster.inject({ type: 'restart', node }))
+  }
+
+  /** Isolates one node after another. Unlike a crash, this leaves its iterators and feeds open during the restore. */
+  #isolateInTurn(random: SimulationRandom): void {
+    const { cluster } = this
+    const { unitMs } = this.#context.settings
+    this.#later(unitMs * random.between(0.2, 1.5), () => {
+      const node = random.pick(cluster.ids)
+      cluster.inject({ type: 'partition', groups: [[node], cluster.ids.filter((id) => id !== node)] })
+      this.#later(unitMs * random.between(1.2, 3), () => {
+        cluster.inject({ type: 'heal' })
+        this.#isolateInTurn(random)
       })
+    })
+  }
+
+  /** Acts after a delay, unless the faults have ended by then. */
+  #later(delayMs: number, act: () => void): void {
+    this.cluster.timeline.after(delayMs, () => {
+      if (this.#phase === 'faults') act()
+    })
   }
 
   #onStarted(incarnation: LevelIncarnation): void {
@@ -161,7 +184,11 @@ class LevelRun {
     const process = new LevelProcess(incarnation, this.#context)
     for (let count = 0; count < clientsPerNode; count++) {
       const number = this.#clientCount++
-      const client = new LevelClient(process, { number, database: random.pick(databases), random: random.fork(`${number}`) })
+      const client = new LevelClient(process, {
+        number,
+        database: random.pick(databases),
+        random: random.fork(`${number}`),
+      })
       process.spawn(() => client.run(() => this.#phase === 'recovery'))
     }
     // Each reader takes over from that of any node, which may be ahead of this one or far behind.

@@ -95,7 +95,11 @@ export class VirtualLevels implements StatesOnDisk {
       })
       this.isRestored = false
     }
-    return { openCurrent: async () => (current = await open(this.#stored)), openNext: () => open(new Map()), makeCurrent }
+    return {
+      openCurrent: async () => (current = await open(this.#stored)),
+      openNext: () => open(new Map()),
+      makeCurrent,
+    }
   }
 
   explains(): boolean {
@@ -184,7 +188,9 @@ export class VirtualLevels implements StatesOnDisk {
     this.#pending.delete(write)
     if (outcome === 'done') write.land(false)
     else if (outcome === 'failed') this.#maybeLand(write)
-    write.settle(outcome === 'done' ? null : new Error(outcome === 'full' ? 'no space left (ENOSPC)' : 'fsync failed (EIO)'))
+    write.settle(
+      outcome === 'done' ? null : new Error(outcome === 'full' ? 'no space left (ENOSPC)' : 'fsync failed (EIO)'),
+    )
   }
 
   #maybeLand(write: PendingWrite): boolean {

@@ -213,13 +213,23 @@ function drawFaultInjectors(
 }
 
 /** Runs a seed of a cluster layer profile. */
-async function runLayerSeed(seed: bigint, run: typeof runLayer | typeof runLevel, options: SeedOptions): Promise<SeedResult> {
+async function runLayerSeed(
+  seed: bigint,
+  run: typeof runLayer | typeof runLevel,
+  options: SeedOptions,
+): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
   const writer = (shape: ClusterShape): TraceWriter | null => writerOf(seed, { shape }, options)
   return resultOf(
     seed,
-    await run(seed, { bug: seeded?.layer, level: seeded?.level, internals, wrappers: seeded?.wrappers, writerOf: writer }),
+    await run(seed, {
+      bug: seeded?.layer,
+      level: seeded?.level,
+      internals,
+      wrappers: seeded?.wrappers,
+      writerOf: writer,
+    }),
   )
 }
 
