@@ -58,9 +58,9 @@ const NO_PAIRS: readonly Pair[] = []
  * import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
  * import { openCluster } from 'helios-raft/cluster'
  *
- * const folder = await mkdtemp(join(tmpdir(), 'shop-'))
+ * const directory = await mkdtemp(join(tmpdir(), 'shop-'))
  * const transport = new MemoryNetwork().transport('a')
- * const cluster = await openCluster({ folder, transport, states: { data: new LevelState() } })
+ * const cluster = await openCluster({ directory, transport, states: { data: new LevelState() } })
  * const db = new ReplicatedLevel<string, number>(cluster.state('data'), 'shop', { valueEncoding: 'json' })
  * await db.put('bolts', 20)
  * console.log(await db.update('bolts', (stock = 0) => stock - 1)) // 19

@@ -1,6 +1,7 @@
 // One LevelDB of a state, with the guards of the LevelDB log store: its files are verified before LevelDB opens them, its
 // writes are numbered so that a lost one is noticed, and it is reopened after a shortage of file descriptors (H78, H81, H85).
-import { rm } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { Level } from 'level'
 import { RaftError } from '../../errors.js'
 import { ensureDirectory, syncDirectory } from '../../stores/files/directory.js'
@@ -9,6 +10,7 @@ import { countOperation } from '../../stores/level/counted-batch.js'
 import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/directory-guard.js'
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
+import { hasCode } from '../../values.js'
 import type { Database, Operation } from './database.js'
 
 export interface GuardedLevelOptions {
@@ -27,6 +29,10 @@ const TUNING = {
   // A read that misses the cache decompresses a block; smaller blocks need a larger index.
   blockSize: 8 * 1024,
 }
+/** A file with one byte for each start since the database was last closed, or last verified in full. */
+const STARTS = 'unclosed-starts'
+/** LevelDB aborts the process on some damaged blocks, so after this many crashes in a row every table is verified. */
+const MAX_CRASHES = 5
 /** The node holds the lock on the directory, and stops if it loses it. */
 const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
 
@@ -46,11 +52,11 @@ export class GuardedLevel implements Database {
   static open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
     return retryOnExhaustion(async () => {
       await ensureDirectory(location)
-      await verify(location, verifiedBytes)
+      await verifyAtStart(location, verifiedBytes)
       // Constructed only now, because a Level opens itself.
       const database = new GuardedLevel(location, cacheBytes)
       await database.#open().catch(async (error: unknown) => {
-        await database.close()
+        await database.#closeFiles()
         throw error
       })
       return database
@@ -75,11 +81,8 @@ export class GuardedLevel implements Database {
   }
 
   async close(): Promise<void> {
-    try {
-      await this.reader.close()
-    } finally {
-      await this.#journal?.close()
-    }
+    await this.#closeFiles()
+    await rm(join(this.location, STARTS), { force: true })
   }
 
   async destroy(): Promise<void> {
@@ -94,14 +97,37 @@ export class GuardedLevel implements Database {
     this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
   }
 
+  async #closeFiles(): Promise<void> {
+    try {
+      await this.reader.close()
+    } finally {
+      await this.#journal?.close()
+    }
+  }
+
   async #reopen(): Promise<void> {
     // Check before closing, because reads still work until then.
     await needDescriptors(this.location, OPENING_FILES)
-    await this.close()
+    await this.#closeFiles()
     await verify(this.location, 0)
     await this.#open()
     this.#mustReopen = false
   }
+}
+
+async function verifyAtStart(folder: string, verifiedBytes: number): Promise<void> {
+  const path = join(folder, STARTS)
+  const { length: crashes } = await readFile(path).catch((error: unknown) => {
+    if (hasCode(error, 'ENOENT')) return []
+    throw error
+  })
+  const isSuspect = crashes >= MAX_CRASHES
+  if (isSuspect) {
+    const text = `The LevelState in '${folder}' was not closed ${crashes} times in a row, so this start verifies all its tables`
+    process.emitWarning(text, 'HeliosRaftWarning')
+  }
+  await verify(folder, isSuspect ? Number.POSITIVE_INFINITY : verifiedBytes)
+  await writeFile(path, '.'.repeat(isSuspect ? 1 : crashes + 1))
 }
 
 async function verify(folder: string, verifiedBytes: number): Promise<void> {

@@ -24,7 +24,7 @@ export class LevelDatabases implements Databases {
   constructor(folder: string | undefined, options: GuardedLevelOptions) {
     this.#folder =
       folder ??
-      refuse('a LevelState needs a storage with a directory: use walStorage, or the folder option of openCluster')
+      refuse('a LevelState needs a storage with a directory: use walStorage, or the option directory of openCluster')
     this.#options = options
   }
 

@@ -1,0 +1,69 @@
+// Flips one bit of a table at a time, with the startup verification at its lowest, and reads everything in every way.
+// Prints one word for each trial. A crash of LevelDB ends the process, and the caller continues with the next trial.
+//   node damage-flips.mjs DIRECTORY FIRST_TRIAL END_TRIAL
+import { createHash } from 'node:crypto'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { openBare } from './bare-state.mjs'
+
+const [directory, first, end] = process.argv.slice(2)
+const [original, copy] = [join(directory, 'original'), join(directory, 'copy')]
+const hash = (text) => createHash('sha256').update(text).digest()
+const keys = Array.from({ length: 600 }, (_, at) => hash(`key ${at}`).toString('hex', 0, 8)).sort()
+// Each round becomes a table. Later ones overwrite and delete, so that a hidden record uncovers an older one.
+const rounds = [1, 2, 3].map((round) =>
+  keys.flatMap((key, at) => {
+    if (at % round !== 0) return []
+    return round === 3 ? { type: 'del', key } : { type: 'put', key, value: `round ${round} of ${key}` }
+  }),
+)
+const model = new Map(rounds.flat().map(({ key, value }) => [key, value]))
+const entries = [...model].filter(([, value]) => value !== undefined)
+
+if (!existsSync(original)) {
+  mkdirSync(original)
+  for (const operations of [...rounds, []]) {
+    const { state, db, commit } = await openBare(original)
+    await db.batch(operations)
+    await commit()
+    await state.disk.close()
+  }
+}
+
+const isDetection = (error) =>
+  ['LEVEL_CORRUPTION', 'RAFT_CORRUPTION'].includes(error.code) || error.cause?.code === 'LEVEL_CORRUPTION'
+
+async function outcomeOf() {
+  const { state, db, reports } = await openBare(copy, { verifiedBytes: 0 })
+  const reads = [
+    ...keys.map((key) => [() => db.getSync(key), model.get(key)]),
+    [() => db.getMany(keys), [...model.values()]],
+    [() => db.iterator().all(), entries],
+    [() => db.iterator({ reverse: true }).all(), entries.toReversed()],
+  ]
+  try {
+    for (const [read, expected] of reads) {
+      try {
+        if (!isDeepStrictEqual(await read(), expected)) return 'wrong'
+      } catch (error) {
+        if (!isDetection(error) || reports.length === 0) return `unreported:${error.code}`
+      }
+    }
+    return reports.length === 0 ? 'harmless' : 'detected'
+  } finally {
+    await state.disk.close()
+  }
+}
+
+for (let trial = Number(first); trial < Number(end); trial++) {
+  rmSync(copy, { recursive: true, force: true })
+  cpSync(original, copy, { recursive: true })
+  const random = hash(`trial ${trial}`)
+  const tables = readdirSync(join(copy, 'db-0')).filter((name) => name.endsWith('.ldb'))
+  const path = join(copy, 'db-0', tables.sort()[random[0] % tables.length])
+  const bytes = readFileSync(path)
+  bytes[random.readUInt32BE(2) % bytes.length] ^= 1 << (random[1] % 8)
+  writeFileSync(path, bytes)
+  writeSync(1, `${await outcomeOf().catch((error) => (isDetection(error) ? 'refused' : `failed:${error.code}`))}\n`)
+}

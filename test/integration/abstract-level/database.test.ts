@@ -1,0 +1,378 @@
+// What ReplicatedLevel adds to abstract-level: ordering, conditions, the change feed, limits and errors.
+import { readdirSync } from 'node:fs'
+import { RaftError } from 'helios-raft'
+import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
+import { errorOf } from '../../support/test-cluster.js'
+import { Driver, gate, turn } from './state-driver.js'
+
+const JSON_VALUES = { valueEncoding: 'json' }
+const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
+
+function lower(limit: keyof typeof LEVEL_LIMITS, value: number): void {
+  const before = { ...LEVEL_LIMITS }
+  Object.assign(LEVEL_LIMITS, { [limit]: value })
+  onTestFinished(() => void Object.assign(LEVEL_LIMITS, before))
+}
+
+describe('writes of a ReplicatedLevel', () => {
+  it('share a log entry when they are concurrent, and keep their order', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.open()
+    await Promise.all(numbers(100).map((at) => db.put('key', String(at))))
+    expect([driver.proposals, await db.get('key')]).toEqual([1, '99'])
+  })
+
+  it('are split when their group exceeds commandBytes, and only an oversized one is refused', async () => {
+    const driver = await Driver.open()
+    driver.commandBytes = 100
+    const db = driver.level()
+    const writes = numbers(20).map((at) => db.put(`k${at}`, 'x'.repeat(at === 7 ? 100 : 10)))
+    const results = await Promise.allSettled(writes)
+    expect(results.flatMap((result, at) => (result.status === 'rejected' ? at : []))).toEqual([7])
+    expect(await errorOf(writes[7]!)).toMatchObject({
+      code: 'LEVEL_TOO_LARGE',
+      outcome: 'rejected',
+      message: expect.stringContaining('limits.commandBytes'),
+    })
+    expect(await db.keys().all()).toHaveLength(19)
+  })
+
+  it('have an unknown outcome only if they were sent', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    const { opened, open } = gate()
+    const cause = new RaftError('RAFT_TIMEOUT', 'no answer', { outcome: 'unknown' })
+    driver.beforeProposal = () => opened.then(() => Promise.reject(cause))
+    const sent = errorOf(db.put('a', '1'))
+    await turn()
+    const queued = errorOf(db.put('b', '2'))
+    open()
+    expect(await sent).toMatchObject({ code: 'LEVEL_CONNECTION_LOST', outcome: 'unknown', retryable: false, cause })
+    expect(await queued).toMatchObject({ code: 'LEVEL_CONNECTION_LOST', outcome: 'rejected', retryable: true })
+    expect(driver.proposals).toBe(1)
+  })
+
+  it('are refused and counted once the queue is full, and accepted again when it has drained', async () => {
+    lower('queuedBytes', 3 * (256 + 21))
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.open()
+    const results = await Promise.allSettled(numbers(4).map((at) => db.put(String(at), 'x')))
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'fulfilled', 'rejected'])
+    expect(results[3]).toMatchObject({ reason: { code: 'LEVEL_OVERLOADED', retryable: true } })
+    expect(driver.state.stats().overloads).toBe(1)
+    await db.put('3', 'x')
+  })
+
+  it('are unaffected by a caller that changes the bytes it gave or got', async () => {
+    const db = (await Driver.open()).level<string, Buffer>('db', { valueEncoding: 'buffer' })
+    await db.open()
+    const given = Buffer.from('one')
+    const written = db.put('key', given)
+    given.fill(0)
+    await written
+    ;(await db.get('key'))!.fill(0)
+    ;(await db.values().all())[0]!.fill(0)
+    expect(String(await db.get('key'))).toBe('one')
+  })
+
+  it('complete before close resolves, and so does a clear', async () => {
+    const driver = await Driver.open()
+    const [db, other] = [driver.level(), driver.level()]
+    await db.put('old', '1')
+    driver.beforeProposal = turn
+    const calls = [db.clear(), db.put('new', '2')]
+    await db.close()
+    expect(await other.keys().all()).toEqual(['new'])
+    await Promise.all(calls)
+  })
+
+  it('report an unknown outcome for a clear that fails after it has begun to delete', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', '1')
+    driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_NO_LEADER', 'no leader'))
+    expect(await errorOf(db.clear())).toMatchObject({ code: 'LEVEL_CONNECTION_LOST', outcome: 'unknown' })
+  })
+})
+
+describe('reads of a ReplicatedLevel', () => {
+  it('share a barrier only with reads that began before it', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.open()
+    const { opened, open } = gate()
+    driver.beforeBarrier = () => opened
+    const reads = [db.get('a'), db.has('b')]
+    await turn()
+    reads.push(db.get('c'))
+    open()
+    await Promise.all(reads)
+    expect(driver.barriers).toBe(2)
+  })
+
+  it("don't see a later write of the same object, and delay only writes of their keys", async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', 'old')
+    const { opened, open } = gate()
+    driver.beforeBarrier = () => opened
+    const read = db.get('key')
+    await db.put('other', 'new')
+    const iterator = db.values({ lte: 'key' })
+    const written = db.put('key', 'new')
+    await turn()
+    open()
+    await written
+    expect([await read, await iterator.all(), await db.get('key')]).toEqual(['old', ['old'], 'new'])
+  })
+
+  it('continue in the old state after a restore, whose database is deleted with the last iterator', async () => {
+    const [driver, leader] = [await Driver.open(), await Driver.open()]
+    const db = driver.level()
+    await db.batch(numbers(40).map((at) => ({ type: 'put', key: `k${at}`, value: 'old' })))
+    await driver.commit()
+    const iterator = db.values()
+    await iterator.next()
+    await leader.level().put('k1', 'new')
+    await driver.restoreFrom(leader)
+    expect(await db.values().all()).toEqual(['new'])
+    expect(await iterator.all()).toEqual(Array(39).fill('old'))
+    await driver.state.disk.close()
+    expect(readdirSync(driver.folder).sort()).toEqual(['current-db', 'db-1'])
+  })
+
+  it('can be aborted and closed while they wait for a majority, and leave no view open', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    const { opened, open } = gate()
+    driver.beforeBarrier = () => opened
+    await db.open()
+    const controller = new AbortController()
+    const reading = errorOf(db.iterator({ signal: controller.signal }).all())
+    db.snapshot()
+    await turn()
+    controller.abort()
+    expect(await reading).toMatchObject({ name: 'AbortError', code: 'LEVEL_ABORTED' })
+    await db.close()
+    open()
+    await turn()
+    expect(driver.state.stats().openViews).toBe(0)
+  })
+
+  it('are refused at the limit of open views, while commands and snapshots still work', async () => {
+    lower('views', 2)
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', 'value')
+    const snapshots = [db.snapshot(), db.snapshot()]
+    await Promise.all(snapshots.map((snapshot) => snapshot.index()))
+    expect(await errorOf(db.keys().all())).toMatchObject({
+      code: 'LEVEL_OVERLOADED',
+      message: expect.stringContaining('close each'),
+    })
+    expect(driver.state.stats()).toMatchObject({ openViews: 2, overloads: 1 })
+    await (await Driver.open()).restoreFrom(driver)
+    await snapshots[0]!.close()
+    expect(await db.keys().all()).toEqual(['key'])
+  })
+
+  it('are refused once open views keep too many committed writes in memory', async () => {
+    lower('viewBytes', 1_000)
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', 'x'.repeat(1_000))
+    const snapshot = db.snapshot()
+    expect(await db.keys().all()).toEqual(['key'])
+    await driver.commit()
+    expect(await errorOf(db.keys().all())).toMatchObject({ code: 'LEVEL_OVERLOADED' })
+    await snapshot.close()
+    expect([await db.keys().all(), driver.state.stats().viewBytes]).toEqual([['key'], 0])
+  })
+
+  it('fail with LEVEL_DATABASE_NOT_OPEN once the node has closed the state', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', 'value')
+    const snapshot = db.snapshot()
+    await snapshot.index()
+    const feed = errorOf(db.changes().next())
+    await driver.state.disk.close()
+    for (const error of [await errorOf(db.get('key')), await errorOf(db.keys({ snapshot }).all()), await feed])
+      expect(error).toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
+  })
+})
+
+describe('conditional writes', () => {
+  it.each([
+    ['a short value', 'one', 'two'],
+    ['a long value', 'x'.repeat(40), `${'x'.repeat(39)}y`],
+    ['a missing key', undefined, ''],
+    ['a deleted key', '', undefined],
+  ])('write nothing if %s has changed, and succeed if it is as it was read', async (_, before, after) => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    const set = (value?: string) => (value === undefined ? db.del('key') : db.put('key', value))
+    await set(before)
+    await driver.commit()
+    const ifUnchanged = db.snapshot({ track: true })
+    await db.get('key', { snapshot: ifUnchanged })
+    await set(after)
+    const attempts = [
+      db.put('other', '1', { ifUnchanged }),
+      db.del('key', { ifUnchanged }),
+      db.batch([{ type: 'put', key: 'other', value: '1' }], { ifUnchanged }),
+      db
+        .batch()
+        .put('other', '1')
+        .write({ ifUnchanged } as never),
+      db
+        .batch()
+        .put('other', '1', { ifUnchanged } as never)
+        .write(),
+      db.sublevel('sub').put('other', '1', { ifUnchanged } as never),
+    ]
+    for (const error of await Promise.all(attempts.map(errorOf)))
+      expect(error).toMatchObject({ code: 'LEVEL_CONFLICT', outcome: 'rejected' })
+    expect(await db.iterator().all()).toEqual(after === undefined ? [] : [['key', after]])
+    await set(before)
+    await db.put('other', '1', { ifUnchanged })
+    expect(driver.state.stats().conflicts).toBe(attempts.length)
+  })
+
+  it('refuse what a condition would not protect', async () => {
+    const db = (await Driver.open()).level()
+    const foreign = (await Driver.open()).level()
+    await Promise.all([db.open(), foreign.open()])
+    const tracking = db.snapshot({ track: true })
+    expect(await errorOf(db.keys({ snapshot: tracking }).all())).toMatchObject({ code: 'LEVEL_NOT_SUPPORTED' })
+    expect(await errorOf(db.clear({ ifUnchanged: tracking } as never))).toMatchObject({ code: 'LEVEL_NOT_SUPPORTED' })
+    for (const ifUnchanged of [db.snapshot(), foreign.snapshot({ track: true }), null as never])
+      expect(await errorOf(db.put('key', 'value', { ifUnchanged }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+
+  it('lose no increment in concurrent updates, and need a linear number of attempts', async () => {
+    const driver = await Driver.open()
+    const db = driver.level<string, number>('db', JSON_VALUES)
+    let attempts = 0
+    const counts = await Promise.all(numbers(50).map(() => db.update('count', (count = 0) => (attempts++, count + 1))))
+    expect(counts.sort((one, other) => one - other)).toEqual(numbers(50).map((at) => at + 1))
+    expect([attempts, driver.state.stats().openViews]).toEqual([99, 0])
+  })
+
+  it('prevent write skew across sublevels in transact', async () => {
+    const db = (await Driver.open()).level()
+    const [left, right] = [db.sublevel('left'), db.sublevel('right')]
+    const claim = (own: typeof left, other: typeof left) =>
+      db.transact(async (snapshot) =>
+        (await other.has('claim', { snapshot })) ? [] : [{ type: 'put', sublevel: own, key: 'claim', value: '' }],
+      )
+    await Promise.all([claim(left, right), claim(right, left)])
+    expect(await db.keys().all()).toHaveLength(1)
+  })
+
+  it("update a sublevel with its encodings, and don't take a missing return for a deletion", async () => {
+    const db = (await Driver.open()).level()
+    const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
+    expect(await db.update('a', (count = 1) => count + 1, { sublevel })).toBe(2)
+    expect(await errorOf(db.update('a', () => undefined as never, { sublevel }))).toMatchObject({
+      code: 'RAFT_INVALID_OPTION',
+    })
+    expect(await sublevel.get('a')).toBe(2)
+  })
+
+  it('give up with LEVEL_CONFLICT when a key keeps changing for timeoutMs', async () => {
+    const driver = await Driver.open()
+    const [db, rival] = [driver.level('db', { timeoutMs: 20 }), driver.level()]
+    const error = await errorOf(db.update('key', (value = '') => rival.put('key', `${value}x`).then(() => 'mine')))
+    expect(error).toMatchObject({
+      code: 'LEVEL_CONFLICT',
+      retryable: true,
+      message: expect.stringContaining('use a command'),
+    })
+  })
+})
+
+describe('the change feed', () => {
+  it('yields the changes of its database from the call on, whichever object made them, until the database closes', async () => {
+    const driver = await Driver.open()
+    const [db, writer] = [driver.level(), driver.level()]
+    await writer.put('early', '0')
+    const feed = db.changes()
+    await writer.batch().put('a', '1').del('early').write()
+    await driver.level('other').put('b', '2')
+    await writer.put('c', '3')
+    expect([(await feed.next()).value, (await feed.next()).value]).toEqual([
+      {
+        index: 2,
+        operations: [
+          { type: 'put', key: 'a', value: '1' },
+          { type: 'del', key: 'early' },
+        ],
+      },
+      { index: 4, operations: [{ type: 'put', key: 'c', value: '3' }] },
+    ])
+    const waiting = feed.next()
+    await db.close()
+    expect(await waiting).toEqual({ done: true, value: undefined })
+  })
+
+  it('decodes only the keys of a sublevel, and ends at its signal', async () => {
+    const db = (await Driver.open()).level()
+    const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
+    const controller = new AbortController()
+    const feed = db.changes({ sublevel, signal: controller.signal })
+    const undecodable = db.changes(JSON_VALUES)
+    await db.put('text', 'no JSON')
+    await sublevel.put('a', 1)
+    expect((await feed.next()).value).toEqual({ index: 2, operations: [{ type: 'put', key: 'a', value: 1 }] })
+    expect(await errorOf(undecodable.next())).toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
+    const waiting = feed.next()
+    controller.abort()
+    expect((await waiting).done).toBe(true)
+  })
+
+  it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {
+    const driver = await Driver.open(new LevelState({ feedBytes: 1_100 }))
+    const db = driver.level()
+    for (const key of ['a', 'b', 'c']) await db.put(key, '')
+    expect((await db.changes({ after: 1 }).next()).value).toMatchObject({ index: 2 })
+    expect(await errorOf(db.changes({ after: 0 }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const after = await db.snapshot().index()
+    await db.put('d', '')
+    expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'd' }] })
+    expect(driver.state.stats().feedGaps).toBe(1)
+  })
+
+  it('reports a gap after a restore or restart that skipped changes, and for an index that the cluster lacks', async () => {
+    const [driver, leader] = [await Driver.open(), await Driver.open()]
+    const db = driver.level()
+    const waiting = errorOf(db.changes().next())
+    await leader.level().put('a', '1')
+    await driver.restoreFrom(leader)
+    expect(await waiting).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    await driver.reopen()
+    for (const after of [0, 99])
+      expect(await errorOf(db.changes({ after }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    await db.put('b', '2')
+    expect((await db.changes({ after: 1 }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
+  })
+})
+
+describe('new ReplicatedLevel', () => {
+  const source = { node: { read() {} } as never, machine: new LevelState() }
+  it.each([
+    [[new LevelState(), 'db'], /cluster\.state\(name\), or \{ node, machine \}/],
+    [[{ ...source, machine: {} }, 'db'], /needs a LevelState/],
+    [[source, ''], /name of the database/],
+    [[source, 'a\0b'], /without NUL/],
+    [[source, 'x'.repeat(256)], /1 to 255/],
+    [[source, 'db', { consistency: 'strong' }], /consistency is/],
+    [[source, 'db', { timeoutMs: 0 }], /timeoutMs is 0/],
+  ])('names the mistake in its arguments (%#)', (words, message) => {
+    expect(() => new ReplicatedLevel(...(words as [never, never]))).toThrow(message)
+  })
+})

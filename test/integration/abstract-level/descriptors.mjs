@@ -1,0 +1,71 @@
+// A LevelState whose process runs out of file descriptors while it commits, and while it reads tables that LevelDB has not
+// opened yet. The descriptors are freed once the state has asked the clock for a pause. Prints what it saw.
+import { randomBytes } from 'node:crypto'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Level } from 'level'
+import '../stores/descriptors/no-reserve.mjs'
+
+const { LevelState } = await import('helios-raft/abstract-level')
+const { openBare } = await import('./bare-state.mjs')
+const [, , folder] = process.argv
+const held = []
+let waits = 0
+
+function takeAll() {
+  try {
+    for (;;) held.push(openSync(process.execPath, 'r'))
+  } catch (error) {
+    if (error.code !== 'EMFILE') throw error
+  }
+}
+const freeAll = () => held.splice(0).forEach((file) => closeSync(file))
+const { setTimeout: original } = globalThis
+globalThis.setTimeout = (run, ms) => {
+  // The pause of `retryOnExhaustion`.
+  if (ms === 20 && ++waits % 3 === 0) freeAll()
+  return original(run, ms)
+}
+
+class Reading extends LevelState {
+  execute(key, transaction) {
+    return transaction.database('db', { valueEncoding: 'buffer' }).get(key)?.length
+  }
+}
+
+const manifest = () => readFileSync(join(folder, 'db-0', 'CURRENT'), 'latin1')
+const SIZE = 512 * 1024
+const keys = Array.from({ length: 80 }, (_, at) => `k${at + 10}`)
+let opened = await openBare(folder, { State: Reading })
+const firstManifest = manifest()
+for (const key of keys) {
+  await opened.db.put(key, randomBytes(SIZE), { valueEncoding: 'buffer' })
+  // LevelDB needs a new journal after 16 MiB.
+  if (key >= 'k38' && key <= 'k45') takeAll()
+  await opened.commit()
+  freeAll()
+}
+const result = { wasReopened: manifest() !== firstManifest }
+
+// Splits the data into tables by key, so that opening the state opens only the first.
+await opened.state.disk.close()
+const level = new Level(join(folder, 'db-0'), { maxFileSize: 4 << 20 })
+await level.compactRange('\x00', '\x7f')
+await level.close()
+
+/** Returns what the read gave, and whether it waited. */
+async function starved(read) {
+  await opened.state.disk.close()
+  opened = await openBare(folder, { State: Reading })
+  const waitsBefore = waits
+  takeAll()
+  const outcome = await read().catch((error) => error.code)
+  freeAll()
+  return opened.reports.length > 0 ? 'reported as corruption' : [outcome, waits > waitsBefore]
+}
+result.command = await starved(() => opened.apply('k60'))
+result.get = await starved(async () => (await opened.db.get('k60', { valueEncoding: 'buffer' })).length)
+result.range = await starved(() => opened.db.keys({ gte: 'k60', limit: 1 }).all())
+result.keys = (await opened.db.keys().all()).length
+await opened.state.disk.close()
+console.log(JSON.stringify(result))

@@ -1,0 +1,185 @@
+// LevelState as a base for an application's commands, and its snapshots and formats.
+import { createHash } from 'node:crypto'
+import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+import { describe, expect, it } from 'vitest'
+import { LevelError } from '../../../src/abstract-level/errors.js'
+import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
+import { errorOf } from '../../support/test-cluster.js'
+import { Driver, gate } from './state-driver.js'
+
+/** Its commands are functions, which no log could hold. */
+class Scripted extends LevelState<(transaction: LevelTransaction) => unknown> {
+  protected override execute(command: (transaction: LevelTransaction) => unknown, transaction: LevelTransaction) {
+    return command(transaction)
+  }
+}
+
+const run = async (driver: Driver<Scripted>, command: (transaction: LevelTransaction) => unknown) =>
+  driver.apply(command)
+
+async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const all: Uint8Array[] = []
+  for await (const chunk of chunks) all.push(chunk)
+  return Buffer.concat(all)
+}
+
+async function* inPieces(bytes: Buffer, size: number) {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+}
+
+describe('a command of a LevelState', () => {
+  it('shares data and encodings with a ReplicatedLevel, and sees its own writes in ranges', async () => {
+    const driver = await Driver.open(new Scripted())
+    const db = driver.level<string, number>('stock', { valueEncoding: 'json' })
+    await db.open()
+    await db.batch().put('a', 1).put('b', 2).write()
+    await driver.commit()
+    await db.put('c', 3)
+    const result = await run(driver, async (transaction) => {
+      const stock = transaction.database<string, number>('stock', { valueEncoding: 'json' })
+      stock.del('b')
+      const before = await stock.entries()
+      stock.put('d', stock.get('a')! + stock.get('c')!)
+      return [before, await stock.entries({ gt: 'a', reverse: true, limit: 1 })]
+    })
+    expect(result).toEqual([
+      [
+        ['a', 1],
+        ['c', 3],
+      ],
+      [['d', 4]],
+    ])
+    expect(await db.keys().all()).toEqual(['a', 'c', 'd'])
+    expect(driver.state.database('stock').get('d')).toBe('4')
+  })
+
+  it('is invisible until it has returned, and permanently if it throws', async () => {
+    const driver = await Driver.open(new Scripted())
+    const db = driver.level()
+    const { opened, open } = gate()
+    const running = run(driver, (transaction) => (transaction.database('db').put('key', 'value'), opened))
+    expect(await db.get('key')).toBeUndefined()
+    open()
+    await running
+    const failing = run(driver, (transaction) => {
+      transaction.database('db').del('key')
+      throw new Error('a bug')
+    })
+    await expect(failing).rejects.toThrow('a bug')
+    expect(await db.get('key')).toBe('value')
+  })
+
+  it("can't use its transaction after it has returned", async () => {
+    const driver = await Driver.open(new Scripted())
+    const kept = (await run(driver, (transaction) => transaction)) as LevelTransaction
+    expect(() => kept.database('db').put('key', 'value')).toThrow(/transaction has ended/)
+  })
+
+  it.each([
+    ['runs again after a read lacked a file descriptor', 'Too many open files', 'second'],
+    ['fails after any other read error', 'Input/output error', 'LEVEL_IO_ERROR'],
+  ])('%s, even if it has caught the error', async (_, reason, outcome) => {
+    const driver = await Driver.open(new Scripted())
+    const store = storeOfState.get(driver.state)!
+    store.getSync = () => {
+      delete (store as Partial<typeof store>).getSync
+      const cause = Object.assign(new Error(`IO error: 000005.ldb: ${reason}`), { code: 'LEVEL_IO_ERROR' })
+      throw new LevelError('LEVEL_IO_ERROR', 'failed', { cause })
+    }
+    const running = run(driver, (transaction) => {
+      const db = transaction.database('db')
+      try {
+        return db.get('key') ?? 'second'
+      } catch {
+        db.put('caught', '')
+        return 'first'
+      }
+    })
+    expect(await running.catch((error) => error.code)).toBe(outcome)
+    expect(await driver.level().keys().all()).toEqual([])
+  })
+
+  it('is kept out of the log if it could only stop the nodes', () => {
+    class Validated extends Scripted {
+      protected override validate(): void {
+        throw new Error('not valid')
+      }
+    }
+    const propose = (state: LevelState<any>, command: unknown) => () => state.beforePropose(command, { version: 1 })
+    expect(propose(new LevelState(), { type: 'put' })).toThrow(/implement `execute`/)
+    expect(propose(new LevelState(), { $level: Uint8Array.of(1, 0, 0) })).toThrow(/malformed/)
+    expect(propose(new LevelState(), { $level: Uint8Array.of(2) })).toThrow(/format 2/)
+    expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
+    expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
+  })
+})
+
+describe('a LevelState', () => {
+  it('refuses a subclass that overrides apply, and a storage without a directory', async () => {
+    class Mistaken extends LevelState {}
+    Object.assign(Mistaken.prototype, { apply() {} })
+    expect(() => new Mistaken()).toThrow(/name it `execute`/)
+    await expect(new LevelState().disk.open({ folder: undefined, reportCorruption() {} })).rejects.toThrow(
+      /needs a storage with a directory/,
+    )
+  })
+
+  it('keeps the receipts after keepAfter, and drops uncommitted writes when it closes', async () => {
+    const driver = await Driver.open()
+    await driver.level().put('kept', '')
+    await driver.commit()
+    await driver.commit()
+    await driver.commit(2)
+    const digest = driver.state.digest()
+    await driver.level().put('dropped', '')
+    expect(driver.state.digest()).not.toBe(digest)
+    expect((await driver.reopen()).map(([index]) => index)).toEqual([3, 4])
+    expect([await driver.level().keys().all(), driver.state.digest()]).toEqual([['kept'], digest])
+  })
+
+  it('applies a write of format 1 and gives the snapshot of format 1', async () => {
+    const driver = await Driver.open()
+    const pair = (key: string, value: string) => `00000004${key}${value}`
+    const long = Buffer.alloc(32, 'x')
+    const batches = [
+      `0000000000000002${pair('646200ff', '0000000131')}${pair('64620061', `00000020${long.toString('hex')}`)}`,
+      `0000000100000001${pair('64620061', `00000020${createHash('sha256').update(long).digest('hex')}`)}${pair('64620061', 'ffffffff')}`,
+      `0000000100000001${pair('646200ff', 'ffffffff')}${pair('64620062', '00000000')}`,
+    ]
+    expect(driver.apply({ $level: Buffer.from(`01${batches.join('')}`, 'hex') })).toEqual([[2, 0]])
+    expect((await bytesOf(driver.state.snapshot())).toString('hex')).toMatchInlineSnapshot(
+      `"485253544c45564c010000000400000005646200ff603f52963100000001000000110199b30322015995050f3ff0000000000000"`,
+    )
+  })
+
+  it('restores a snapshot from chunks of any size, and keeps its state if one is cut off or has a flipped bit', async () => {
+    const [leader, follower] = [await Driver.open(), await Driver.open()]
+    await Promise.all([leader.level().put('a', '1'), leader.level().put('b', '')])
+    await follower.level().put('old', '')
+    const bytes = await bytesOf(leader.state.snapshot())
+    const flipped = (at: number) => Buffer.from(bytes.map((byte, place) => (place === at ? byte ^ 1 : byte)))
+    for (const damaged of [
+      bytes.subarray(0, -1),
+      bytes.subarray(0, 9),
+      flipped(20),
+      flipped(9),
+      Buffer.concat([bytes, Buffer.of(0)]),
+    ])
+      expect(await errorOf(follower.state.restore(inPieces(damaged, 7)))).toMatchObject({ code: 'RAFT_CORRUPTION' })
+    expect(await errorOf(follower.state.restore(inPieces(Buffer.from('{"other":"format"}'), 7)))).toMatchObject({
+      code: 'RAFT_VERSION',
+    })
+    expect(await follower.level().keys().all()).toEqual(['old'])
+    await follower.state.restore(inPieces(bytes, 1))
+    expect([await follower.level().keys().all(), follower.state.digest()]).toEqual([['a', 'b'], leader.state.digest()])
+  })
+
+  it('returns to the old state if it closes between a restore and its commit', async () => {
+    const [leader, follower] = [await Driver.open(), await Driver.open()]
+    await follower.level().put('old', '')
+    await follower.commit()
+    await follower.state.restore(leader.state.snapshot())
+    await follower.reopen()
+    expect(await follower.level().keys().all()).toEqual(['old'])
+  })
+})
