@@ -58,6 +58,17 @@ export class LevelClient {
     while ((await this.#read([this.#key()])) === undefined) await this.#process.pause(unitMs)
   }
 
+  /**
+   * Resolves once the iterator has its view. A task of its own reads the rest.
+   * @param pauseTimeouts - the longest pause of that task, in election timeouts
+   */
+  iterate(range: KeyRange, pauseTimeouts: number): Promise<void> {
+    const pauseMs = pauseTimeouts * this.#process.context.settings.unitMs
+    return new Promise((resolve) =>
+      this.#process.spawn(() => this.#readRange(range, pauseMs, resolve).finally(resolve)),
+    )
+  }
+
   #act(action: (typeof ACTIONS)[number]): Promise<unknown> {
     switch (action) {
       case 'get':
@@ -71,7 +82,7 @@ export class LevelClient {
       case 'swap':
         return this.#writeIfUnchanged()
       case 'range':
-        return this.#iterate(this.#range())
+        return this.iterate(this.#range(), this.#random.pick([0, 0.5, 3]))
       case 'command':
         return this.#command()
       case 'overtake':
@@ -123,15 +134,9 @@ export class LevelClient {
     if (read?.[0]?.[1] === value) this.#process.fail('call-order', `a read saw the later write of ${value}`)
   }
 
-  /** Returns once the iterator has its view. A task of its own reads the rest, however slowly. */
-  #iterate(range: KeyRange): Promise<void> {
-    return new Promise((resolve) => this.#process.spawn(() => this.#readRange(range, resolve).finally(resolve)))
-  }
-
-  async #readRange(range: KeyRange, onStarted: () => void): Promise<void> {
+  async #readRange(range: KeyRange, pauseMs: number, onStarted: () => void): Promise<void> {
     const [process, random] = [this.#process, this.#random]
     const machine = process.incarnation.stateMachine
-    const pauseMs = process.context.settings.unitMs * random.pick([0, 0.5, 6])
     const iterator = this.#db.iterator(range)
     await process.call(this.#number, { type: 'range', database: this.#database, range }, async (onPinned) => {
       const entries: Entry[] = await iterator.nextv(1)

@@ -61,14 +61,21 @@ export class LevelLedger {
   readonly #applied = new Map<string, Applied[]>()
   /** The outputs of each entry's command, or of its batches. */
   readonly #outputs = new Map<LogIndex, readonly Output[]>()
+  /** The position of each write among all calls of writes. */
+  readonly #turns = new Map<Call, { readonly object: string; readonly turn: number }>()
+  /** The position of each database object's last write in the log. */
+  readonly #lastTurns = new Map<string, number>()
   #lastIndex: LogIndex = 0
 
   constructor(world: LevelWorld) {
     this.#world = world
   }
 
-  /** Records a call. Its outcome is `unknown` until the caller fills it in. */
-  begin(client: number, input: Input): Call {
+  /**
+   * Records a call. Its outcome is `unknown` until the caller fills it in.
+   * @param object - names the database object, whose writes must be applied in the order of their calls
+   */
+  begin(client: number, input: Input, object: string): Call {
     const call: Call = {
       client,
       input,
@@ -76,6 +83,7 @@ export class LevelLedger {
       returnedMs: Infinity,
       outcome: 'unknown',
     }
+    if (input.type === 'write') this.#turns.set(call, { object, turn: this.#turns.size })
     if (isChange(input)) append(this.#changeCalls, signatureOf(input), call)
     else this.#readCalls.push(call)
     return call
@@ -124,7 +132,19 @@ export class LevelLedger {
     const logged: Write = { type: 'write', database, conditions: [], writes }
     const called = this.#changeCalls.get(signatureOf(logged))?.[0]
     if (called === undefined) this.#world.invariants.fail('call-count', `no client wrote ${signatureOf(logged)}`)
+    // A plain deletion can't be traced to its call.
+    else if (writes.some(([, value]) => value !== null)) this.#checkOrder(called)
     return (called?.input as Write | undefined) ?? logged
+  }
+
+  #checkOrder(call: Call): void {
+    const { object, turn } = this.#turns.get(call) as { object: string; turn: number }
+    const isRepeat = this.#applied.has(signatureOf(call.input as Write))
+    if (!isRepeat && turn < (this.#lastTurns.get(object) ?? 0)) {
+      const problem = `${signatureOf(call.input as Write)} (${call.outcome}) was applied after a later write of ${object}`
+      this.#world.invariants.fail('call-order', problem)
+    }
+    this.#lastTurns.set(object, turn)
   }
 
   #replay(index: LogIndex, input: Write | OwnCommand): Output {

@@ -53,9 +53,9 @@ export class LevelProcess {
     input: Input,
     run: (onPinned: () => void) => Promise<T>,
   ): Promise<T | undefined> {
-    const { node, gate } = this.incarnation
+    const { node, gate, number } = this.incarnation
     const { timeline, trace } = this.context.world
-    const call = this.context.ledger.begin(client, input)
+    const call = this.context.ledger.begin(client, input, `${input.database} on ${node.id} #${number}`)
     const end = (): void => void (call.returnedMs = Math.min(call.returnedMs, timeline.nowMs))
     const { outcome, output } = await run(end).then(
       (result) => ({ outcome: 'ok' as const, output: result }),

@@ -28,6 +28,7 @@ const RECOVERY_TIMEOUTS = 60
 
 interface Member {
   readonly process: LevelProcess
+  readonly clients: readonly LevelClient[]
   readonly feeds: readonly FeedReader[]
 }
 
@@ -161,8 +162,12 @@ class LevelRun {
   #isolateInTurn(random: SimulationRandom): void {
     const { cluster } = this
     const { unitMs } = this.#context.settings
+    const node = random.pick(cluster.ids)
+    const member = this.#members.get(node)
+    // An iterator that is slow enough to outlast the isolation and the restore.
+    const iterate = (): void => void member?.clients[0]?.iterate({ reverse: random.chance(0.5) }, 10)
+    if (cluster.process(node)?.isUp === true) member?.process.incarnation.gate.enter('call', iterate)
     this.#later(unitMs * random.between(0.2, 1.5), () => {
-      const node = random.pick(cluster.ids)
       cluster.inject({ type: 'partition', groups: [[node], cluster.ids.filter((id) => id !== node)] })
       this.#later(unitMs * random.between(1.2, 3), () => {
         cluster.inject({ type: 'heal' })
@@ -182,7 +187,7 @@ class LevelRun {
     const { databases, clientsPerNode } = this.#context.settings
     const random = this.#random.fork(`member ${incarnation.node.id} ${incarnation.number}`)
     const process = new LevelProcess(incarnation, this.#context)
-    for (let count = 0; count < clientsPerNode; count++) {
+    const clients = Array.from({ length: clientsPerNode }, () => {
       const number = this.#clientCount++
       const client = new LevelClient(process, {
         number,
@@ -190,7 +195,8 @@ class LevelRun {
         random: random.fork(`${number}`),
       })
       process.spawn(() => client.run(() => this.#phase === 'recovery'))
-    }
+      return client
+    })
     // Each reader takes over from that of any node, which may be ahead of this one or far behind.
     const others = [...this.#members.values()]
     const feeds = databases.map((database, at) => {
@@ -198,6 +204,6 @@ class LevelRun {
       return new FeedReader(process, { database, after, random: random.fork(database) })
     })
     for (const feed of feeds) process.spawn(() => feed.run(this.#feedsEnd.signal))
-    this.#members.set(incarnation.node.id, { process, feeds })
+    this.#members.set(incarnation.node.id, { process, clients, feeds })
   }
 }
