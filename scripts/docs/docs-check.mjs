@@ -19,6 +19,7 @@ const TESTS = [
     'fragments',
     'guides',
     'learn-raft-chapters',
+    'level-guide',
     'new-version',
     'programs',
     'readme',

@@ -127,6 +127,16 @@ describe('the guide to the replicated Level database', () => {
     expect([[...copy], state.stats().openViews]).toEqual([[['new', 3]], 0])
   })
 
+  it('mirror.mjs accepts a database that is still opening', async () => {
+    const [{ mirror }, { cluster, db }] = [await sample('mirror.mjs'), await openShop()]
+    await db.put('old', 1)
+    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const following = mirror(new ReplicatedLevel(cluster.state('data'), 'shop'), copy, stop.signal)
+    stop.abort()
+    await following
+    expect([...copy.keys()]).toEqual(['old'])
+  })
+
   it('stock.mjs takes from the stock that a ReplicatedLevel reads, and refuses too much or a bad count', async () => {
     const { Stock, take } = await sample('stock.mjs')
     const { cluster, db } = await openShop(new Stock())
