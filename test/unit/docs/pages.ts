@@ -15,7 +15,9 @@ export const pages: readonly string[] = [
     'src/testing/linearizability/README.md',
     'src/testing/model-checker/README.md',
   ],
-  ...['atlas-kv', 'leader-election', 'lock', 'shop', 'state-on-disk'].map((name) => `examples/${name}/README.md`),
+  ...['atlas-kv', 'leader-election', 'ledger', 'lock', 'shop', 'state-on-disk'].map(
+    (name) => `examples/${name}/README.md`,
+  ),
   ...['docs', 'examples/atlas-kv/docs'].flatMap((folder) => filesIn(folder, /\.md$/)),
 ]
 
