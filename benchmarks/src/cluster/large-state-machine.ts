@@ -1,65 +1,58 @@
-// The state machine of the `large-state` benchmark: keys and values in one store, with and without a `disk`.
+// The state machine of the `large-state` benchmark: keys and values in a LevelState, with and without a `disk`.
 import { mkdirSync, rmSync } from 'node:fs'
-import type { StateDisk, StateMachine } from 'helios-raft'
-
-/** What the benchmark uses of `LevelStore` in examples/state-on-disk. */
-export interface KeyValueStore {
-  readonly disk: StateDisk
-  get(key: string): Uint8Array | undefined
-  put(key: string, value: Uint8Array): void
-  snapshot(): AsyncIterable<Uint8Array>
-  restore(chunks: AsyncIterable<Uint8Array>): Promise<void>
-}
+import type { StateMachine } from 'helios-raft'
+import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 
 export type Puts = readonly (readonly [key: string, value: Uint8Array])[]
 
 /** The amount of changes at which the node would commit a state with a `disk`. */
 const FLUSH_BYTES = 4 * 1024 * 1024
+const DATABASE = 'records'
+const ENCODINGS = { valueEncoding: 'view' }
 
-export function withDisk(store: KeyValueStore): StateMachine<Puts, void> {
-  return {
-    disk: store.disk,
-    apply(puts) {
-      for (const [key, value] of puts) store.put(key, value)
-    },
-    snapshot: () => store.snapshot(),
-    restore: (chunks) => store.restore(chunks),
+export class Records extends LevelState<Puts, void> {
+  protected override execute(puts: Puts, transaction: LevelTransaction): void {
+    const records = transaction.database<string, Uint8Array>(DATABASE, ENCODINGS)
+    for (const [key, value] of puts) records.put(key, value)
+  }
+
+  get(key: string): Uint8Array | undefined {
+    return this.database<string, Uint8Array>(DATABASE, ENCODINGS).get(key)
   }
 }
 
 /**
- * Without a `disk`, a state machine must begin empty, so this clears `folder`. It flushes the store's buffer itself, and
+ * Without a `disk`, a state machine must begin empty, so this clears `folder`. It flushes the state's buffer itself, and
  * like the node it keeps applying during one flush.
  */
-export async function withoutDisk(store: KeyValueStore, folder: string): Promise<StateMachine<Puts, void>> {
+export async function withoutDisk(state: Records, folder: string): Promise<StateMachine<Puts, void>> {
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder, { recursive: true })
-  await store.disk.open({ folder, reportCorruption: console.error })
+  await state.disk.open({ folder, reportCorruption: console.error })
   let bufferedBytes = 0
   let flushCount = 0
   let flushing: void | Promise<void>
   const beginFlush = async (): Promise<void> => {
     await flushing
     bufferedBytes = 0
-    flushing = store.disk.commit({ index: flushCount + 1, receipt: new Uint8Array(0), keepAfter: flushCount })
+    flushing = state.disk.commit({ index: flushCount + 1, receipt: new Uint8Array(0), keepAfter: flushCount })
     flushCount += 1
   }
   return {
-    apply(puts) {
-      for (const [key, value] of puts) {
-        store.put(key, value)
-        bufferedBytes += value.length
-      }
+    apply(puts, context) {
+      // Synchronous, because the command reads nothing.
+      void state.apply(puts, context)
+      for (const [, value] of puts) bufferedBytes += value.length
       return bufferedBytes < FLUSH_BYTES ? undefined : beginFlush()
     },
     async snapshot() {
       await beginFlush()
       await flushing
-      return store.snapshot()
+      return state.snapshot()
     },
     async restore(chunks) {
       await flushing
-      await store.restore(chunks)
+      await state.restore(chunks)
       await beginFlush()
       await flushing
     },

@@ -15,7 +15,7 @@ import {
   VALUE_BYTES,
   WRITERS,
 } from './large-state-calls.js'
-import { type KeyValueStore, type Puts, withDisk, withoutDisk } from './large-state-machine.js'
+import { type Puts, Records, withoutDisk } from './large-state-machine.js'
 import { serveCalls } from './serve-calls.js'
 
 const PATIENT = { timeoutMs: 3_600_000 }
@@ -26,14 +26,16 @@ type Handlers = {
   readonly [C in keyof LargeStateCalls]: (request: LargeStateCalls[C][0]) => Promise<LargeStateCalls[C][1] | void>
 }
 
-export function serveLargeState(store: KeyValueStore): void {
+serveLargeState(new Records())
+
+function serveLargeState(state: Records): void {
   const takePeakHeap = watchHeap()
   let node: Node
   let receivedSnapshots = 0
   let isWriting = false
   const handlers: Handlers = {
     async start() {
-      node = await createNode(JSON.parse(process.argv[2] ?? '{}') as LargeStateSetup, store)
+      node = await createNode(JSON.parse(process.argv[2] ?? '{}') as LargeStateSetup, state)
       node.on('snapshot', (_, origin) => void (receivedSnapshots += origin === 'leader' ? 1 : 0))
       await node.start()
     },
@@ -44,7 +46,7 @@ export function serveLargeState(store: KeyValueStore): void {
       return writeAtRate(node, load, () => isWriting)
     },
     stopWriting: async () => void (isWriting = false),
-    verify: (records) => verify(node, store, records),
+    verify: (records) => verify(node, state, records),
     takeSnapshot: async () => void (await node.takeSnapshot(PATIENT)),
     addLearner: async (learner) => void (await node.addMember({ ...learner, suffrage: 'learner' }, PATIENT)),
     async status() {
@@ -69,11 +71,11 @@ function watchHeap(): () => number {
   }
 }
 
-async function createNode(setup: LargeStateSetup, store: KeyValueStore): Promise<Node> {
+async function createNode(setup: LargeStateSetup, state: Records): Promise<Node> {
   const { id, address, directory } = setup
   const node: Node = new RaftNode({
     id,
-    stateMachine: setup.variant === 'disk' ? withDisk(store) : await withoutDisk(store, join(directory, 'database')),
+    stateMachine: setup.variant === 'disk' ? state : await withoutDisk(state, join(directory, 'database')),
     transport: new TcpTransport({ listen: address }),
     bootstrap: setup.bootstraps ? [{ id, address }] : undefined,
     snapshot: setup.keepsTrailingEntries ? {} : { trailingEntries: 0 },
@@ -115,16 +117,12 @@ async function writeAtRate(
   return count
 }
 
-async function verify(
-  node: Node,
-  store: KeyValueStore,
-  { last, samples }: LargeStateCalls['verify'][0],
-): Promise<void> {
+async function verify(node: Node, state: Records, { last, samples }: LargeStateCalls['verify'][0]): Promise<void> {
   await node.ready(PATIENT)
   for (let sample = 0; sample < samples; sample++) {
     const number = last - Math.floor((sample * last) / samples)
     const [key, expected] = recordOf(number)
-    const { value } = await node.read(() => store.get(key), PATIENT)
+    const { value } = await node.read(() => state.get(key), PATIENT)
     if (value === undefined) throw new Error(`record ${number} is missing`)
     if (!expected.equals(value)) throw new Error(`record ${number} has a wrong value`)
   }

@@ -8,7 +8,7 @@ import { Child } from './child.js'
 import type { LargeStateCalls, LargeStateSetup } from './large-state-calls.js'
 import { running } from './running.js'
 
-const PROGRAM = new URL('../../large-state-process.mjs', import.meta.url)
+const PROGRAM = new URL('./large-state-node.js', import.meta.url)
 /** The value of `--max-old-space-size`. */
 export const HEAP_LIMIT_MB = 256
 

@@ -29,7 +29,7 @@ function column({ tables }: Report, name: string): readonly (Cell | undefined)[]
 
 describe.runIf(process.platform === 'linux')('the large-state benchmark', { timeout: TIMEOUT_MS }, () => {
   // The test commands build the examples, but not the benchmarks.
-  beforeAll(() => node(COMPILER, '-b', 'benchmarks', 'examples/state-on-disk').then(() => {}), TIMEOUT_MS)
+  beforeAll(() => node(COMPILER, '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 
   it('the large-state benchmark restarts a node and adds a follower, with and without a disk, and removes its data', async () => {
     const directory = tempDirectory('helios-large-state-')
