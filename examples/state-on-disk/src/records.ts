@@ -1,5 +1,5 @@
-// The framing of both banks' snapshots: a stream of keys and values, each pair after its two lengths. Neither side holds
-// more than a chunk and a record in memory.
+// The framing of the SQLite bank's snapshots: a stream of keys and values, each pair after its two lengths. Neither side
+// holds more than a chunk and a record in memory.
 
 export type Pair = readonly [key: Uint8Array, value: Uint8Array]
 

@@ -1,15 +1,17 @@
-// A slow read that doesn't hold up `apply`: the query only pins a view, and the disk is read afterwards.
-import type { AnyRaftNode } from 'helios-raft'
-import type { LevelBank } from './level-bank.js'
+// A slow read that doesn't hold up `apply`: an iterator pins the state, and reads the disk while later commands run.
+import { type LevelSource, ReplicatedLevel } from 'helios-raft/abstract-level'
 
-/** The sum of these accounts at one index. Linearizable. */
-export async function totalOf(node: AnyRaftNode, bank: LevelBank, names: readonly string[]): Promise<number> {
-  const { value: view } = await node.read(() => bank.store.view())
+/**
+ * The sum of all accounts of a LevelBank at one index. Linearizable.
+ * @param bank - `cluster.state('bank')`, or `{ node, machine }`
+ */
+export async function totalOf(bank: LevelSource): Promise<number> {
+  const accounts = new ReplicatedLevel<string, number>(bank, 'accounts', { valueEncoding: 'json' })
   try {
     let total = 0
-    for (const name of names) total += Number((await view.get(name))?.toString() ?? 0)
+    for await (const balance of accounts.values()) total += balance
     return total
   } finally {
-    await view.close()
+    await accounts.close()
   }
 }

@@ -19,7 +19,8 @@ export function watchLevelWrites(delayMs) {
     await write.call(this, operations, options)
     const folder = dirname(this.location)
     const updated = countsOf(folder)
-    updated[options.sync === true ? 'synced' : 'unsynced'] += 1
+    // On macOS a LevelState syncs the journal itself, which can't be seen here.
+    updated[options.sync === true || process.platform === 'darwin' ? 'synced' : 'unsynced'] += 1
     counts.set(folder, updated)
   }
   return countsOf

@@ -1,8 +1,8 @@
-// One node of `npm run crash -- --state-kills`, in a child process that is controlled over IPC. Two of its parts use the
-// LevelDB store of the guide, and one is in memory. It exits with 1 if the node fails or finds that replicas differ.
+// One node of `npm run crash -- --state-kills`, in a child process that is controlled over IPC. Two of its parts are a
+// LevelState, and one is in memory. It exits with 1 if the node fails or finds that replicas differ.
 import { combine, RaftNode } from 'helios-raft'
+import { LevelState } from 'helios-raft/abstract-level'
 import { TcpTransport } from 'helios-raft/tcp'
-import { LevelStore } from '../../../examples/state-on-disk/dist/level-store.js'
 import { CRASH_STORES } from '../../tools/dist/crash/crash-stores.js'
 import { answerCalls } from '../support/answer-calls.mjs'
 import { DISK_PARTS, extend, MemoryStore, PARTS, summarize } from './chain.mjs'
@@ -12,15 +12,25 @@ import { Trap } from './trap.mjs'
 const SNAPSHOT = { everyEntries: 100, trailingEntries: 5_000 }
 const SESSION_TTL_MS = 3_600_000
 
+class LevelChain extends LevelState {
+  execute(command, transaction) {
+    return extend(transaction.database('chain', { valueEncoding: 'buffer' }), command)
+  }
+
+  get(key) {
+    return this.database('chain', { valueEncoding: 'buffer' }).get(key)
+  }
+}
+
 const trap = new Trap()
-const stores = new Map(PARTS.map((part) => [part, DISK_PARTS.includes(part) ? new LevelStore() : new MemoryStore()]))
+const stores = new Map(PARTS.map((part) => [part, DISK_PARTS.includes(part) ? new LevelChain() : new MemoryStore()]))
 const sessions = new Map()
 let transport
 let node
 /** The status after the start, until a snapshot replaces the sessions that the replay has rebuilt. */
 let atStart = null
 
-/** @param {LevelStore | MemoryStore} store */
+/** @param {LevelChain | MemoryStore} store */
 function machineOn(store) {
   const machine = {
     apply: (command) => extend(store, command),
@@ -31,7 +41,10 @@ function machineOn(store) {
       return store.restore(chunks)
     },
   }
-  return store instanceof LevelStore ? trap.aroundState({ ...machine, disk: store.disk }) : machine
+  if (store instanceof MemoryStore) return machine
+  // The state's own digest covers what was written, and the summary what is read back.
+  const digest = () => `${store.digest()} ${summarize(store).hash}`
+  return trap.aroundState({ ...machine, apply: store.apply, digest, disk: store.disk })
 }
 
 /** Whether this process replayed the entry, but its state held it already, so that the result came from a receipt. */

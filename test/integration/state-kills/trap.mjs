@@ -34,9 +34,9 @@ export class Trap {
     this.#states.push(state)
     return {
       ...machine,
-      apply: (command) => {
+      apply: (command, context) => {
         state.isChanged = true
-        return machine.apply(command)
+        return machine.apply(command, context)
       },
       restore: async (chunks) => {
         this.#reach('before-restore')

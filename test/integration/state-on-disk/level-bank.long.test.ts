@@ -31,6 +31,6 @@ describe('the bank on LevelDB', () => {
     const [member] = await clusterOf(() => new LevelBank()).startAll(['a'])
     const { node, bank } = member!
     await node.proposeMany([deposit('ann', 3), deposit('bob', 4)], PATIENT)
-    expect(await totalOf(node, bank, ['ann', 'bob', 'cid'])).toBe(7)
+    expect(await totalOf({ node, machine: bank })).toBe(7)
   })
 })

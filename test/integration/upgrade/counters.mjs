@@ -21,23 +21,29 @@ export function countersInMemory() {
 /** @returns {Promise<Counters>} */
 export async function countersOnDisk() {
   // Imported late, so that a process of an earlier release never loads the current one.
-  const { LevelStore } = await import('../../../examples/state-on-disk/dist/level-store.js')
-  const store = new LevelStore()
-  const counts = () => new Map(JSON.parse(store.get('counts')?.toString() ?? '[]'))
+  const { LevelState } = await import('../../../dist/abstract-level/index.js')
+  class StoredCounts extends LevelState {
+    execute(counts, transaction) {
+      transaction.database('counters').put('counts', JSON.stringify([...counts]))
+    }
+  }
+  // Only its storage is used, because the earlier release can't read the snapshots of a LevelState.
+  const state = new StoredCounts()
+  const counts = () => new Map(JSON.parse(state.database('counters').get('counts') ?? '[]'))
   return {
     counts,
-    disk: store.disk,
-    apply(key) {
+    disk: state.disk,
+    apply(key, context) {
       const changed = counts()
       const count = increment(changed, key)
-      store.put('counts', encode(changed))
+      state.apply(changed, context)
       return count
     },
     async *snapshot() {
       yield encode(counts())
     },
-    async restore(chunks) {
-      store.put('counts', encode(await decode(chunks)))
+    async restore(chunks, { lastIncludedIndex }) {
+      state.apply(await decode(chunks), { index: lastIncludedIndex })
     },
   }
 }
