@@ -11,7 +11,11 @@ const BEGIN = '<!-- results: npm run bench -- render -->'
 const END = '<!-- end of results -->'
 
 /** Reports of commands other than `npm run bench -- NAME`. */
-const OTHERS: Readonly<Record<string, string>> = { store: 'npm run bench:store', peers: 'npm run bench:peers' }
+const OTHERS: Readonly<Record<string, string>> = {
+  store: 'npm run bench:store',
+  peers: 'npm run bench:peers',
+  'peers-level': 'npm run bench:peers -- --level',
+}
 
 /**
  * Renders the results and returns the files written.

@@ -26,6 +26,7 @@ var (
 	endpoints   = flag.String("endpoints", "", "URL of each member, separated by commas")
 	connections = flag.Int("connections", 4, "that the callers share: one for each of them is slower")
 	keys        = flag.Int("keys", 100_000, "that are written and read")
+	verified    = flag.Bool("verified", false, "use the operations of verified.go")
 )
 
 func main() {
@@ -51,6 +52,9 @@ func run() error {
 				return load.Result{}, err
 			}
 			connected = leader
+		}
+		if *verified {
+			return runVerified(request, clients)
 		}
 		value := strings.Repeat("x", request.Bytes)
 		switch request.Operation {
@@ -85,7 +89,9 @@ func connect(leader string, before []*clientv3.Client) ([]*clientv3.Client, erro
 	return clients, nil
 }
 
-func anyKey() string { return fmt.Sprintf("key:%012d", rand.IntN(*keys)) }
+func anyKey() string { return keyOf(rand.IntN(*keys)) }
+
+func keyOf(number int) string { return fmt.Sprintf("key:%012d", number) }
 
 // leaderOf spares the members the way from a follower to the leader, which would be in the figures. It waits for a leader.
 func leaderOf(members []string) (string, error) {

@@ -2,28 +2,35 @@
 import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'
-import { startPrograms } from './program-group.js'
+import type { Program } from './program.js'
+import { type ProgramGroup, startPrograms } from './program-group.js'
 import { COMMAND_BYTES, KEYS, type Measurement, NODES, type SystemOptions, type System } from './system.js'
 
 export function startEtcd(place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
-    const urls = (await freePorts(2 * NODES)).map((port) => `http://127.0.0.1:${port}`)
-    const [peers, clients] = [urls.slice(0, NODES), urls.slice(NODES)]
-    const cluster = peers.map((url, position) => `member-${position}=${url}`).join(',')
-    const members = peers.map((peer, position) => {
-      const name = `member-${position}`
-      const flags = { name, peer, client: clients[position] ?? '', cluster, directory: group.directory(name) }
-      const args = Object.entries(flags).map(([flag, value]) => `-${flag}=${value}`)
-      return group.start({ command: goProgram('etcd-member'), args })
-    })
-    await Promise.all(members.map((member) => member.nextLine()))
-    const args = [`-endpoints=${clients.join(',')}`, `-keys=${KEYS}`]
-    const load = group.start({ command: goProgram('etcd-load'), args, isLoad: true })
-    await load.nextLine()
+    const load = await startEtcdPrograms(group, [`-keys=${KEYS}`])
     const measure = async ({ operation, callers }: Workload, seconds: number) => {
       const request = { operation, callers, seconds, bytes: COMMAND_BYTES }
       return JSON.parse(await load.request(JSON.stringify(request))) as Measurement
     }
     return { measure }
   })
+}
+
+/** Starts the members and their client, and resolves with the client. */
+export async function startEtcdPrograms(group: ProgramGroup, clientArgs: readonly string[]): Promise<Program> {
+  const urls = (await freePorts(2 * NODES)).map((port) => `http://127.0.0.1:${port}`)
+  const [peers, clients] = [urls.slice(0, NODES), urls.slice(NODES)]
+  const cluster = peers.map((url, position) => `member-${position}=${url}`).join(',')
+  const members = peers.map((peer, position) => {
+    const name = `member-${position}`
+    const flags = { name, peer, client: clients[position] ?? '', cluster, directory: group.directory(name) }
+    const args = Object.entries(flags).map(([flag, value]) => `-${flag}=${value}`)
+    return group.start({ command: goProgram('etcd-member'), args })
+  })
+  await Promise.all(members.map((member) => member.nextLine()))
+  const args = [`-endpoints=${clients.join(',')}`, ...clientArgs]
+  const load = group.start({ command: goProgram('etcd-load'), args, isLoad: true })
+  await load.nextLine()
+  return load
 }

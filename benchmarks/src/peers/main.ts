@@ -9,6 +9,7 @@ import { exitCodeOf, targetLine } from '../report/targets.js'
 import { selected, SYSTEMS, systemsOf } from './comparisons.js'
 import { compare, verdicts } from './figures.js'
 import { buildGoPrograms, goVersions } from './go-programs.js'
+import { runLevel } from './level/run.js'
 import { parsePeersOptions, USAGE } from './options.js'
 import { isInterrupted } from './program-group.js'
 import { redisVersion } from './redis.js'
@@ -20,6 +21,7 @@ async function run(args: readonly string[]): Promise<number> {
   const options = parsePeersOptions(args)
   // Fail early, before spending minutes on the build.
   checkDirectory(options.directory)
+  if (options.keys !== undefined) return runLevel({ ...options, keys: options.keys })
   const missing = missingTools(systemsOf(selected(options.only, [])))
   const skipped = missing.map(skippedLine)
   const without = [...systemsWithout(missing)]

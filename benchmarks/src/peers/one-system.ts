@@ -99,7 +99,7 @@ export async function warmUp(
  * Runs an unmeasured load until it completes without failures. After a pause, a system may hold an election because its
  * leader appears to have timed out, and its CPU caches are cold.
  */
-export async function settle(system: System, workload: Workload): Promise<void> {
+export async function settle<W>(system: System<W>, workload: W): Promise<void> {
   for (let refusals = 0; ; refusals += 1) {
     const failure = await system.measure(workload, SETTLE_SECONDS).then((result) => result.failure, errorText)
     if (failure === null) return

@@ -1,5 +1,6 @@
 // Parses the command line of `npm run bench:peers`.
 import { parseNumberFlag, parseFlags, UsageError } from '../base/command-line.js'
+import { MAX_KEYS, RANGE_ENTRIES } from '../cluster/level-load.js'
 import { SYSTEMS, type SystemName } from './comparisons.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
@@ -11,6 +12,9 @@ measures this library and other systems in turns, on this machine, in about ten 
   --only NAME         only what this system is compared with; several with commas or by several --only:
                       ${SYSTEMS.slice(0, 5).join(', ')},
                       ${SYSTEMS.slice(5).join(', ')}
+  --level             instead, a ReplicatedLevel next to etcd and classic-level, in under four minutes. Its defaults are
+                      3 rounds of 1 s, a warm-up of 1 s with each load, and data/bench/peers-level.json
+  --keys N            with --level, the keys that are loaded first (default 500000)
   --directory PATH    where the durable files lie: the disk that is measured. It is made if it is missing (default data/bench)
   --json FILE         where the result goes (default data/bench/peers.json)
   --strict            end with 1 when a floor is missed
@@ -23,23 +27,42 @@ export interface PeersOptions {
   readonly idleSeconds: number
   /** The systems selected with --only; empty means all. */
   readonly only: readonly SystemName[]
+  /** Size of the key set of --level; undefined without it. */
+  readonly keys?: number | undefined
   readonly directory: string
   readonly json: string
   readonly strict: boolean
 }
 
+const DEFAULTS = { rounds: '5', seconds: '1.5', warmUp: '25', json: 'peers.json' }
+const LEVEL_DEFAULTS = { rounds: '3', seconds: '1', warmUp: '1', json: 'peers-level.json', keys: '500000' }
+
 /** @throws UsageError naming the argument and the value */
 export function parsePeersOptions(args: readonly string[]): PeersOptions {
   const values = parse(args)
   const directory = values.directory ?? 'data/bench'
+  const isLevel = values.level === true
+  if (isLevel && values.only !== undefined) throw new UsageError('--level has its own systems: leave out --only')
+  if (!isLevel && values.keys !== undefined) throw new UsageError('--keys works only with --level')
+  const defaults = isLevel ? LEVEL_DEFAULTS : DEFAULTS
+  const keysRange = { least: RANGE_ENTRIES, most: MAX_KEYS, isWhole: true }
   return {
-    rounds: parseNumberFlag('rounds', values.rounds ?? '5', { least: 3, most: 1_000, isWhole: true }),
-    seconds: parseNumberFlag('seconds', values.seconds ?? '1.5', { least: 0.1, most: 3_600, isWhole: false }),
-    warmUpSeconds: parseNumberFlag('warm-up', values['warm-up'] ?? '25', { least: 0.1, most: 3_600, isWhole: false }),
+    keys: isLevel ? parseNumberFlag('keys', values.keys ?? LEVEL_DEFAULTS.keys, keysRange) : undefined,
+    rounds: parseNumberFlag('rounds', values.rounds ?? defaults.rounds, { least: 3, most: 1_000, isWhole: true }),
+    seconds: parseNumberFlag('seconds', values.seconds ?? defaults.seconds, {
+      least: 0.1,
+      most: 3_600,
+      isWhole: false,
+    }),
+    warmUpSeconds: parseNumberFlag('warm-up', values['warm-up'] ?? defaults.warmUp, {
+      least: 0.1,
+      most: 3_600,
+      isWhole: false,
+    }),
     idleSeconds: parseNumberFlag('idle', values.idle ?? '20', { least: 0, most: 3_600, isWhole: false }),
     only: (values.only ?? []).flatMap((text) => text.split(',')).map(systemName),
     directory,
-    json: values.json ?? `${directory}/peers.json`,
+    json: values.json ?? `${directory}/${defaults.json}`,
     strict: values.strict ?? false,
   }
 }
@@ -52,6 +75,8 @@ function parse(args: readonly string[]) {
     'warm-up': value,
     idle: value,
     only: { type: 'string', multiple: true },
+    level: { type: 'boolean' },
+    keys: value,
     directory: value,
     json: value,
     strict: { type: 'boolean' },

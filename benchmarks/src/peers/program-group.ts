@@ -3,8 +3,9 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorText } from '../base/error-text.js'
+import type { Workload } from './comparisons.js'
 import { Program, type ProgramOptions } from './program.js'
-import type { SystemOptions, System } from './system.js'
+import type { Measurement, SystemOptions, System } from './system.js'
 
 /** Number of output lines shown per server when a load fails. */
 const SHOWN_LINES = 6
@@ -32,7 +33,7 @@ export function isInterrupted(): boolean {
   return isEnding
 }
 
-class ProgramGroup implements AsyncDisposable {
+export class ProgramGroup implements AsyncDisposable {
   readonly #directory: string
   readonly #programs: Program[] = []
   readonly #servers: Program[] = []
@@ -101,10 +102,10 @@ class ProgramGroup implements AsyncDisposable {
 /**
  * Starts a system with `begin`. Its programs are killed when the system is disposed, or immediately if startup fails.
  */
-export async function startPrograms(
+export async function startPrograms<W = Workload, M extends Measurement = Measurement>(
   { directory }: SystemOptions,
-  begin: (group: ProgramGroup) => Promise<Pick<System, 'measure' | 'profile' | 'leaderAndFollower'>>,
-): Promise<System> {
+  begin: (group: ProgramGroup) => Promise<Pick<System<W, M>, 'measure' | 'profile' | 'leaderAndFollower'>>,
+): Promise<System<W, M>> {
   const group = new ProgramGroup(directory)
   try {
     const begun = await begin(group)

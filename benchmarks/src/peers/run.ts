@@ -19,6 +19,7 @@ import {
 import type { PeersOptions } from './options.js'
 import { partsOf } from './parts.js'
 import { isInterrupted } from './program-group.js'
+import { startSystem } from './registry.js'
 import { COMMAND_BYTES, type System } from './system.js'
 import { Systems } from './systems.js'
 import { TimeLeft } from './time-left.js'
@@ -46,7 +47,7 @@ export async function runRounds(
   const left = new TimeLeft(planOf(options, names.length, taken.length))
   const [anchors, fresh]: [Baselines[], ColdStart[]] = [[], []]
   const attempts = new FailureTracker(progress)
-  await using systems = new Systems()
+  await using systems = new Systems(startSystem)
   for (const name of names) {
     progress(`${name} is started and gets its load for ${warmUpSeconds} s; ${left.text()}`)
     await attempts.make(name, async () => {

@@ -10,7 +10,7 @@ export const COMMAND_BYTES = 256
 /** Size of the key space, small enough that nearly all keys exist by the time they are read. */
 export const KEYS = 10_000
 
-export interface System extends AsyncDisposable {
+export interface System<W = Workload, M extends Measurement = Measurement> extends AsyncDisposable {
   /** Pids of the servers. The load generator runs either inside a server or in a separate process that isn't listed. */
   readonly pids: readonly number[]
   /**
@@ -24,7 +24,7 @@ export interface System extends AsyncDisposable {
   pause(): void
   resume(): void
   /** Runs a workload for `seconds` and resolves with the results. */
-  measure(workload: Workload, seconds: number): Promise<Measurement>
+  measure(workload: W, seconds: number): Promise<M>
 }
 
 /** One process of a Node-based system. */

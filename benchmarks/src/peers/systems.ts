@@ -1,29 +1,27 @@
 // Manages the systems of a run. Each is started once, and all are stopped together. Only one runs at a time: the others
 // are paused, because even idle systems have timers that compete for CPU time and caches.
-import type { SystemName } from './comparisons.js'
-import { startSystem } from './registry.js'
 import type { SystemOptions, System } from './system.js'
 
 /** Windows can't pause a process. */
 export const CAN_PAUSE = process.platform !== 'win32'
 
-export class Systems implements AsyncDisposable {
-  readonly #started = new Map<SystemName, System>()
-  readonly #start: typeof startSystem
+export class Systems<Name extends string, S extends System<never>> implements AsyncDisposable {
+  readonly #started = new Map<Name, S>()
+  readonly #start: (name: Name, place: SystemOptions) => Promise<S>
 
-  constructor(start = startSystem) {
+  constructor(start: (name: Name, place: SystemOptions) => Promise<S>) {
     this.#start = start
   }
 
   /** Starts a system, runs `use`, and then pauses the system. */
-  async start(name: SystemName, place: SystemOptions, use: (system: System) => Promise<void>): Promise<void> {
+  async start(name: Name, place: SystemOptions, use: (system: S) => Promise<void>): Promise<void> {
     const system = await this.#start(name, place)
     this.#started.set(name, system)
     await use(system).finally(() => pause(system))
   }
 
   /** Resumes a system until `use` is done. It may have to elect a leader first. */
-  async resume(name: SystemName, use: (system: System) => Promise<void>): Promise<void> {
+  async resume(name: Name, use: (system: S) => Promise<void>): Promise<void> {
     const system = this.#started.get(name)
     if (system === undefined) throw new Error(`${name} is not started`)
     resume(system)
@@ -38,10 +36,10 @@ export class Systems implements AsyncDisposable {
   }
 }
 
-function pause(system: System): void {
+function pause(system: System<never>): void {
   if (CAN_PAUSE) system.pause()
 }
 
-function resume(system: System): void {
+function resume(system: System<never>): void {
   if (CAN_PAUSE) system.resume()
 }

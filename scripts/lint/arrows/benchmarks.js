@@ -11,7 +11,7 @@ export const benchmarks = [
   folder('base', []),
   folder('report', []),
   folder('measure', ['base', 'report']),
-  folder('cluster', ['measure'], ['helios-raft']),
+  folder('cluster', ['measure'], ['helios-raft', 'level']),
   folder('questions', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
   folder('store', ['base', 'report', 'measure'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),

@@ -1,0 +1,70 @@
+// The tables and targets of `bench:peers --level`. Throughput and processor time are means over all rounds, because a
+// median would leave out the rounds in which LevelDB compacts.
+import { median } from '../../measure/samples.js'
+import type { Cell, Report } from '../../report/report.js'
+import { evaluateTarget, type TargetResult } from '../../report/targets.js'
+import type { LevelResults, LevelRound } from './rounds.js'
+import type { LevelWorkload } from './systems.js'
+
+type Summary = Readonly<Record<'perSecond' | 'p50Us' | 'p99Us' | 'cpuUs' | 'clientCpuUs', number>>
+
+const LOAD = ['operation', 'callers', 'system']
+const FIGURES = ['operations/s', 'p50 µs', 'p99 µs', 'processor µs an operation', 'and in the client']
+const RATIOS = ['throughput', 'lowest..highest', 'p50', 'p99', 'processor time', "with etcd's client"]
+
+export function levelTables(taken: readonly LevelResults[]): Pick<Required<Report>, 'tables' | 'figures' | 'targets'> {
+  const figureRows = taken.map(({ workload, rounds }) => {
+    const { perSecond, p50Us, p99Us, cpuUs, clientCpuUs } = summaryOf(rounds)
+    return [...loadCells(workload), perSecond, p50Us, p99Us, cpuUs, clientCpuUs]
+  })
+  const pairs = taken.flatMap((results) => {
+    const { operation, callers, system } = results.workload
+    const etcd = taken.find(
+      ({ workload }) => workload.system === 'etcd' && workload.operation === operation && workload.callers === callers,
+    )
+    return etcd === undefined || system === 'etcd' ? [] : [[results, etcd] as const]
+  })
+  const ratioRows = pairs.map(([results, etcd]) => [...loadCells(results.workload), ...ratioCells(results, etcd)])
+  const tables = [
+    { title: 'What each database does', columns: [...LOAD, ...FIGURES], rows: figureRows },
+    { title: "Divided by etcd's figures", columns: [...LOAD, ...RATIOS], rows: ratioRows },
+  ].filter(({ rows }) => rows.length > 0)
+  const targets = pairs.flatMap(([results, etcd]) => targetsOf(results, etcd))
+  return { tables, figures: Object.fromEntries(targets.map(({ name, figure }) => [name, figure])), targets }
+}
+
+function summaryOf(rounds: readonly LevelRound[]): Summary {
+  const sum = (pick: (round: LevelRound) => number) => rounds.reduce((total, round) => total + pick(round), 0)
+  const count = sum(({ operations }) => operations)
+  return {
+    perSecond: count / sum(({ operations, perSecond }) => operations / perSecond),
+    p50Us: median(rounds.map(({ p50Us }) => p50Us)),
+    p99Us: median(rounds.map(({ p99Us }) => p99Us)),
+    cpuUs: sum(({ operations, cpuUs }) => operations * cpuUs) / count,
+    clientCpuUs: sum(({ operations, clientCpuUs }) => operations * (clientCpuUs ?? Number.NaN)) / count,
+  }
+}
+
+function loadCells({ operation, callers, system, isOnFollower, isSeparate }: LevelWorkload): readonly Cell[] {
+  const place = system === 'helios-raft' ? [isOnFollower ? 'follower' : 'leader'] : []
+  return [operation, callers, [system, ...place, ...(isSeparate ? ['separate calls'] : [])].join(', ')]
+}
+
+function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] {
+  const [here, there] = [summaryOf(results.rounds), summaryOf(etcd.rounds)]
+  const inRounds = results.rounds.map(({ perSecond }, at) => perSecond / (etcd.rounds[at]?.perSecond ?? Number.NaN))
+  const spread = [Math.min(...inRounds), Math.max(...inRounds)].map((ratio) => ratio.toFixed(1)).join('..')
+  const others = (['p50Us', 'p99Us', 'cpuUs'] as const).map((figure) => here[figure] / there[figure])
+  return [here.perSecond / there.perSecond, spread, ...others, here.cpuUs / (there.cpuUs + there.clientCpuUs)]
+}
+
+/** Judges the harder of the two loads on the leader, and counts only etcd's servers. */
+function targetsOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly TargetResult[] {
+  if (!workload.isSeparate || workload.isOnFollower || workload.operation === 'range') return []
+  const [here, there] = [summaryOf(rounds), summaryOf(etcd.rounds)]
+  const name = `replicated-level-in-etcd-${workload.operation}-at-${workload.callers}`
+  return [
+    evaluateTarget({ name, floor: 1, goal: 2, better: 'higher' }, here.perSecond / there.perSecond),
+    evaluateTarget({ name: `processor-time-${name}`, floor: 1, goal: 1, better: 'lower' }, here.cpuUs / there.cpuUs),
+  ]
+}
