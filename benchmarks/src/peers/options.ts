@@ -13,8 +13,8 @@ measures this library and other systems in turns, on this machine, in about ten 
                       ${SYSTEMS.slice(0, 5).join(', ')},
                       ${SYSTEMS.slice(5).join(', ')}
   --level             instead, a ReplicatedLevel next to etcd and classic-level, in under four minutes. Its defaults are
-                      3 rounds of 1 s, a warm-up of 1 s with each load, and data/bench/peers-level.json
-  --keys N            with --level, the keys that are loaded first (default 500000)
+                      3 rounds of 1 s, a warm-up of 1.5 s with each load, and data/bench/peers-level.json
+  --keys N            with --level, the keys that are loaded first (default 250000)
   --directory PATH    where the durable files lie: the disk that is measured. It is made if it is missing (default data/bench)
   --json FILE         where the result goes (default data/bench/peers.json)
   --strict            end with 1 when a floor is missed
@@ -35,7 +35,7 @@ export interface PeersOptions {
 }
 
 const DEFAULTS = { rounds: '5', seconds: '1.5', warmUp: '25', json: 'peers.json' }
-const LEVEL_DEFAULTS = { rounds: '3', seconds: '1', warmUp: '1', json: 'peers-level.json', keys: '500000' }
+const LEVEL_DEFAULTS = { rounds: '3', seconds: '1', warmUp: '1.5', json: 'peers-level.json', keys: '250000' }
 
 /** @throws UsageError naming the argument and the value */
 export function parsePeersOptions(args: readonly string[]): PeersOptions {

@@ -9,7 +9,7 @@ import { parsePeersOptions } from '../../../../benchmarks/src/peers/options.js'
 
 describe('the options of --level', () => {
   it('--level has defaults of its own', () => {
-    const defaults = { keys: 500_000, rounds: 3, seconds: 1, warmUpSeconds: 1, json: 'data/bench/peers-level.json' }
+    const defaults = { keys: 250_000, rounds: 3, seconds: 1, warmUpSeconds: 1.5, json: 'data/bench/peers-level.json' }
     expect(parsePeersOptions(['--level'])).toMatchObject(defaults)
   })
 
