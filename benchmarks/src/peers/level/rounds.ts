@@ -29,8 +29,8 @@ const MAX_ATTEMPTS = 5
 /** Longer than the interval at which a state commits. */
 const POLL_MS = 200
 const MAX_POLLS = 25
-/** Servers are idle if they use no more than this between two polls. It is one tick of the kernel's counter. */
-const IDLE_US = 10_000
+/** Servers are idle if they use no more than this between two polls, which leaves room for their heartbeats. */
+const IDLE_US = 30_000
 
 /** @throws Error if a system fails, or returns a wrong value */
 export async function runLevelRounds(
