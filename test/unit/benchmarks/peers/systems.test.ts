@@ -33,7 +33,7 @@ describe.runIf(CAN_PAUSE)('Systems', () => {
 
   function fakes() {
     const started = new Map<SystemName, FakeSystem>()
-    const systems = new Systems((name) => {
+    const systems = new Systems((name: SystemName) => {
       started.set(name, new FakeSystem())
       return Promise.resolve(started.get(name) as FakeSystem)
     })
