@@ -2,6 +2,7 @@
 import { AbstractLevel } from 'abstract-level'
 import { textOf } from '../errors.js'
 import { refuse } from '../option-checks.js'
+import { isBytes, kindOf } from '../values.js'
 
 export interface Coder<T> {
   encode(value: T): Buffer
@@ -18,4 +19,16 @@ export function coderOf<T>(encoding: unknown): Coder<T> {
   } catch (error) {
     return refuse(`${textOf(error)}: use utf8, json, buffer, view, hex, base64 or an encoding object`)
   }
+}
+
+/**
+ * An encoding that names no format counts as `buffer`, and abstract-level passes on whatever it returns. classic-level
+ * takes strings and any Uint8Array there.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
+export function asBuffer(encoded: unknown): Buffer {
+  if (Buffer.isBuffer(encoded)) return encoded
+  if (typeof encoded === 'string') return Buffer.from(encoded)
+  if (isBytes(encoded)) return Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
+  return refuse(`an encoding returned ${kindOf(encoded)}: return a Buffer, a Uint8Array or a string`)
 }

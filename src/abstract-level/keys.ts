@@ -2,6 +2,7 @@
 // can index a Map. It begins with its database's name and a zero byte.
 import { isWellFormed } from '../codec/plain-value.js'
 import { refuse, show } from '../option-checks.js'
+import { asBuffer } from './encodings.js'
 import { LEVEL_LIMITS } from './limits.js'
 
 /** The keys from `gte` up to but excluding `lt`, and the direction in which they are read. */
@@ -36,7 +37,7 @@ export class KeySpace {
   }
 
   keyOf(bytes: Buffer): string {
-    return this.prefix + bytes.toString('latin1')
+    return this.prefix + asBuffer(bytes).toString('latin1')
   }
 
   bytesOf(key: string): Buffer {

@@ -8,7 +8,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 export interface LevelStateOptions {
   /** Size of LevelDB's cache of uncompressed blocks. The system caches the files as well. @defaultValue 16 MiB */
   readonly cacheBytes?: number | undefined
-  /** Memory for the most recent changes, from which change feeds read. Each write counts 256 bytes extra. @defaultValue 16 MiB */
+  /** Memory for the most recent changes, from which change feeds read. Each log entry counts 256 bytes extra. @defaultValue 16 MiB */
   readonly feedBytes?: number | undefined
   /**
    * How much of LevelDB's tables each start verifies, chosen at random; `Infinity` for all. Reads are always verified.

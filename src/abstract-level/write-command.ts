@@ -36,11 +36,14 @@ export function fingerprint(value: Buffer | undefined): Buffer | null {
   return value.length < HASH_BYTES ? Buffer.from(value) : createHash('sha256').update(value).digest()
 }
 
-export function encodeBatch({ conditions, writes }: Batch): Buffer {
+export function encodeBatch(
+  { conditions, writes }: Batch,
+  allocate: (bytes: number) => Buffer = Buffer.allocUnsafe,
+): Buffer {
   const pairs = conditions.length === 0 ? writes : [...conditions, ...writes]
   let sizeBytes = 8
   for (const [key, value] of pairs) sizeBytes += 8 + key.length + (value?.length ?? 0)
-  const bytes = Buffer.allocUnsafe(sizeBytes)
+  const bytes = allocate(sizeBytes)
   let at = bytes.writeUInt32BE(writes.length, bytes.writeUInt32BE(conditions.length))
   for (const [key, value] of pairs) {
     at = bytes.writeUInt32BE(key.length, at)
@@ -64,7 +67,12 @@ export function decodeBatches({ $level }: WriteCommand): readonly Batch[] {
       'RAFT_VERSION',
       `a write has format ${bytes[0]}, not ${FORMAT}: start the release that wrote it`,
     )
-  let at = 1
+  return decodeEncodedBatches(bytes.subarray(1))
+}
+
+/** Decodes what `encodeBatch` has returned, or several of those in a row. @throws RangeError */
+export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
+  let at = 0
   const skip = (length: number): number => {
     if (length < 0 || at + length > bytes.length) throw new RangeError('a write to a LevelState is malformed')
     at += length

@@ -4,9 +4,10 @@ import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
 import type { Coder } from '../encodings.js'
 import { LevelError, notOpenError } from '../errors.js'
-import type { Writes } from '../state/change-log.js'
+import { writesOf } from '../state/change-log.js'
 import { valueOf } from '../state/records.js'
 import type { LevelChange } from '../types.js'
+import type { Pair } from '../write-command.js'
 import type { Link } from './link.js'
 
 export interface FeedOptions<K, V> {
@@ -45,7 +46,7 @@ export async function* changeFeed<K, V>(
         continue
       }
       after = change.index
-      const operations = operationsIn(change.writes, options)
+      const operations = operationsIn(writesOf(change), options)
       if (operations.length > 0) yield { index: after, operations }
     }
   } finally {
@@ -72,7 +73,7 @@ function gapError({ store }: Link, problem: string): LevelError {
 }
 
 function operationsIn<K, V>(
-  writes: Writes,
+  writes: readonly Pair[],
   { prefix, keys, values }: FeedOptions<K, V>,
 ): LevelChange<K, V>['operations'] {
   const operations: LevelChange<K, V>['operations'] = []

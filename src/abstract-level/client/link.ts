@@ -2,6 +2,7 @@
 import { isRaftError } from '../../errors.js'
 import type { CallOptions, ReadConsistency } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
+import { codecOfNode } from '../../node/proposals/codec-of-node.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import type { Session } from '../../node/sessions/session.js'
 import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
@@ -9,7 +10,7 @@ import { fromNodeError } from '../errors.js'
 import { storeOfState } from '../state/level-state.js'
 import type { LevelStore } from '../state/level-store.js'
 import type { LevelSource } from '../types.js'
-import type { Conflicts, WriteCommand } from '../write-command.js'
+import { type Conflicts, isWriteCommand, type WriteCommand, writeCommand } from '../write-command.js'
 
 export interface Link {
   readonly store: LevelStore
@@ -42,6 +43,10 @@ export function linkTo(
   const { node, machine, part } = source
   const store =
     storeOfState.get(machine) ?? refuse(`the state machine is ${show(machine)}: a ReplicatedLevel needs a LevelState`)
+  if (source.propose === undefined && !carriesWrites(node, part))
+    refuse(
+      "the node's codec can't carry the writes of a ReplicatedLevel, which have bytes in them: leave the option `codec` out",
+    )
   const send = (command: WriteCommand): Promise<unknown> =>
     source.propose?.(command as never, { timeoutMs }) ??
     proposeInSession(node, part === undefined ? command : { part, command }, { timeoutMs })
@@ -52,6 +57,19 @@ export function linkTo(
     propose: (command) => send(command).catch(rethrow) as Promise<Conflicts>,
     // The query is empty, so that the disk is read while the node applies again.
     barrier: (level = consistency) => node.read(ignore, { consistency: level, timeoutMs }).then(ignore, rethrow),
+  }
+}
+
+/** A codec that changes bytes, as JSON does, would put an entry into the log that stops every node. */
+function carriesWrites(node: AnyRaftNode, part: string | undefined): boolean {
+  const codec = codecOfNode.get(node)
+  if (codec === undefined) return true
+  const command = writeCommand([])
+  try {
+    const decoded = codec.decode(codec.encode(part === undefined ? command : { part, command }))
+    return isWriteCommand(part === undefined ? decoded : (decoded as { readonly command: unknown }).command)
+  } catch {
+    return false
   }
 }
 

@@ -26,7 +26,7 @@ class ReadGroup implements PendingRead {
   isPending = true
   done: Promise<void> = Promise.resolve()
   readonly keys: string[] = []
-  readonly gets: (Waiter<Values> & { readonly first: number; readonly count: number })[] = []
+  readonly gets: (Waiter<Values> & { readonly count: number })[] = []
   readonly views: Waiter<View>[] = []
   /** The keys so far, indexed only if a write asks. */
   readonly #indexed = new Set<string>()
@@ -45,6 +45,9 @@ export class ReadQueue {
   readonly #running = new Set<Promise<void>>()
   /** The group that has not asked for its barrier yet. */
   #gathering: ReadGroup | null = null
+  /** The groups that have passed their barrier, and wait for the next call of LevelDB. */
+  readonly #passed: ReadGroup[] = []
+  #begun: Promise<void> = Promise.resolve()
 
   constructor(link: Link) {
     this.#link = link
@@ -55,7 +58,7 @@ export class ReadQueue {
     if (this.#link.consistency === 'local') return this.#link.store.getMany(keys)
     const group = this.#group()
     return new Promise((resolve, reject) => {
-      group.gets.push({ first: group.keys.length, count: keys.length, resolve, reject })
+      group.gets.push({ count: keys.length, resolve, reject })
       for (const key of keys) group.keys.push(key)
     })
   }
@@ -97,7 +100,7 @@ export class ReadQueue {
     try {
       await this.#link.barrier()
       for (const waiter of group.views) this.#pin(waiter)
-      if (group.gets.length > 0) this.#get(group)
+      if (group.gets.length > 0) await this.#get(group)
     } catch (error) {
       for (const { reject } of [...group.views, ...group.gets]) reject(error)
     }
@@ -113,15 +116,27 @@ export class ReadQueue {
     }
   }
 
-  #get({ keys, gets }: ReadGroup): void {
-    const running = this.#link.store.getMany(keys).then(
+  /**
+   * Resolves once the keys are being read. Calls from separate macrotasks have a barrier each, but the node passes many
+   * barriers together, and a call of LevelDB costs more than a key.
+   */
+  #get(group: ReadGroup): Promise<void> {
+    if (this.#passed.push(group) === 1) this.#begun = Promise.resolve().then(() => this.#read(this.#passed.splice(0)))
+    return this.#begun
+  }
+
+  #read(groups: readonly ReadGroup[]): void {
+    const wanted: string[] = []
+    for (const { keys } of groups) for (const key of keys) wanted.push(key)
+    const running = this.#link.store.getMany(wanted).then(
       (values) => {
         this.#running.delete(running)
-        for (const { first, count, resolve } of gets) resolve(values.slice(first, first + count))
+        let at = 0
+        for (const { gets } of groups) for (const { count, resolve } of gets) resolve(values.slice(at, (at += count)))
       },
       (error: unknown) => {
         this.#running.delete(running)
-        for (const { reject } of gets) reject(error)
+        for (const { gets } of groups) for (const { reject } of gets) reject(error)
       },
     )
     this.#running.add(running)

@@ -4,6 +4,7 @@ import {
   type AbstractBatchOperation,
   type AbstractBatchOptions,
   type AbstractChainedBatch,
+  type AbstractDatabaseHooks,
   type AbstractDelOptions,
   AbstractLevel,
   type AbstractPutOptions,
@@ -11,7 +12,7 @@ import {
 } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, checkMethods, isOptions, refuse, show } from '../../option-checks.js'
-import { coderOf } from '../encodings.js'
+import { asBuffer, coderOf } from '../encodings.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { KeySpace } from '../keys.js'
 import { type Sealed, valueOf } from '../state/records.js'
@@ -42,7 +43,13 @@ type Base<K, V> = AbstractLevel<Format, K, V>
 type AnyLevel = any
 type ReadOptions = { readonly snapshot?: unknown }
 /** An operation as abstract-level passes it on: encoded, and with the options that the caller gave it. */
-type Operation = WriteCondition & { readonly type: 'put' | 'del'; readonly key: Buffer; readonly value?: Buffer }
+type Operation = WriteCondition & {
+  readonly type: 'put' | 'del'
+  readonly key: Buffer
+  readonly value?: Buffer
+  /** Still set only if it belongs to another database. */
+  readonly sublevel?: unknown
+}
 
 const KEYSPACE_KEYS = ['sublevel', 'keyEncoding', 'valueEncoding']
 const NO_PAIRS: readonly Pair[] = []
@@ -81,6 +88,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     ): Promise<void>
     (): AbstractChainedBatch<AnyLevel, K, V>
   }
+  /** As in abstract-level. Without this declaration, the class is no `AbstractLevel` unless `skipLibCheck` is set. */
+  declare hooks: AbstractDatabaseHooks<AnyLevel>
   /** As in abstract-level, and with the option `track`. */
   declare snapshot: (options?: SnapshotOptions) => ReplicatedSnapshot
   readonly #link: Link
@@ -133,8 +142,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /**
-   * Runs a serializable transaction over any keys of the state. `prepare` reads them from the snapshot, and returns a batch,
-   * which is written only if none of them has changed. Otherwise `prepare` is called again, so it must have no side effects.
+   * Runs a serializable transaction. `prepare` reads any keys of the state from the snapshot, and returns a batch for this
+   * database, which is written only if none of them has changed.
+   * Otherwise `prepare` is called again, so it must have no side effects.
    * @throws LevelError LEVEL_CONFLICT if it has conflicted for `timeoutMs`; what `prepare` throws
    */
   async transact(
@@ -224,7 +234,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   /** @internal */
   protected _put(key: Buffer, value: Buffer, { ifUnchanged }: WriteCondition): Promise<void> {
     return this.#write(
-      [[this.#space.keyOf(key), value]],
+      [[this.#space.keyOf(key), asBuffer(value)]],
       ifUnchanged === undefined ? NO_PAIRS : this.#conditionsOf([ifUnchanged]),
     )
   }
@@ -236,8 +246,10 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected async _batch(operations: readonly Operation[], options: WriteCondition): Promise<void> {
+    if (operations.some(({ sublevel }) => sublevel !== undefined && sublevel !== null))
+      refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
     const writes = operations.map(
-      ({ type, key, value }): Pair => [this.#space.keyOf(key), type === 'put' ? (value as Buffer) : null],
+      ({ type, key, value }): Pair => [this.#space.keyOf(key), type === 'put' ? asBuffer(value) : null],
     )
     await this.#write(writes, this.#conditionsOf([options, ...operations].map(({ ifUnchanged }) => ifUnchanged)))
   }

@@ -95,7 +95,9 @@ export class WriteQueue {
     try {
       this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
     } catch (error) {
-      if (!hasCode(error, 'LEVEL_TOO_LARGE')) return this.#fail(group, error)
+      // A new leader with a lower limit may refuse a command that its predecessor has appended.
+      const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
+      if (!isRefused) return this.#fail(group, error)
       if (group.length === 1) return group[0]?.reject(tooLargeError(group[0], error))
       // The node's `commandBytes` is below the size of a group.
       this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2

@@ -2,6 +2,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
+import { type Batch, decodeEncodedBatches, encodeBatch, type Pair } from '../write-command.js'
 import type { Sealed } from './records.js'
 
 /** The last write of each key in one log entry; null for a deletion. */
@@ -9,8 +10,8 @@ export type Writes = ReadonlyMap<string, Sealed | null>
 
 interface Change {
   readonly index: LogIndex
-  readonly writes: Writes
-  readonly sizeBytes: number
+  /** A batch of sealed values, from `encodeBatch`. */
+  readonly bytes: Buffer
 }
 
 export class ChangeLog {
@@ -27,13 +28,13 @@ export class ChangeLog {
   }
 
   add(index: LogIndex, writes: Writes): void {
-    let sizeBytes = WRITE_OVERHEAD_BYTES
-    for (const [key, sealed] of writes) sizeBytes += WRITE_OVERHEAD_BYTES + key.length + (sealed?.length ?? 0)
-    this.#changes.push({ index, writes, sizeBytes })
-    this.#sizeBytes += sizeBytes
+    // One copy outside Node's pool. A small value would keep a whole slab of others' garbage alive (H96).
+    const bytes = encodeBatch({ conditions: [], writes: [...writes] }, Buffer.allocUnsafeSlow)
+    this.#changes.push({ index, bytes })
+    this.#sizeBytes += WRITE_OVERHEAD_BYTES + bytes.length
     while (this.#sizeBytes > this.#maxBytes && this.#changes.size > 1) {
       const evicted = this.#changes.shift() as Change
-      this.#sizeBytes -= evicted.sizeBytes
+      this.#sizeBytes -= WRITE_OVERHEAD_BYTES + evicted.bytes.length
       this.floor = evicted.index
     }
     for (const wake of this.listeners) wake()
@@ -56,4 +57,8 @@ export class ChangeLog {
     }
     return this.#changes.at(low)
   }
+}
+
+export function writesOf({ bytes }: Change): readonly Pair[] {
+  return (decodeEncodedBatches(bytes)[0] as Batch).writes
 }

@@ -5,7 +5,7 @@ import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.
 import { isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
-import { isShortage } from '../errors.js'
+import { isShortage, notOpenError } from '../errors.js'
 import type {
   DatabaseEncodings,
   LevelStateOptions,
@@ -137,22 +137,26 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   }
 
   #apply(command: Command, context: ApplyContext): Result | Promise<Result> {
+    const { opening } = this.#store
     const retry = (error: unknown): Promise<Result> => {
       if (!isShortage(error)) throw error
-      return retryOnExhaustion(async () => this.#attempt(command, context), isShortage)
+      return retryOnExhaustion(async () => this.#attempt(command, context, opening), isShortage)
     }
     try {
-      const result = this.#attempt(command, context)
+      const result = this.#attempt(command, context, opening)
       return isThenable(result) ? (result as Promise<Result>).catch(retry) : result
     } catch (error) {
       return retry(error)
     }
   }
 
-  #attempt(command: Command, context: ApplyContext): Result | Promise<Result> {
+  #attempt(command: Command, context: ApplyContext, opening: object | null): Result | Promise<Result> {
     const transaction = new Transaction(this.#store)
     const succeed = (result: Result): Result => {
-      this.#store.write(context.index, transaction.end())
+      const writes = transaction.end()
+      // A node stops without waiting for `execute`, and the next node with this state applies the entry again.
+      if (this.#store.opening !== opening) throw notOpenError()
+      this.#store.write(context.index, writes)
       return result
     }
     const fail = (error: unknown): never => {

@@ -73,6 +73,11 @@ export class LevelStore {
     return this.#opened !== null
   }
 
+  /** Differs after each `close` and `open`. */
+  get opening(): object | null {
+    return this.#opened
+  }
+
   get summary(): Summary {
     return this.#summary
   }

@@ -1,6 +1,6 @@
 // Gives an application's commands one named database of a transaction, with abstract-level's encodings.
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
-import { type Coder, coderOf } from '../encodings.js'
+import { asBuffer, type Coder, coderOf } from '../encodings.js'
 import { KeySpace } from '../keys.js'
 import type { DatabaseEncodings, EntriesOptions, TransactionDatabase } from '../types.js'
 import { valueOf } from './records.js'
@@ -30,7 +30,7 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
 
   put(key: K, value: V): void {
     if (value === undefined || value === null) refuse(`the value is ${String(value)}: use del to delete a key`)
-    this.#transaction.set(this.#keyOf(key), this.#values.encode(value))
+    this.#transaction.set(this.#keyOf(key), asBuffer(this.#values.encode(value)))
   }
 
   del(key: K): void {

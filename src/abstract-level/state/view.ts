@@ -52,9 +52,16 @@ export class View {
     return this.#using(() => lookUpMany(this.#reader, this.#layers, keys, this.#snapshot))
   }
 
-  /** Reads the beginning of a range: about `count` entries, or none if those keys are all deleted. */
+  /** Reads the beginning of a range: about `count` entries, or none if a full page of keys is deleted. */
   page(range: Range, count: number): Promise<Page> {
-    return this.#using(() => this.#page(range, Math.min(count, LEVEL_LIMITS.pageEntries)))
+    const { pageEntries } = LEVEL_LIMITS
+    return this.#using(async () => {
+      // Buffered deletions count toward a page, so with a small `count` each few of them would cost a read of LevelDB.
+      for (let size = Math.min(count, pageEntries); ; size = Math.min(8 * size, pageEntries)) {
+        const page = await this.#page(range, size)
+        if (page.entries.length > 0 || size === pageEntries || isEmpty(remainder(range, page.range))) return page
+      }
+    })
   }
 
   /** Yields all entries of a range, in pages that aren't empty. Stops reading ahead at `limit` entries. */

@@ -1,9 +1,11 @@
 // What ReplicatedLevel adds to abstract-level: ordering, conditions, the change feed, limits and errors.
 import { readdirSync } from 'node:fs'
-import { RaftError } from 'helios-raft'
+import { jsonCodec, MemoryNetwork, memoryStorage, RaftError, RaftNode } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { Level } from 'level'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
+import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Driver, gate, turn } from './state-driver.js'
 
@@ -38,6 +40,16 @@ describe('writes of a ReplicatedLevel', () => {
       message: expect.stringContaining('limits.commandBytes'),
     })
     expect(await db.keys().all()).toHaveLength(19)
+  })
+
+  it.each([1, 2])('are not sent again if a group of %i is too large but may have been applied', async (count) => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.open()
+    driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TOO_LARGE', 'too large', { outcome: 'unknown' }))
+    for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', '')))))
+      expect(error).toMatchObject({ code: 'LEVEL_TOO_LARGE', outcome: 'unknown' })
+    expect(driver.proposals).toBe(1)
   })
 
   it('have an unknown outcome only if they were sent', async () => {
@@ -79,6 +91,30 @@ describe('writes of a ReplicatedLevel', () => {
     expect(String(await db.get('key'))).toBe('one')
   })
 
+  it('are refused for a sublevel of another database', async () => {
+    const driver = await Driver.open()
+    const [db, other] = [driver.level(), driver.level('other')]
+    for (const sublevel of [other.sublevel('sub'), other as never]) {
+      const written = db.transact(async () => [{ type: 'put', sublevel, key: 'key', value: '' }])
+      expect(await errorOf(written)).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    }
+    expect(driver.proposals).toBe(0)
+  })
+
+  it("can't be made on a node whose codec would change their bytes", () => {
+    const lossy = { encode: (value: unknown) => Buffer.from(JSON.stringify(value)), decode: jsonCodec.decode }
+    const open = (codec: typeof jsonCodec | undefined, part?: string) => () => {
+      const machine = new LevelState()
+      const transport = new MemoryNetwork().transport('a')
+      const node = new RaftNode({ id: 'a', stateMachine: machine, transport, codec, ...memoryStorage() })
+      return new ReplicatedLevel({ node, machine, part }, 'db')
+    }
+    for (const part of [undefined, 'data']) {
+      for (const codec of [lossy, jsonCodec]) expect(open(codec, part)).toThrow(/codec can't carry/)
+      expect(open(undefined, part)).not.toThrow()
+    }
+  })
+
   it('complete before close resolves, and so does a clear', async () => {
     const driver = await Driver.open()
     const [db, other] = [driver.level(), driver.level()]
@@ -114,6 +150,23 @@ describe('reads of a ReplicatedLevel', () => {
     expect(driver.barriers).toBe(2)
   })
 
+  it('share a call of LevelDB if their barriers pass together, and each get their own values', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.batch(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: key.toUpperCase() })))
+    await driver.commit()
+    const getMany = vi.spyOn(storeOfState.get(driver.state)!, 'getMany')
+    const { opened, open } = gate()
+    driver.beforeBarrier = () => opened
+    const reads: Promise<unknown>[] = [db.getMany(['c', 'missing']), db.get('a')]
+    await turn()
+    reads.push(db.get('b'))
+    await turn()
+    open()
+    expect(await Promise.all(reads)).toEqual([['C', undefined], 'A', 'B'])
+    expect([driver.barriers, getMany.mock.calls.length]).toEqual([2, 1])
+  })
+
   it("don't see a later write of the same object, and delay only writes of their keys", async () => {
     const driver = await Driver.open()
     const db = driver.level()
@@ -143,6 +196,18 @@ describe('reads of a ReplicatedLevel', () => {
     expect(await iterator.all()).toEqual(Array(39).fill('old'))
     await driver.state.disk.close()
     expect(readdirSync(driver.folder).sort()).toEqual(['current-db', 'db-1'])
+  })
+
+  it('pass many uncommitted deletions in few reads of LevelDB, even with a limit of 1', async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('last', '')
+    await driver.commit()
+    await db.batch(numbers(500).map((at) => ({ type: 'del', key: `k${at}` })))
+    const iterators = vi.spyOn(Level.prototype, 'iterator')
+    onTestFinished(() => iterators.mockRestore())
+    expect(await db.keys({ limit: 1 }).all()).toEqual(['last'])
+    expect(iterators.mock.calls.length).toBeLessThanOrEqual(8)
   })
 
   it('can be aborted and closed while they wait for a majority, and leave no view open', async () => {
@@ -336,7 +401,7 @@ describe('the change feed', () => {
   })
 
   it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {
-    const driver = await Driver.open(new LevelState({ feedBytes: 1_100 }))
+    const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
     const db = driver.level()
     for (const key of ['a', 'b', 'c']) await db.put(key, '')
     expect((await db.changes({ after: 1 }).next()).value).toMatchObject({ index: 2 })

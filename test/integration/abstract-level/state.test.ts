@@ -53,6 +53,24 @@ describe('a command of a LevelState', () => {
     expect(driver.state.database('stock').get('d')).toBe('4')
   })
 
+  it.each([
+    ['a string', (text: string) => text],
+    ['a Uint8Array', (text: string) => new TextEncoder().encode(text)],
+  ])('stores what classic-level does if an encoding returns %s, and so does a ReplicatedLevel', async (_, encode) => {
+    const encoding = { name: 'custom', encode, decode: String } as never
+    const encodings = { keyEncoding: encoding, valueEncoding: encoding }
+    const driver = await Driver.open(new Scripted())
+    const db = driver.level('db', encodings)
+    await run(driver, (transaction) => transaction.database('db', encodings).put('ä', 'öne'))
+    await db.put('é', 'twö')
+    await db.batch([{ type: 'put', key: 'ü', value: 'thrée' }])
+    await driver.commit()
+    expect(await driver.level().iterator().all()).toEqual(Object.entries({ ä: 'öne', é: 'twö', ü: 'thrée' }))
+    expect(await db.keys({ gt: 'ä' }).all()).toEqual(['é', 'ü'])
+    const valueEncoding = { name: 'number', encode: () => 1, decode: String } as never
+    expect(await errorOf(db.put('key', '', { valueEncoding }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+
   it('is invisible until it has returned, and permanently if it throws', async () => {
     const driver = await Driver.open(new Scripted())
     const db = driver.level()
@@ -67,6 +85,16 @@ describe('a command of a LevelState', () => {
     })
     await expect(failing).rejects.toThrow('a bug')
     expect(await db.get('key')).toBe('value')
+  })
+
+  it('writes nothing if the state was closed and opened again while it ran', async () => {
+    const driver = await Driver.open(new Scripted())
+    const { opened, open } = gate()
+    const running = errorOf(run(driver, (transaction) => (transaction.database('db').put('key', 'value'), opened)))
+    await driver.reopen()
+    open()
+    expect(await running).toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
+    expect(await driver.level().get('key')).toBeUndefined()
   })
 
   it("can't use its transaction after it has returned", async () => {
@@ -135,6 +163,13 @@ describe('a LevelState', () => {
     expect(driver.state.digest()).not.toBe(digest)
     expect((await driver.reopen()).map(([index]) => index)).toEqual([3, 4])
     expect([await driver.level().keys().all(), driver.state.digest()]).toEqual([['kept'], digest])
+  })
+
+  it("holds a small change in memory of its own, so that it doesn't keep a slab of Node's pool alive (H96)", async () => {
+    const driver = await Driver.open()
+    await driver.level().put('key', 'value')
+    const { bytes } = storeOfState.get(driver.state)!.changes.firstAfter(0)!
+    expect(bytes.buffer.byteLength).toBe(bytes.length)
   })
 
   it('applies a write of format 1 and gives the snapshot of format 1', async () => {
