@@ -90,7 +90,7 @@ export const LEVEL_BUCKETS: readonly string[] = [
   // Crashes and failures of the disk
   ...WRITE_KINDS.flatMap((kind) => [`level.crash.${kind}.kept`, `level.crash.${kind}.lost`]),
   'level.crash.afterRestore',
-  'level.failedWrite',
+  'level.failedWrite.commit',
   'level.putBack',
   'level.wiped',
   'message.installSnapshot',

@@ -164,7 +164,7 @@ export class VirtualLevels implements StatesOnDisk {
       const settle = (error: Error | null): void =>
         gate.enter('disk', () => {
           if (error === null) return resolve()
-          this.#count('failedWrite')
+          this.#count(`failedWrite.${kind}`)
           this.#disk.callFailed('failedCommit')
           reject(error)
         })
