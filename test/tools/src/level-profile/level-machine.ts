@@ -7,6 +7,7 @@ import { type Conflicts, isWriteCommand } from '../../../../dist/abstract-level/
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { StateDisk } from '../../../../dist/interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../../../dist/interfaces/state-machine.js'
+import { isThenable } from '../../../../dist/node/platform/promises.js'
 import type { LevelBug } from '../../../../dist/testing/bugs/seeded-bug.js'
 import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
 import type { LevelCommand, LevelLedger, LevelWorld } from './level-ledger.js'
@@ -97,7 +98,7 @@ export class LevelMachine implements StateMachine<LevelCommand, unknown> {
       return result
     }
     const result = this.state.apply(command, context)
-    return result instanceof Promise ? result.then(check) : check(result)
+    return isThenable(result) ? result.then(check) : check(result)
   }
 
   beforePropose(command: LevelCommand, context: { readonly version: number }): unknown {
