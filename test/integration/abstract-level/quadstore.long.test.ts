@@ -56,7 +56,7 @@ async function putThrough(members: readonly Member[], parts: readonly number[]):
 function query(store: Quadstore): Promise<string[][]> {
   const patterns: Pattern[] = [
     { predicate: WEIGHT },
-    { object: { termType: 'Range', gte: weightOf(123).object } },
+    { object: { termType: 'Range', gte: terms.literal('123', INTEGER) } },
     { subject: weightOf(7).subject },
   ]
   return Promise.all(
