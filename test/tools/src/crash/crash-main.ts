@@ -1,8 +1,8 @@
 // `npm run crash`: kills a process that is writing to a log store, flips bits in its files, or damages them in other
-// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster, or kill nodes whose
-// states are on disk. Prints progress and violations on stderr, and one key=value line on stdout, preceded by a table
-// for `--damage` and `--state-kills`. Exits with 0 if nothing was lost or invented and every node recovered, 1
-// otherwise, and 2 on a usage error.
+// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster, kill nodes whose
+// states are on disk, or check a ReplicatedLevel under faults. Prints progress and violations on stderr, and one
+// key=value line on stdout, preceded by a table for `--damage` and `--state-kills`. Exits with 0 if nothing was lost or
+// invented and every node recovered, 1 otherwise, and 2 on a usage error.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'
@@ -10,8 +10,18 @@ import { runDamage } from './damage-run.js'
 import { damageTable } from './damage-table.js'
 import { runFlips } from './flip-run.js'
 import { runKills } from './kill-run.js'
+import { runLevelFaults } from './level-fault-run.js'
 import { runRollbacks } from './rollback-run.js'
 import { killPointTable, runStateKills } from './state-kill-run.js'
+
+const RUNS = {
+  kills: kill,
+  flips: flip,
+  'put-backs': putBack,
+  'state-kills': killStates,
+  'level-faults': levelFaults,
+  damage,
+}
 
 async function main(argv: readonly string[]): Promise<number> {
   const { stores, task, count, seed, directory = tmpdir(), wantsHelp } = parseCrashArguments(argv)
@@ -22,8 +32,7 @@ async function main(argv: readonly string[]): Promise<number> {
   let isWrong = false
   for (const store of stores) {
     const options = { store, seed, directory, onProgress: (line: string): void => console.error(line) }
-    const run = { kills: kill, flips: flip, 'put-backs': putBack, 'state-kills': killStates, damage }[task]
-    const { text, wrongs } = await run(options, count)
+    const { text, wrongs } = await RUNS[task](options, count)
     console.log(text)
     if (wrongs > 0) isWrong = true
   }
@@ -66,6 +75,12 @@ async function killStates(options: Options, count: number): Promise<Outcome> {
     text: `${killPointTable(points)}\n\nstore=${options.store} stateKills=${rounds} ${found}`,
     wrongs: violations,
   }
+}
+
+async function levelFaults(options: Options, count: number): Promise<Outcome> {
+  const { rounds, counts, verdict, violations } = await runLevelFaults({ ...options, rounds: count })
+  const found = Object.entries({ ...counts, verdict, violations }).map(([name, value]) => `${name}=${value}`)
+  return { text: `store=${options.store} levelFaults=${rounds} ${found.join(' ')}`, wrongs: violations }
 }
 
 async function damage(options: Options): Promise<Outcome> {

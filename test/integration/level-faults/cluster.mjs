@@ -1,0 +1,139 @@
+// Three processes of node.mjs and their clients. The first failure ends the run: every later wait rejects with it.
+import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { poll } from '../../support/poll.mjs'
+import { NodeProcess } from '../support/node-process.mjs'
+import { History } from './history.mjs'
+import { Operations } from './operations.mjs'
+
+const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
+const CLIENTS_PER_PROCESS = 3
+/** The client number of the calls that the rounds make themselves. */
+const PROBE_CLIENT = 0
+/** How long a client waits after a failed call, or while its process is down. */
+const BACKOFF_MS = 20
+/** Only a stalled cluster takes this long, even on a slow machine. */
+const PATIENCE_MS = 120_000
+
+export class Cluster {
+  history = new History()
+  #settings
+  #failure = null
+  #isOver = false
+  #clients = []
+
+  /**
+   * @param {{ directory: string, store: string, consistency: string }} options
+   * @param {import('../../../dist/testing/base/prng.js').SimulationRandom} random
+   */
+  constructor({ directory, store, consistency }, random) {
+    this.processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    this.operations = new Operations(random)
+    this.#settings = { store, consistency }
+  }
+
+  /** Bootstraps the cluster and starts the clients. */
+  async bootstrap() {
+    await Promise.all(this.processes.map((process) => this.#listen(process)))
+    this.#settings.members = Object.fromEntries(this.processes.map(({ id, address }) => [id, address]))
+    await Promise.all(this.processes.map((process) => process.run(this.#settings)))
+    await this.leader()
+    const homes = this.processes.flatMap((process) => Array(CLIENTS_PER_PROCESS).fill(process))
+    this.#clients = homes.map((process, at) => this.#work(process, at + 1).catch((error) => this.end(error)))
+  }
+
+  async restart(process) {
+    await this.#listen(process)
+    await process.run(this.#settings)
+  }
+
+  leader() {
+    return this.until('a leader', async () => {
+      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
+    })
+  }
+
+  /** Resolves once each of these processes has acknowledged `count` more writes. */
+  async writes(processes, count) {
+    const goals = processes.map((process) => this.history.writesBy(process) + count)
+    const isReached = () => processes.every((process, at) => this.history.writesBy(process) >= goals[at])
+    await this.until(`${count} writes on ${processes.map(({ id }) => id).join(', ')}`, isReached)
+  }
+
+  /** Makes one call, which may fail. */
+  call(process, input) {
+    return this.history.call(process, PROBE_CLIENT, input)
+  }
+
+  /** Repeats a call until it is answered. */
+  async callUntilAnswered(process, input) {
+    await this.until(
+      `${process.id} to answer ${input.type}`,
+      async () => (await this.call(process, input)) !== undefined,
+    )
+  }
+
+  /** Reads the groups from `first` on through every process, so that the history shows what each replica holds. */
+  async scanFrom(first) {
+    const scans = this.operations.scansFrom(first)
+    const scan = async (process) => {
+      for (const input of scans) await this.callUntilAnswered(process, input)
+    }
+    await Promise.all(this.processes.map(scan))
+  }
+
+  /** Lets the clients finish, and reads everything a last time. */
+  async finish() {
+    this.#isOver = true
+    let isIdle = false
+    void Promise.all(this.#clients).then(() => (isIdle = true))
+    await this.until('the last answers', () => isIdle)
+    await this.scanFrom(0)
+  }
+
+  /**
+   * Terminates all processes permanently. Returns the first reason that was given.
+   * @param {Error} reason
+   */
+  end(reason) {
+    this.#failure ??= reason
+    this.#isOver = true
+    for (const process of this.processes) process.end()
+    return this.#failure
+  }
+
+  /**
+   * @param {string} description
+   * @param {() => unknown} find - called until it returns a truthy value, which is the result
+   */
+  until(description, find) {
+    const check = () => {
+      if (this.#failure !== null) throw this.#failure
+      return find()
+    }
+    return poll(check, { description, timeoutMs: PATIENCE_MS, retryOnError: false })
+  }
+
+  async #work(process, client) {
+    while (!this.#isOver) {
+      const output = process.isUp ? await this.#operate(process, client) : undefined
+      if (output === undefined) await pause(BACKOFF_MS)
+    }
+  }
+
+  async #operate(process, client) {
+    const input = this.operations.next()
+    const output = await this.history.call(process, client, input)
+    if (input.type !== 'snapshot' || output === undefined) return output
+    return await this.history.call(process, client, this.operations.conditionalOn(input, output))
+  }
+
+  async #listen(process) {
+    if (this.#failure !== null) throw this.#failure
+    const listening = process.listen()
+    process.incarnation.once('exit', (code, signal) => {
+      if (signal !== 'SIGKILL') this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
+    })
+    await listening
+  }
+}

@@ -1,0 +1,59 @@
+// Draws the clients' operations. Every written value is unique, so that a read identifies the write that it saw.
+import { KEYS } from './model.mjs'
+
+/** The load moves on to a new group this often. That bounds the open calls of a group, and so the checker's search. */
+const OPERATIONS_PER_GROUP = 120
+/** A `snapshot` is followed by a `conditional`. */
+const MIX = ['get', 'get', 'put', 'put', 'del', 'batch', 'snapshot', 'snapshot', 'update', 'range', 'reverseRange']
+
+export class Operations {
+  #random
+  #count = 0
+
+  /** @param {import('../../../dist/testing/base/prng.js').SimulationRandom} random */
+  constructor(random) {
+    this.#random = random
+  }
+
+  /** The older of the two groups that are in use. */
+  get currentGroup() {
+    return Math.floor(this.#count / OPERATIONS_PER_GROUP)
+  }
+
+  /** @returns {import('./model.mjs').Input} */
+  next() {
+    const random = this.#random
+    this.#count += 1
+    const type = random.pick(MIX)
+    const common = { type, group: `${this.currentGroup + random.integer(0, 1)}/` }
+    if (type === 'get' || type === 'del') return { ...common, key: random.pick(KEYS) }
+    if (type === 'put' || type === 'update') return { ...common, key: random.pick(KEYS), value: `v${this.#count}` }
+    if (type === 'batch') return { ...common, writes: this.#writes() }
+    if (type === 'snapshot') return { ...common, keys: this.#keys() }
+    const [low, high] = [random.pick(KEYS.slice(0, 2)), random.pick(KEYS.slice(2))]
+    const bounds = { [random.pick(['gt', 'gte'])]: low, [random.pick(['lt', 'lte'])]: high }
+    return { ...common, range: { ...bounds, limit: random.integer(1, KEYS.length) } }
+  }
+
+  /** Returns a write on the condition that a `snapshot` operation would still read these values. */
+  conditionalOn({ group, keys }, values) {
+    this.#count += 1
+    const expected = Object.fromEntries(keys.map((key, at) => [key, values[at]]))
+    return { type: 'conditional', group, expected, writes: this.#writes() }
+  }
+
+  /** Returns a read of each whole group, from `first` to the newest. */
+  scansFrom(first) {
+    const range = { gte: KEYS[0], lte: KEYS.at(-1), limit: KEYS.length }
+    const length = this.currentGroup + 2 - first
+    return Array.from({ length }, (_, at) => ({ type: 'range', group: `${first + at}/`, range }))
+  }
+
+  #keys() {
+    return this.#random.shuffle(KEYS).slice(0, this.#random.integer(1, 3))
+  }
+
+  #writes() {
+    return Object.fromEntries(this.#keys().map((key) => [key, this.#random.chance(0.2) ? null : `v${this.#count}`]))
+  }
+}
