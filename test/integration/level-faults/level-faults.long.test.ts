@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-/** A stalled run ends itself earlier, with a reason. */
+/** On an overloaded machine, each start of a process can take half a minute. */
 const TIMEOUT_MS = 900_000
 
 async function run(path: string, ...args: readonly string[]) {
