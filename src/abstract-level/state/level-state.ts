@@ -75,6 +75,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     storeOfState.set(this, this.#store)
     this.disk = this.#store.disk
     this.apply = (command, context) => this.#apply(command, context)
+    // A subclass's field of this name would silently replace it. Now it throws.
+    Object.defineProperty(this, 'apply', { configurable: false })
   }
 
   /**

@@ -147,6 +147,10 @@ describe('a LevelState', () => {
     class Mistaken extends LevelState {}
     Object.assign(Mistaken.prototype, { apply() {} })
     expect(() => new Mistaken()).toThrow(/name it `execute`/)
+    class WithField extends LevelState {
+      override readonly apply = () => undefined
+    }
+    expect(() => new WithField()).toThrow(/apply/)
     await expect(new LevelState().disk.open({ folder: undefined, reportCorruption() {} })).rejects.toThrow(
       /needs a storage with a directory/,
     )
