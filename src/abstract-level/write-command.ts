@@ -82,6 +82,8 @@ export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
     const pairs: Pair[] = []
     while (pairs.length < count) {
       const key = bytes.toString('latin1', skip(bytes.readUInt32BE(skip(4))), at)
+      // A key outside every database could be taken for the summary.
+      if (!key.includes('\0')) throw new RangeError('a write to a LevelState is malformed: a key has no database')
       const length = bytes.readInt32BE(skip(4))
       pairs.push([key, length === NONE ? null : bytes.subarray(skip(length), at)])
     }

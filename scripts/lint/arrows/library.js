@@ -116,7 +116,10 @@ export const library = [
   {
     // It uses the public API of the node, and the guards of the LevelDB log store.
     zone: 'abstract-level',
-    values: [...GROUND, 'option-checks.ts', 'codec', 'node/platform', 'stores/files', 'stores/level'],
+    values: [
+      ...[...GROUND, 'option-checks.ts', 'codec', 'node/platform', 'stores/files', 'stores/level'],
+      'node/proposals/codec-of-node.ts',
+    ],
     types: ['core', 'interfaces', 'node'],
     packages: ['level', 'abstract-level'],
     builtins: NODE_ONLY,

@@ -1,6 +1,6 @@
 // Reads one database's changes from the local change log, at the reader's pace.
 import type { LogIndex } from '../../core/types.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
 import type { Coder } from '../encodings.js'
 import { LevelError, notOpenError } from '../errors.js'
@@ -23,10 +23,23 @@ export interface FeedOptions<K, V> {
 const ADVICE = 'read a snapshot, and continue after its index()'
 
 /** @throws LevelError LEVEL_FEED_GAP, LEVEL_DATABASE_NOT_OPEN */
-export async function* changeFeed<K, V>(
-  link: Link,
-  options: FeedOptions<K, V>,
-): AsyncGenerator<LevelChange<K, V>, void> {
+export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
+  const ended = new AbortController()
+  const feed = changesAfter(link, { ...options, signals: [...options.signals, ended.signal] })
+  const [end, fail] = [feed.return.bind(feed), feed.throw.bind(feed)]
+  // A generator queues these behind a pending `next`, which waits for as long as nobody writes.
+  feed.return = (value) => {
+    ended.abort()
+    return end(value)
+  }
+  feed.throw = (error) => {
+    ended.abort()
+    return fail(error)
+  }
+  return feed
+}
+
+async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
   const { store } = link
   const { signals } = options
   let wake = ignore
@@ -34,7 +47,7 @@ export async function* changeFeed<K, V>(
   store.changes.listeners.add(listener)
   for (const signal of signals) watchAbort(signal, listener)
   try {
-    await checkStart(link, options.after)
+    await checkStart(link, options)
     for (let { after } = options; !signals.some(({ aborted }) => aborted); ) {
       if (!store.isOpen) throw notOpenError()
       const { floor } = store.changes
@@ -56,9 +69,17 @@ export async function* changeFeed<K, V>(
 }
 
 /** An index that this node lacks may come from a node that is ahead. If the cluster lacks it too, changes would be skipped. */
-async function checkStart(link: Link, after: LogIndex): Promise<void> {
+async function checkStart(
+  link: Link,
+  { after, signals }: Pick<FeedOptions<unknown, unknown>, 'after' | 'signals'>,
+): Promise<void> {
   if (after <= link.store.summary.index) return
-  await link.barrier('linearizable')
+  try {
+    await withAnySignal(signals, (signal) => unlessAborted(link.barrier('linearizable'), signal))
+  } catch (error) {
+    if (signals.some(({ aborted }) => aborted)) return
+    throw error
+  }
   const { index } = link.store.summary
   if (after > index)
     throw gapError(

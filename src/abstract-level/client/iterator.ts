@@ -5,7 +5,7 @@ import { LevelError } from '../errors.js'
 import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import { valueOf } from '../state/records.js'
-import type { Entry } from '../state/verified-reads.js'
+import { type Entry, sizeOf } from '../state/verified-reads.js'
 import type { View } from '../state/view.js'
 
 /** What abstract-level passes to `_iterator`. */
@@ -38,12 +38,15 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   #position = 0
   #readAhead = FIRST_PAGE_ENTRIES
 
-  constructor(db: object, options: IteratorOptions, space: KeySpace, source: RangeSource) {
+  constructor(db: object, options: IteratorOptions, space: KeySpace, pin: () => RangeSource) {
+    // This may throw, so it comes before anything that would have to be closed.
+    const range = space.rangeOf(options)
+    const source = pin()
     super(db, options as object)
     this.#options = options
     this.#space = space
     this.#source = source
-    this.#range = space.rangeOf(options)
+    this.#range = range
     this.#unread = this.#range
   }
 
@@ -84,8 +87,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   }
 
   #holdsFullPage(): boolean {
-    const held = this.#page.slice(this.#position)
-    return held.reduce((sum, [key, { length }]) => sum + key.length + length, 0) >= LEVEL_LIMITS.pageBytes
+    return sizeOf(this.#page.slice(this.#position)) >= LEVEL_LIMITS.pageBytes
   }
 
   /** Adds to the entries that are held. If it fails, the iterator stays where it was. */

@@ -268,7 +268,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected _iterator(options: IteratorOptions): object {
-    return new ViewIterator(this, options, this.#space, this.#rangeSource(options))
+    return new ViewIterator(this, options, this.#space, () => this.#rangeSource(options))
   }
 
   /** @internal */

@@ -67,19 +67,20 @@ export class WriteQueue {
     await Promise.resolve()
     for (let first = this.#queued.first; first !== undefined; first = this.#queued.first) {
       for (const read of first.after) if (read.isPending) await read.done
-      await this.#send(this.#takeGroup())
+      await this.#send(this.#nextGroup())
     }
     this.#draining = null
   }
 
-  #takeGroup(): readonly Write[] {
-    const first = this.#take()
+  /** The writes stay in the queue until they are settled. */
+  #nextGroup(): readonly Write[] {
+    const first = this.#queued.first as Write
     const group = [first]
     let bytes = first.bytes.length
-    for (let next = this.#queued.first; next !== undefined; next = this.#queued.first) {
+    for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
       bytes += next.bytes.length
       if (bytes > this.#groupBytes || next.after.some(({ isPending }) => isPending)) break
-      group.push(this.#take())
+      group.push(next)
     }
     return group
   }
@@ -90,19 +91,17 @@ export class WriteQueue {
     return write
   }
 
-  /** Settles the writes, and never rejects. */
+  /** Never rejects. */
   async #send(group: readonly Write[]): Promise<void> {
     try {
       this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
     } catch (error) {
       // A new leader with a lower limit may refuse a command that its predecessor has appended.
       const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
-      if (!isRefused) return this.#fail(group, error)
-      if (group.length === 1) return group[0]?.reject(tooLargeError(group[0], error))
-      // The node's `commandBytes` is below the size of a group.
-      this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
-      await this.#send(group.slice(0, group.length >>> 1))
-      await this.#send(group.slice(group.length >>> 1))
+      if (!isRefused) this.#fail(group.length, error)
+      else if (group.length === 1) this.#take().reject(tooLargeError(group[0] as Write, error))
+      // The node's `commandBytes` is below the size of a group, so the writes are sent again in smaller ones.
+      else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
   }
 
@@ -113,13 +112,13 @@ export class WriteQueue {
       reject(new Conflict((conditions[condition] as Pair)[0]))
     }
     // A rejected promise ignores this.
-    for (const { resolve } of group) resolve()
+    for (let count = group.length; count > 0; count -= 1) this.#take().resolve()
   }
 
   /** Fails the queued writes too. Each group would otherwise wait for the same outage in turn. */
-  #fail(group: readonly Write[], error: unknown): void {
-    if (hasCode(error, 'LEVEL_OVERLOADED')) this.#link.store.refusals.overloads += group.length + this.#queued.size
-    for (const { reject } of group) reject(error)
+  #fail(sentCount: number, error: unknown): void {
+    if (hasCode(error, 'LEVEL_OVERLOADED')) this.#link.store.refusals.overloads += this.#queued.size
+    for (let count = sentCount; count > 0; count -= 1) this.#take().reject(error)
     const unsent =
       error instanceof LevelError
         ? new LevelError(error.code, `the write was not sent, because an earlier one failed: ${error.message}`, {

@@ -49,10 +49,10 @@ export class GuardedLevel implements Database {
   }
 
   /** Opens the database in `location`, or creates one. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; LevelDB's errors */
-  static open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
-    return retryOnExhaustion(async () => {
-      await ensureDirectory(location)
-      await verifyAtStart(location, verifiedBytes)
+  static async open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
+    await ensureDirectory(location)
+    await retryOnExhaustion(() => verifyAtStart(location, verifiedBytes), lacksFiles)
+    return await retryOnExhaustion(async () => {
       // Constructed only now, because a Level opens itself.
       const database = new GuardedLevel(location, cacheBytes)
       await database.#open().catch(async (error: unknown) => {

@@ -139,7 +139,8 @@ export class LevelStore {
     const { database } = opened
     const buffers = [...(pending === undefined ? [] : [pending]), ...buffersOf(opened.layers)]
     const layers = buffers.map((buffer) => ({ buffer, epoch: buffer.pin() }))
-    const failure = (error: unknown): unknown => this.#failure(opened, error)
+    // Damage in a database that a restore has replaced is no reason to stop the node.
+    const failure = (error: unknown): unknown => this.#failure(opened, error, database === opened.database)
     const release = (): void => {
       this.#views.remove(buffers)
       this.#generations.release(database)
@@ -229,10 +230,10 @@ export class LevelStore {
     return this.#opened
   }
 
-  #failure(opened: Opened, error: unknown): unknown {
+  #failure(opened: Opened, error: unknown, isCurrent = true): unknown {
     if (opened !== this.#opened) return notOpenError()
     // The node sees the errors of `apply`, but not those of a query.
-    if (hasCode(error, 'LEVEL_CORRUPTION')) opened.reportCorruption(error)
+    if (isCurrent && hasCode(error, 'LEVEL_CORRUPTION')) opened.reportCorruption(error)
     return fromReadError(error)
   }
 }

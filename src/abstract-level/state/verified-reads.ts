@@ -84,6 +84,10 @@ export async function readPage(
   }
 }
 
+export function sizeOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, [key, { length }]) => sum + key.length + length, 0)
+}
+
 async function readWitnesses(iterator: Iterator, count: number): Promise<{ witnesses: Entry[]; isAll: boolean }> {
   const witnesses = await iterator.nextv(count)
   let bytes = 0

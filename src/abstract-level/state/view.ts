@@ -6,7 +6,7 @@ import { contains, isEmpty, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Reader } from './database.js'
 import type { Sealed } from './records.js'
-import { type Entry, type Page, readMany, readPage, readSync } from './verified-reads.js'
+import { type Entry, type Page, readMany, readPage, readSync, sizeOf } from './verified-reads.js'
 import type { WriteBuffer } from './write-buffer.js'
 
 /** A write buffer, and the epoch at which it is read; the newest if there is none. */
@@ -30,6 +30,8 @@ export class View {
   readonly #layers: readonly Layer[]
   readonly #owner: ViewOwner
   #users = 1
+  /** About twice the entries of the last page if its bytes ended it, so that few witnesses are read in vain. */
+  #pageEntries = LEVEL_LIMITS.pageEntries
 
   /** @param layers - newest first */
   constructor(reader: Reader, layers: readonly Layer[], index: LogIndex, owner: ViewOwner) {
@@ -102,7 +104,9 @@ export class View {
       if (keys.length === count) range = through(range, keys.at(-1) as string)
       buffered = buffered.concat(keys)
     }
-    const committed = await readPage(this.#reader, this.#snapshot, range, count)
+    const committed = await readPage(this.#reader, this.#snapshot, range, Math.min(count, this.#pageEntries))
+    const isFull = sizeOf(committed.entries) >= LEVEL_LIMITS.pageBytes
+    this.#pageEntries = Math.min(2 * (isFull ? committed.entries.length : this.#pageEntries), LEVEL_LIMITS.pageEntries)
     buffered = buffered.filter((key) => contains(committed.range, key))
     if (buffered.length === 0) return committed
     const merged = new Map(committed.entries)

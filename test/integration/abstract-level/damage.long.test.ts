@@ -13,7 +13,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { Driver } from './state-driver.js'
+import { Driver } from '../../support/level-driver.js'
 
 const program = (name: string) => fileURLToPath(new URL(name, import.meta.url))
 const TRIALS = Number(process.env['LEVEL_FLIPS'] ?? 150)

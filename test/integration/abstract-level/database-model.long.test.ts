@@ -1,7 +1,7 @@
 // ReplicatedLevel against a sorted list, across write buffers, commits in progress, restarts and restores.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { Driver } from './state-driver.js'
+import { Driver } from '../../support/level-driver.js'
 
 const BINARY = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
 const key = fc.array(fc.constantFrom(0, 1, 0x7f, 0x80, 0xc3, 0xff), { maxLength: 3 }).map((bytes) => Buffer.from(bytes))

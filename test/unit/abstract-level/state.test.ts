@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { LevelError } from '../../../src/abstract-level/errors.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { Driver, gate } from './state-driver.js'
+import { Driver, gate } from '../../support/level-driver.js'
 
 /** Its commands are functions, which no log could hold. */
 class Scripted extends LevelState<(transaction: LevelTransaction) => unknown> {
@@ -136,6 +136,8 @@ describe('a command of a LevelState', () => {
     const propose = (state: LevelState<any>, command: unknown) => () => state.beforePropose(command, { version: 1 })
     expect(propose(new LevelState(), { type: 'put' })).toThrow(/implement `execute`/)
     expect(propose(new LevelState(), { $level: Uint8Array.of(1, 0, 0) })).toThrow(/malformed/)
+    const summaryKey = Buffer.from('0100000000000000010000000101ffffffff', 'hex')
+    expect(propose(new LevelState(), { $level: summaryKey })).toThrow(/a key has no database/)
     expect(propose(new LevelState(), { $level: Uint8Array.of(2) })).toThrow(/format 2/)
     expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()

@@ -7,7 +7,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { Driver, gate, turn } from './state-driver.js'
+import { Driver, gate, turn } from '../../support/level-driver.js'
 
 const JSON_VALUES = { valueEncoding: 'json' }
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
@@ -50,6 +50,15 @@ describe('writes of a ReplicatedLevel', () => {
     for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', '')))))
       expect(error).toMatchObject({ code: 'LEVEL_TOO_LARGE', outcome: 'unknown' })
     expect(driver.proposals).toBe(1)
+  })
+
+  it("aren't sent after an earlier part of their split group has met an outage", async () => {
+    const driver = await Driver.open()
+    driver.commandBytes = 100
+    driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TIMEOUT', 'no answer', { outcome: 'unknown' }))
+    const db = driver.level()
+    const errors = await Promise.all(['a', 'b'].map((key) => errorOf(db.put(key, 'x'.repeat(50)))))
+    expect([errors.map(({ outcome }) => outcome), driver.proposals]).toEqual([['unknown', 'rejected'], 1])
   })
 
   it('have an unknown outcome only if they were sent', async () => {
@@ -398,6 +407,18 @@ describe('the change feed', () => {
     const waiting = feed.next()
     controller.abort()
     expect((await waiting).done).toBe(true)
+  })
+
+  it('ends at return() while it waits for a change or for a majority', async () => {
+    const driver = await Driver.open()
+    driver.beforeBarrier = () => gate().opened
+    for (const after of [0, 99]) {
+      const feed = driver.level().changes({ after })
+      const waiting = feed.next()
+      await turn()
+      await feed.return()
+      expect((await waiting).done).toBe(true)
+    }
   })
 
   it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {

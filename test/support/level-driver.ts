@@ -3,7 +3,7 @@
 import { RaftError } from 'helios-raft'
 import { LevelState, ReplicatedLevel, type ReplicatedLevelOptions } from 'helios-raft/abstract-level'
 import { onTestFinished } from 'vitest'
-import { tempDirectory } from '../../support/temp-directory.js'
+import { tempDirectory } from './temp-directory.js'
 
 export class Driver<State extends LevelState<any, any> = LevelState> {
   index = 0
