@@ -1,6 +1,7 @@
 // The keys and values of a LevelState, and its side of the `disk` contract. Writes gather in a buffer, and each commit
 // stores them with its receipt as one batch. A restore fills a new database, which the next commit makes the current one.
 import type { LogIndex } from '../../core/types.js'
+import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
@@ -166,7 +167,7 @@ export class LevelStore {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const opened = this.#required()
-    const next = this.#generations.hold(await opened.databases.openNext())
+    const next = this.#generations.hold(await opened.databases.openNext().catch(failRestore))
     try {
       this.#summary = await fill(next, chunks)
     } catch (error) {
@@ -252,11 +253,17 @@ async function fill(database: Database, chunks: AsyncIterable<Uint8Array>): Prom
       addRecords(operations, key, Buffer.from(sealed))
       bytes += key.length + sealed.length
       if (bytes < LEVEL_LIMITS.pageBytes && operations.length < 2 * LEVEL_LIMITS.pageEntries) continue
-      await database.write(operations)
+      await database.write(operations).catch(failRestore)
       operations = []
       bytes = 0
     }
   })
-  await database.write(operations)
+  await database.write(operations).catch(failRestore)
   return summary
+}
+
+/** The node would otherwise report a full disk as a bug in the state machine. */
+function failRestore(cause: unknown): never {
+  const text = `a LevelState could not write the snapshot that it restores: ${textOf(cause)}`
+  throw new RaftError('RAFT_STORAGE', `${text}; fix the disk or free space on it, then restart`, { cause })
 }

@@ -21,7 +21,7 @@ interface RestoreContext {
 
 /**
  * Restores the state machine from the snapshot.
- * @throws RaftError RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the store throws
+ * @throws RaftError RAFT_CORRUPTION, RAFT_STATE_MACHINE, RAFT_STORAGE, or what the store throws
  */
 export async function restore(
   options: Pick<FixedOptions, 'id' | 'stateMachine' | 'clock' | 'logger'>,
@@ -38,7 +38,7 @@ export async function restore(
     // The state machine may have rejected bytes whose damage shows only in the digest at the end.
     await watched.readToEnd()
     if (watched.failure !== null) throw watched.failure
-    if (isRaftError(error, 'RAFT_VERSION') || error instanceof StateCorruption) throw error
+    if (isRaftError(error, 'RAFT_VERSION', 'RAFT_STORAGE') || error instanceof StateCorruption) throw error
     throw restoreError({ meta, consequence }, textOf(error), error)
   } finally {
     slowWarning.end()
