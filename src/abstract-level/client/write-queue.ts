@@ -121,7 +121,7 @@ export class WriteQueue {
     for (let count = sentCount; count > 0; count -= 1) this.#take().reject(error)
     const unsent =
       error instanceof LevelError
-        ? new LevelError(error.code, `the write was not sent, because an earlier one failed: ${error.message}`, {
+        ? new LevelError(error.code, unsentText(error), {
             cause: error.cause,
             retryable: error.retryable || error.code === 'LEVEL_CONNECTION_LOST',
           })
@@ -136,8 +136,14 @@ export class WriteQueue {
   }
 }
 
+/** The message of an unknown outcome warns against a retry, which is wrong for a write that was never sent. */
+function unsentText({ code, message, outcome }: LevelError): string {
+  const text = 'the write was not sent, because an earlier one failed'
+  return outcome === 'unknown' ? `${text} with ${code}: it is safe to repeat this one` : `${text}: ${message}`
+}
+
 function tooLargeError({ bytes }: Write, error: unknown): LevelError {
   const advice = 'split the batch or the value, or raise limits.commandBytes on every node'
-  const text = `the write takes ${bytes.length} bytes, which doesn't fit in a log entry: ${advice}`
+  const text = `the write takes ${bytes.length} bytes, which with its headers doesn't fit in a log entry: ${advice}`
   return new LevelError('LEVEL_TOO_LARGE', text, { cause: (error as LevelError).cause })
 }

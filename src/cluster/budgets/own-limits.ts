@@ -46,6 +46,10 @@ export interface Memory {
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function resolveLimits(given: ClusterLimits = {}, memory: Memory = memoryOfProcess()): OwnLimits {
   checkObject('limits', given, 'an object such as { sessionBytes: 32 * 1024 * 1024 }')
+  // Errors about a command's size advise raising `limits.commandBytes`, by which they mean the node's option.
+  if (Reflect.get(given, 'commandBytes') !== undefined) {
+    refuse('commandBytes is a limit of the node: give it to openCluster as node: { limits: { commandBytes } }')
+  }
   checkGivenKeys(given, LIMIT_NAMES, 'limit of openCluster')
   for (const name of LIMIT_NAMES) checkLimit(name, given[name])
   const memoryBytes = given.memoryBytes ?? memoryBytesFor(memory)

@@ -65,7 +65,7 @@ describe('writes of a ReplicatedLevel', () => {
     const driver = await Driver.open()
     const db = driver.level()
     const { opened, open } = gate()
-    const cause = new RaftError('RAFT_TIMEOUT', 'no answer', { outcome: 'unknown' })
+    const cause = new RaftError('RAFT_TIMEOUT', 'it may or may not be applied', { outcome: 'unknown' })
     driver.beforeProposal = () => opened.then(() => Promise.reject(cause))
     const sent = errorOf(db.put('a', '1'))
     await turn()
@@ -73,6 +73,7 @@ describe('writes of a ReplicatedLevel', () => {
     open()
     expect(await sent).toMatchObject({ code: 'LEVEL_CONNECTION_LOST', outcome: 'unknown', retryable: false, cause })
     expect(await queued).toMatchObject({ code: 'LEVEL_CONNECTION_LOST', outcome: 'rejected', retryable: true })
+    expect(await queued).toMatchObject({ message: expect.not.stringContaining(cause.message), cause })
     expect(driver.proposals).toBe(1)
   })
 

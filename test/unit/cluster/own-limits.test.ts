@@ -59,6 +59,7 @@ it('the default budgets shrink with a given memoryBytes, and a given budget stay
 it.each([
   [5, 'limits is 5'],
   [{ sessions: 5 }, "unknown limit of openCluster 'sessions'"],
+  [{ commandBytes: 2 * MIB }, 'node: { limits: { commandBytes } }'],
   [{ sessionBytes: 64 }, 'limits.sessionBytes is 64'],
   [{ memoryBytes: '1gb' }, "limits.memoryBytes is '1gb'"],
   [{ jobs: 0 }, 'limits.jobs is 0'],
