@@ -108,8 +108,8 @@ export interface SnapshotOptions {
 
 /** The state as of one log index. Close it after use. */
 export interface ReplicatedSnapshot extends AbstractSnapshot {
-  /** Resolves with the index of the last change that the snapshot includes. Pass it to `changes` as `after`, on any node. */
-  index(): Promise<LogIndex>
+  /** Resolves with the cursor of the last change that the snapshot includes. Pass it to `changes` as `after`, on any node. */
+  cursor(): Promise<string>
 }
 
 /** The condition of a write. */
@@ -131,8 +131,8 @@ export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
 
 /** Options of `ReplicatedLevel.changes`. */
 export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
-  /** The `index` of the last change or snapshot that was handled. @defaultValue the last change that this node has applied */
-  readonly after?: LogIndex | undefined
+  /** The `cursor` of the last change or snapshot that was handled. @defaultValue the last change that this node has applied */
+  readonly after?: string | undefined
   /** Ends the feed without an error. @defaultValue none */
   readonly signal?: AbortSignal | undefined
 }
@@ -141,6 +141,8 @@ export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
 export interface LevelChange<K, V> {
   /** The entry's index, the same on every node. */
   readonly index: LogIndex
+  /** Pass it to `changes` as `after` to continue with the next change, on any node. It may be stored. */
+  readonly cursor: string
   /** The last write of each key. */
   readonly operations: ({ type: 'put'; key: K; value: V } | { type: 'del'; key: K })[]
 }

@@ -66,10 +66,10 @@ export class Books {
 
   async *#followAfter(account: string, number: number): AsyncGenerator<Entry> {
     const snapshot = await this.#snapshot()
-    let after: number
+    let after: string
     try {
       yield* this.#entries.values({ ...entriesAfter(account, number), snapshot })
-      after = await snapshot.index()
+      after = await snapshot.cursor()
     } finally {
       await snapshot.close()
     }

@@ -1,17 +1,17 @@
 // Reads one database's changes from the local change log, at the reader's pace.
-import type { LogIndex } from '../../core/types.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
 import type { Coder } from '../encodings.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { writesOf } from '../state/change-log.js'
-import { valueOf } from '../state/records.js'
+import { type Summary, valueOf } from '../state/records.js'
 import type { LevelChange } from '../types.js'
 import type { Pair } from '../write-command.js'
+import { cursorOf } from './cursor.js'
 import type { Link } from './link.js'
 
 export interface FeedOptions<K, V> {
-  readonly after: LogIndex
+  readonly after: Summary
   /** Only keys that begin with it are reported, and without it. */
   readonly prefix: string
   readonly keys: Coder<K>
@@ -20,7 +20,7 @@ export interface FeedOptions<K, V> {
   readonly signals: readonly AbortSignal[]
 }
 
-const ADVICE = 'read a snapshot, and continue after its index()'
+const ADVICE = 'read a snapshot, and continue after its cursor()'
 
 /** @throws LevelError LEVEL_FEED_GAP, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
@@ -48,9 +48,9 @@ async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): Asyn
   for (const signal of signals) watchAbort(signal, listener)
   try {
     await checkStart(link, options)
-    for (let { after } = options; !signals.some(({ aborted }) => aborted); ) {
+    for (let after = options.after.index; !signals.some(({ aborted }) => aborted); ) {
       if (!store.isOpen) throw notOpenError()
-      const { floor } = store.changes
+      const floor = store.changes.floor.index
       if (after < floor)
         throw gapError(link, `this node holds the changes after index ${floor}, but not all after ${after}`)
       const change = store.changes.firstAfter(after)
@@ -60,7 +60,7 @@ async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): Asyn
       }
       after = change.index
       const operations = operationsIn(writesOf(change), options)
-      if (operations.length > 0) yield { index: after, operations }
+      if (operations.length > 0) yield { index: after, cursor: cursorOf(change), operations }
     }
   } finally {
     store.changes.listeners.delete(listener)
@@ -68,24 +68,22 @@ async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): Asyn
   }
 }
 
-/** An index that this node lacks may come from a node that is ahead. If the cluster lacks it too, changes would be skipped. */
+/** Checks that the cursor is from this history. It may come from a node that is ahead of this one. */
 async function checkStart(
   link: Link,
   { after, signals }: Pick<FeedOptions<unknown, unknown>, 'after' | 'signals'>,
 ): Promise<void> {
-  if (after <= link.store.summary.index) return
+  const { store } = link
   try {
-    await withAnySignal(signals, (signal) => unlessAborted(link.barrier('linearizable'), signal))
+    if (after.index > store.summary.index)
+      await withAnySignal(signals, (signal) => unlessAborted(link.barrier('linearizable'), signal))
   } catch (error) {
     if (signals.some(({ aborted }) => aborted)) return
     throw error
   }
-  const { index } = link.store.summary
-  if (after > index)
-    throw gapError(
-      link,
-      `the last change has index ${index}, so ${after} is from another cluster or state, or from before a backup was restored`,
-    )
+  if (after.index < store.changes.floor.index || store.changes.has(after)) return
+  const origin = 'it is from another cluster or state, or from before a backup was restored'
+  throw gapError(link, `no change has the cursor ${cursorOf(after)}, so ${origin}`)
 }
 
 function gapError({ store }: Link, problem: string): LevelError {

@@ -11,7 +11,7 @@ import {
   type AbstractSnapshot,
 } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
-import { checkCount, checkGivenKeys, checkMethods, isOptions, refuse, show } from '../../option-checks.js'
+import { checkGivenKeys, checkMethods, isOptions, refuse, show } from '../../option-checks.js'
 import { asBuffer, coderOf } from '../encodings.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { KeySpace } from '../keys.js'
@@ -30,6 +30,7 @@ import type { Pair } from '../write-command.js'
 import { changeFeed } from './change-feed.js'
 import { clearRange } from './clear.js'
 import { ConflictRetries } from './conflict-retries.js'
+import { parseCursor } from './cursor.js'
 import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
 import { type Link, linkTo } from './link.js'
 import { PinnedView } from './pinned-view.js'
@@ -180,8 +181,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     if (this.status === 'closing' || this.status === 'closed')
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
     if (!store.isOpen) throw notOpenError()
-    const { after = store.summary.index, signal, sublevel } = options
-    checkCount('after', after, 0)
+    const { signal, sublevel } = options
+    const after = options.after === undefined ? store.summary : parseCursor(options.after)
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
     const keyspace = this.#keyspaceOf(sublevel)
     // abstract-level doesn't call `_close` for a database that is closed in the turn that created it.

@@ -1,6 +1,5 @@
 // An explicit snapshot. With `track`, it records what was read, as the conditions of a later write.
 import { AbstractSnapshot } from 'abstract-level'
-import type { LogIndex } from '../../core/types.js'
 import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
 import { LevelError } from '../errors.js'
@@ -9,6 +8,7 @@ import { type Sealed, valueOf } from '../state/records.js'
 import type { View } from '../state/view.js'
 import type { ReplicatedSnapshot, SnapshotOptions } from '../types.js'
 import { fingerprint, type Pair } from '../write-command.js'
+import { cursorOf } from './cursor.js'
 import type { RangeSource } from './iterator.js'
 import { PinnedView } from './pinned-view.js'
 
@@ -39,8 +39,8 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     return this.#reads ?? refuse('ifUnchanged needs a snapshot that records its reads: use snapshot({ track: true })')
   }
 
-  async index(): Promise<LogIndex> {
-    return (await this.#pinned.ready).index
+  async cursor(): Promise<string> {
+    return cursorOf((await this.#pinned.ready).summary)
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Sealed | undefined)[]> {
@@ -60,7 +60,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     if (view === null)
       throw new LevelError(
         'LEVEL_NOT_SUPPORTED',
-        'the snapshot is not ready or was refused: await its index() before getSync',
+        'the snapshot is not ready or was refused: await its cursor() before getSync',
       )
     const sealed = view.getSync(key)
     this.#track(key, sealed)

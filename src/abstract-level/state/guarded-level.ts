@@ -11,6 +11,7 @@ import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/dir
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
 import { hasCode } from '../../values.js'
+import { notOpenError } from '../errors.js'
 import type { Database, Operation } from './database.js'
 
 export interface GuardedLevelOptions {
@@ -69,7 +70,7 @@ export class GuardedLevel implements Database {
       if (this.#mustReopen) await this.#reopen()
       try {
         await (this.#journal as JournalWriter).commit((number, options) =>
-          this.reader.batch([...operations, countOperation(number)], options),
+          this.#batch([...operations, countOperation(number)], options),
         )
       } catch (error) {
         this.#mustReopen = lacksFiles(error)
@@ -95,6 +96,16 @@ export class GuardedLevel implements Database {
     // The guard treats a missing journal as corruption.
     await syncDirectory(this.location)
     this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
+  }
+
+  /**
+   * Calls classic-level's implementation of `batch`. The public method copies each operation to encode it, which took 40 %
+   * of a follower's processor time, and these are encoded already.
+   */
+  #batch(operations: readonly Operation[], options: object): Promise<void> {
+    // The native code doesn't check this.
+    if (this.reader.status !== 'open') throw notOpenError()
+    return (this.reader as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
   }
 
   async #closeFiles(): Promise<void> {

@@ -97,7 +97,7 @@ export class LevelStore {
       hash = nextHash(hash, key, sealed)
     }
     this.#summary = { hash, index }
-    this.changes.add(index, writes)
+    this.changes.add(this.#summary, writes)
   }
 
   /** @throws LevelError */
@@ -147,7 +147,7 @@ export class LevelStore {
       this.#generations.release(database)
     }
     try {
-      const view = new View(database.reader, layers, this.#summary.index, { failure, release })
+      const view = new View(database.reader, layers, this.#summary, { failure, release })
       this.#views.add(buffers)
       this.#generations.hold(database)
       return view
@@ -178,7 +178,7 @@ export class LevelStore {
     opened.database = next
     opened.layers = [{ buffer: new WriteBuffer() }]
     opened.receiptKeys = []
-    this.changes.reset(this.#summary.index)
+    this.changes.reset(this.#summary)
   }
 
   async #open({ folder, reportCorruption }: StateOpenContext): Promise<Uint8Array[]> {
@@ -194,7 +194,7 @@ export class LevelStore {
     const layers = [{ buffer: new WriteBuffer() }] as const
     const receiptKeys = receipts.map(([key]) => key)
     this.#opened = { databases, reportCorruption, database, committed: database, layers, receiptKeys }
-    this.changes.reset(this.#summary.index)
+    this.changes.reset(this.#summary)
     return receipts.map(([, receipt]) => receipt)
   }
 
@@ -222,7 +222,7 @@ export class LevelStore {
 
   async #close(): Promise<void> {
     this.#opened = null
-    this.changes.reset(this.#summary.index)
+    this.changes.reset(this.#summary)
     await this.#generations.close()
   }
 

@@ -1,11 +1,10 @@
 // The state as of one index, however long it is read: a snapshot of LevelDB, and the write buffers that were not
 // committed yet. It holds no lock, so it never delays a write.
 import type { AbstractSnapshot } from 'abstract-level'
-import type { LogIndex } from '../../core/types.js'
 import { contains, isEmpty, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Reader } from './database.js'
-import type { Sealed } from './records.js'
+import type { Sealed, Summary } from './records.js'
 import { type Entry, type Page, readMany, readPage, readSync, sizeOf } from './verified-reads.js'
 import type { WriteBuffer } from './write-buffer.js'
 
@@ -23,8 +22,7 @@ export interface ViewOwner {
 }
 
 export class View {
-  /** Index of the last entry that wrote something. */
-  readonly index: LogIndex
+  readonly summary: Summary
   readonly #reader: Reader
   readonly #snapshot: AbstractSnapshot
   readonly #layers: readonly Layer[]
@@ -34,8 +32,8 @@ export class View {
   #pageEntries = LEVEL_LIMITS.pageEntries
 
   /** @param layers - newest first */
-  constructor(reader: Reader, layers: readonly Layer[], index: LogIndex, owner: ViewOwner) {
-    this.index = index
+  constructor(reader: Reader, layers: readonly Layer[], summary: Summary, owner: ViewOwner) {
+    this.summary = summary
     this.#reader = reader
     this.#snapshot = reader.snapshot()
     this.#layers = layers

@@ -48,9 +48,9 @@ describe('ReplicatedLevel', () => {
         else if (each === 'commit') await driver.commit()
         else if (each === 'begin commit') committing = driver.commit()
         else if (each === 'restore')
-          await Promise.all(pinned.map((it) => it.snapshot!.index())).then(() => driver.restoreFrom(driver))
+          await Promise.all(pinned.map((it) => it.snapshot!.cursor())).then(() => driver.restoreFrom(driver))
         else if (each === 'restart') {
-          await Promise.all(pinned.map(({ snapshot }) => snapshot!.index().then(() => snapshot!.close())))
+          await Promise.all(pinned.map(({ snapshot }) => snapshot!.cursor().then(() => snapshot!.close())))
           pinned = []
           await driver.commit()
           await driver.reopen()

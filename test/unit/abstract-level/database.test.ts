@@ -12,6 +12,12 @@ import { Driver, gate, turn } from '../../support/level-driver.js'
 const JSON_VALUES = { valueEncoding: 'json' }
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
 
+async function cursorOf(driver: Driver): Promise<string> {
+  const db = driver.level()
+  await db.open()
+  return db.snapshot().cursor()
+}
+
 function lower(limit: keyof typeof LEVEL_LIMITS, value: number): void {
   const before = { ...LEVEL_LIMITS }
   Object.assign(LEVEL_LIMITS, { [limit]: value })
@@ -244,7 +250,7 @@ describe('reads of a ReplicatedLevel', () => {
     const db = driver.level()
     await db.put('key', 'value')
     const snapshots = [db.snapshot(), db.snapshot()]
-    await Promise.all(snapshots.map((snapshot) => snapshot.index()))
+    await Promise.all(snapshots.map((snapshot) => snapshot.cursor()))
     expect(await errorOf(db.keys().all())).toMatchObject({
       code: 'LEVEL_OVERLOADED',
       message: expect.stringContaining('close each'),
@@ -273,7 +279,7 @@ describe('reads of a ReplicatedLevel', () => {
     const db = driver.level()
     await db.put('key', 'value')
     const snapshot = db.snapshot()
-    await snapshot.index()
+    await snapshot.cursor()
     const feed = errorOf(db.changes().next())
     await driver.state.disk.close()
     for (const error of [await errorOf(db.get('key')), await errorOf(db.keys({ snapshot }).all()), await feed])
@@ -383,12 +389,13 @@ describe('the change feed', () => {
     expect([(await feed.next()).value, (await feed.next()).value]).toEqual([
       {
         index: 2,
+        cursor: expect.any(String),
         operations: [
           { type: 'put', key: 'a', value: '1' },
           { type: 'del', key: 'early' },
         ],
       },
-      { index: 4, operations: [{ type: 'put', key: 'c', value: '3' }] },
+      { index: 4, cursor: expect.any(String), operations: [{ type: 'put', key: 'c', value: '3' }] },
     ])
     const waiting = feed.next()
     await db.close()
@@ -403,7 +410,11 @@ describe('the change feed', () => {
     const undecodable = db.changes(JSON_VALUES)
     await db.put('text', 'no JSON')
     await sublevel.put('a', 1)
-    expect((await feed.next()).value).toEqual({ index: 2, operations: [{ type: 'put', key: 'a', value: 1 }] })
+    expect((await feed.next()).value).toEqual({
+      index: 2,
+      cursor: expect.any(String),
+      operations: [{ type: 'put', key: 'a', value: 1 }],
+    })
     expect(await errorOf(undecodable.next())).toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
     const waiting = feed.next()
     controller.abort()
@@ -413,7 +424,7 @@ describe('the change feed', () => {
   it('ends at return() while it waits for a change or for a majority', async () => {
     const driver = await Driver.open()
     driver.beforeBarrier = () => gate().opened
-    for (const after of [0, 99]) {
+    for (const after of ['0-0', '99-0']) {
       const feed = driver.level().changes({ after })
       const waiting = feed.next()
       await turn()
@@ -425,10 +436,12 @@ describe('the change feed', () => {
   it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {
     const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
     const db = driver.level()
-    for (const key of ['a', 'b', 'c']) await db.put(key, '')
-    expect((await db.changes({ after: 1 }).next()).value).toMatchObject({ index: 2 })
-    expect(await errorOf(db.changes({ after: 0 }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
-    const after = await db.snapshot().index()
+    await db.put('a', '')
+    const first = await db.snapshot().cursor()
+    for (const key of ['b', 'c']) await db.put(key, '')
+    expect((await db.changes({ after: first }).next()).value).toMatchObject({ index: 2 })
+    expect(await errorOf(db.changes({ after: '0-0' }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const after = await db.snapshot().cursor()
     await db.put('d', '')
     expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'd' }] })
     expect(driver.state.stats().feedGaps).toBe(1)
@@ -442,10 +455,24 @@ describe('the change feed', () => {
     await driver.restoreFrom(leader)
     expect(await waiting).toMatchObject({ code: 'LEVEL_FEED_GAP' })
     await driver.reopen()
-    for (const after of [0, 99])
+    for (const after of ['0-0', '99-0'])
       expect(await errorOf(db.changes({ after }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const after = await cursorOf(leader)
     await db.put('b', '2')
-    expect((await db.changes({ after: 1 }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
+    expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
+  })
+
+  it('reports a gap for a cursor whose index another history has used, as after restoring a backup', async () => {
+    const [lost, restored] = [await Driver.open(), await Driver.open()]
+    for (const driver of [lost, restored]) await driver.level().put('in the backup', '')
+    const common = await cursorOf(lost)
+    await lost.level().put('lost', '')
+    for (const key of ['new', 'newer']) await restored.level().put(key, '')
+    const db = restored.level()
+    expect(await errorOf(db.changes({ after: await cursorOf(lost) }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const { cursor } = (await db.changes({ after: common }).next()).value!
+    expect((await db.changes({ after: cursor }).next()).value).toMatchObject({ operations: [{ key: 'newer' }] })
+    expect(() => db.changes({ after: 2 as never })).toThrow(/give the cursor/)
   })
 })
 

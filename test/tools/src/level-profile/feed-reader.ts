@@ -12,23 +12,28 @@ interface FeedReaderOptions {
   readonly database: string
   readonly random: SimulationRandom
   /** The index to continue after, which may come from another node. */
-  readonly after: LogIndex
+  readonly after: string
 }
 
 export class FeedReader {
   readonly database: string
-  /** Index of the last change or snapshot that was handled. */
-  after: LogIndex
+  /** Cursor of the last change or snapshot that was handled. */
+  cursor: string
   readonly #process: LevelProcess
   readonly #db: ReplicatedLevel
   readonly #random: SimulationRandom
 
   constructor(process: LevelProcess, { database, random, after }: FeedReaderOptions) {
     this.database = database
-    this.after = after
+    this.cursor = after
     this.#process = process
     this.#db = process.databases.get(database) as ReplicatedLevel
     this.#random = random
+  }
+
+  /** The index in the cursor. */
+  get after(): LogIndex {
+    return Number.parseInt(this.cursor, 10)
   }
 
   get hasAllChanges(): boolean {
@@ -54,16 +59,17 @@ export class FeedReader {
     while (typeof (await attempt()) !== 'number') await this.#process.pause(this.#process.context.settings.unitMs)
   }
 
-  /** Reads the whole database, and returns the index at which it was read. */
-  async #readSnapshot(): Promise<LogIndex> {
+  /** Reads the whole database, and returns the cursor at which it was read. */
+  async #readSnapshot(): Promise<string> {
     const snapshot = this.#db.snapshot()
     try {
-      const index = await snapshot.index()
+      const cursor = await snapshot.cursor()
+      const index = Number.parseInt(cursor, 10)
       const found = await this.#db.iterator({ snapshot }).all()
       const due = entriesIn(this.#process.context.ledger.contentsAt(this.database, index))
       if (!isSame(found, due))
         this.#process.fail('read-value', `at ${index} it holds ${JSON.stringify(found)}, not ${JSON.stringify(due)}`)
-      return index
+      return cursor
     } finally {
       await snapshot.close()
     }
@@ -73,17 +79,17 @@ export class FeedReader {
     const process = this.#process
     const isAhead = this.after > process.incarnation.stateMachine.lastChangeIndex
     try {
-      for await (const { index, operations } of this.#db.changes({ after: this.after, signal })) {
+      for await (const { index, cursor, operations } of this.#db.changes({ after: this.cursor, signal })) {
         const writes = operations.map((done): Pair => [done.key, done.type === 'put' ? done.value : null])
         this.#check(index, writes)
         process.count(isAhead ? 'feed.fromNodeAhead' : 'feed.change')
-        this.after = index
+        this.cursor = cursor
         if (this.#random.chance(0.05)) await process.pause(this.#random.between(0, process.context.settings.unitMs))
       }
     } catch (error) {
       if (!hasCode(error, 'LEVEL_FEED_GAP')) throw error
       this.#checkGap()
-      this.after = await this.#readSnapshot()
+      this.cursor = await this.#readSnapshot()
     }
   }
 

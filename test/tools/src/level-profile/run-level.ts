@@ -200,7 +200,7 @@ class LevelRun {
     // Each reader takes over from that of any node, which may be ahead of this one or far behind.
     const others = [...this.#members.values()]
     const feeds = databases.map((database, at) => {
-      const after = others.length === 0 ? 0 : (random.pick(others).feeds[at]?.after ?? 0)
+      const after = (others.length === 0 ? undefined : random.pick(others).feeds[at]?.cursor) ?? '0-0'
       return new FeedReader(process, { database, after, random: random.fork(database) })
     })
     for (const feed of feeds) process.spawn(() => feed.run(this.#feedsEnd.signal))
