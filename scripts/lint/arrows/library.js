@@ -118,7 +118,7 @@ export const library = [
     zone: 'abstract-level',
     values: [
       ...[...GROUND, 'option-checks.ts', 'codec', 'node/platform', 'stores/files', 'stores/level'],
-      'node/proposals/codec-of-node.ts',
+      'node/proposals/options-of-node.ts',
     ],
     types: ['core', 'interfaces', 'node'],
     packages: ['level', 'abstract-level'],

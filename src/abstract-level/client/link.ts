@@ -2,10 +2,12 @@
 import { isRaftError } from '../../errors.js'
 import type { CallOptions, ReadConsistency } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
-import { codecOfNode } from '../../node/proposals/codec-of-node.js'
+import { turnScheduler } from '../../node/platform/system-clock.js'
+import { optionsOfNode } from '../../node/proposals/options-of-node.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import type { Session } from '../../node/sessions/session.js'
 import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
+import { microtask } from '../../timers.js'
 import { fromNodeError } from '../errors.js'
 import { storeOfState } from '../state/level-state.js'
 import type { LevelStore } from '../state/level-store.js'
@@ -16,6 +18,8 @@ export interface Link {
   readonly store: LevelStore
   readonly consistency: ReadConsistency
   readonly timeoutMs: number
+  /** Resolves when the present turn of the event loop has ended, by the node's clock. */
+  nextTurn(): Promise<void>
   /** Resolves once the command is applied here. @throws LevelError */
   propose(command: WriteCommand): Promise<Conflicts>
   /** Resolves once the local state is recent enough for a read that began before the call. @throws LevelError */
@@ -50,10 +54,13 @@ export function linkTo(
   const send = (command: WriteCommand): Promise<unknown> =>
     source.propose?.(command as never, { timeoutMs }) ??
     proposeInSession(node, part === undefined ? command : { part, command }, { timeoutMs })
+  const clock = optionsOfNode.get(node)?.clock
+  const scheduleTurn = clock === undefined ? microtask : turnScheduler(clock)
   return {
     store,
     consistency,
     timeoutMs,
+    nextTurn: () => new Promise((resolve) => scheduleTurn(resolve)),
     propose: (command) => send(command).catch(rethrow) as Promise<Conflicts>,
     // The query is empty, so that the disk is read while the node applies again.
     barrier: (level = consistency) => node.read(ignore, { consistency: level, timeoutMs }).then(ignore, rethrow),
@@ -62,7 +69,7 @@ export function linkTo(
 
 /** A codec that changes bytes, as JSON does, would put an entry into the log that stops every node. */
 function carriesWrites(node: AnyRaftNode, part: string | undefined): boolean {
-  const codec = codecOfNode.get(node)
+  const codec = optionsOfNode.get(node)?.codec
   if (codec === undefined) return true
   const command = writeCommand([])
   try {

@@ -63,12 +63,12 @@ export class WriteQueue {
   }
 
   async #drain(): Promise<void> {
-    // Callers that were resumed together have all made their next write after this.
-    await Promise.resolve()
-    for (let first = this.#queued.first; first !== undefined; first = this.#queued.first) {
-      for (const read of first.after) if (read.isPending) await read.done
+    do {
+      // The requests that a server handles in one turn share an entry, as do the callers that the last entry resumed.
+      await this.#link.nextTurn()
+      for (const read of (this.#queued.first as Write).after) if (read.isPending) await read.done
       await this.#send(this.#nextGroup())
-    }
+    } while (this.#queued.size > 0)
     this.#draining = null
   }
 

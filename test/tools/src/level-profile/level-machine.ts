@@ -120,6 +120,6 @@ export class LevelMachine implements StateMachine<LevelCommand, unknown> {
     this.levels.isRestored = !this.#process.gate.isDead
     this.restoreCount += 1
     this.resetIndex = this.lastChangeIndex
-    if (this.#context.bug === 'gapHidden') this.#store.changes.floor = 0
+    if (this.#context.bug === 'gapHidden') this.#store.changes.floor = { hash: 0, index: 0 }
   }
 }
