@@ -185,12 +185,13 @@ export function isMethod(member) {
   return (member.flags & ts.SymbolFlags.Method) !== 0
 }
 
-/** Returns a type's public, named, non-deprecated members. */
+/** Returns a type's usable, named, non-deprecated members. */
 export function usableMembers(symbol, checker) {
-  const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter((member) => {
     const [declaration] = member.declarations ?? []
     if (declaration === undefined || /^(__@|__#|#)/.test(member.name) || isDeprecated(member)) return false
+    // An optional protected method is there for subclasses to implement.
+    const hidden = ts.ModifierFlags.Private | (declaration.questionToken === undefined ? ts.ModifierFlags.Protected : 0)
     return (ts.getCombinedModifierFlags(declaration) & hidden) === 0
   })
 }

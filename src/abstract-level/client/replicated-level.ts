@@ -39,7 +39,9 @@ import { Snapshot } from './snapshot.js'
 import { Conflict, WriteQueue } from './write-queue.js'
 
 type Format = string | Buffer | Uint8Array
+/** The class that `ReplicatedLevel` extends. */
 type Base<K, V> = AbstractLevel<Format, K, V>
+/** Any parent of a sublevel or batch. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter for a parent is invariant
 type AnyLevel = any
 type ReadOptions = { readonly snapshot?: unknown }
