@@ -1,6 +1,7 @@
 // Serves the reads of one database. Those that are made together share a read barrier and one call of LevelDB.
 // abstract-level promises that a read doesn't see a later write of the same object, even one that isn't awaited. A read
 // can be served only after its barrier, so such a write waits for that: one round trip, however slowly the result is used.
+import { Queue } from '../../node/platform/queue.js'
 import type { Sealed } from '../state/records.js'
 import type { View } from '../state/view.js'
 import type { Pair } from '../write-command.js'
@@ -20,28 +21,30 @@ interface Waiter<T> {
   readonly reject: (error: unknown) => void
 }
 
-const NONE: readonly PendingRead[] = []
-
 class ReadGroup implements PendingRead {
-  isPending = true
-  done: Promise<void> = Promise.resolve()
+  /** Rises along the queue. */
+  readonly number: number
+  readonly done: Promise<void>
   readonly keys: string[] = []
   readonly gets: (Waiter<Values> & { readonly count: number })[] = []
   readonly views: Waiter<View>[] = []
-  /** The keys so far, indexed only if a write asks. */
-  readonly #indexed = new Set<string>()
-  #indexedCount = 0
+  isServed = false
+  isPending = true
+  resolve!: () => void
 
-  wouldSee(writes: readonly Pair[]): boolean {
-    if (this.views.length > 0) return true
-    while (this.#indexedCount < this.keys.length) this.#indexed.add(this.keys[this.#indexedCount++] as string)
-    return writes.some(([key]) => this.#indexed.has(key))
+  constructor(number: number) {
+    this.number = number
+    this.done = new Promise((resolve) => (this.resolve = resolve))
   }
 }
 
 export class ReadQueue {
   readonly #link: Link
-  readonly #pending = new Set<ReadGroup>()
+  /** They end in order, so a write waits only for the last one that concerns it, however many an outage has piled up. */
+  readonly #pending = new Queue<ReadGroup>()
+  readonly #lastOfKey = new Map<string, ReadGroup>()
+  #lastWithView: ReadGroup | null = null
+  #lastWithGet: ReadGroup | null = null
   readonly #running = new Set<Promise<void>>()
   /** The group that has not asked for its barrier yet. */
   #gathering: ReadGroup | null = null
@@ -59,14 +62,21 @@ export class ReadQueue {
     const group = this.#group()
     return new Promise((resolve, reject) => {
       group.gets.push({ count: keys.length, resolve, reject })
-      for (const key of keys) group.keys.push(key)
+      this.#lastWithGet = group
+      for (const key of keys) {
+        group.keys.push(key)
+        this.#lastOfKey.set(key, group)
+      }
     })
   }
 
   /** Pins the state. The caller closes the view. @throws LevelError, only as a rejection */
   view(): View | Promise<View> {
-    if (this.#link.consistency !== 'local')
-      return new Promise((resolve, reject) => this.#group().views.push({ resolve, reject }))
+    if (this.#link.consistency !== 'local') {
+      const group = this.#group()
+      this.#lastWithView = group
+      return new Promise((resolve, reject) => group.views.push({ resolve, reject }))
+    }
     try {
       return this.#link.store.clientView()
     } catch (error) {
@@ -74,23 +84,29 @@ export class ReadQueue {
     }
   }
 
-  /** Returns the reads that would see these writes if they were sent now. */
-  thatWouldSee(writes: readonly Pair[]): readonly PendingRead[] {
-    return this.#pending.size === 0 ? NONE : [...this.#pending].filter((group) => group.wouldSee(writes))
+  /** Returns the last of the reads that would see these writes if they were sent now. */
+  thatWouldSee(writes: readonly Pair[]): PendingRead | null {
+    if (this.#pending.size === 0) return null
+    let last = this.#lastWithView
+    for (const [key] of writes) {
+      const group = this.#lastOfKey.get(key)
+      if (group !== undefined && group.number > (last?.number ?? -1)) last = group
+    }
+    return last
   }
 
   /** Resolves once every `getMany` so far has settled. */
   async idle(): Promise<void> {
-    await Promise.all([...this.#pending].filter(({ gets }) => gets.length > 0).map(({ done }) => done))
+    await this.#lastWithGet?.done
     await Promise.all(this.#running)
   }
 
   #group(): ReadGroup {
     if (this.#gathering !== null) return this.#gathering
-    const group = new ReadGroup()
+    const group = new ReadGroup((this.#pending.last?.number ?? -1) + 1)
     this.#gathering = group
-    this.#pending.add(group)
-    group.done = group.done.then(() => this.#serve(group))
+    this.#pending.push(group)
+    void Promise.resolve().then(() => this.#serve(group))
     return group
   }
 
@@ -104,8 +120,16 @@ export class ReadQueue {
     } catch (error) {
       for (const { reject } of [...group.views, ...group.gets]) reject(error)
     }
+    group.isServed = true
+    while (this.#pending.first?.isServed === true) this.#end(this.#pending.shift() as ReadGroup)
+  }
+
+  #end(group: ReadGroup): void {
+    for (const key of group.keys) if (this.#lastOfKey.get(key) === group) this.#lastOfKey.delete(key)
+    if (this.#lastWithView === group) this.#lastWithView = null
+    if (this.#lastWithGet === group) this.#lastWithGet = null
     group.isPending = false
-    this.#pending.delete(group)
+    group.resolve()
   }
 
   #pin({ resolve, reject }: Waiter<View>): void {

@@ -11,8 +11,8 @@ import type { PendingRead } from './read-queue.js'
 interface Write {
   readonly bytes: Buffer
   readonly conditions: readonly Pair[]
-  /** Earlier reads that must not see this write. */
-  readonly after: readonly PendingRead[]
+  /** The last earlier read that must not see this write. */
+  readonly after: PendingRead | null
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
@@ -47,7 +47,7 @@ export class WriteQueue {
   }
 
   /** Copies the batch before it returns. @throws LevelError */
-  add(batch: Batch, after: readonly PendingRead[]): Promise<void> {
+  add(batch: Batch, after: PendingRead | null): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
       const bytes = encodeBatch(batch)
@@ -66,7 +66,7 @@ export class WriteQueue {
     do {
       // The requests that a server handles in one turn share an entry, as do the callers that the last entry resumed.
       await this.#link.nextTurn()
-      for (const read of (this.#queued.first as Write).after) if (read.isPending) await read.done
+      await (this.#queued.first as Write).after?.done
       await this.#send(this.#nextGroup())
     } while (this.#queued.size > 0)
     this.#draining = null
@@ -79,7 +79,7 @@ export class WriteQueue {
     let bytes = first.bytes.length
     for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
       bytes += next.bytes.length
-      if (bytes > this.#groupBytes || next.after.some(({ isPending }) => isPending)) break
+      if (bytes > this.#groupBytes || next.after?.isPending === true) break
       group.push(next)
     }
     return group

@@ -199,6 +199,23 @@ describe('reads of a ReplicatedLevel', () => {
     expect([await read, await iterator.all(), await db.get('key')]).toEqual(['old', ['old'], 'new'])
   })
 
+  it("don't see a later write when a more recent read of the key has failed first", async () => {
+    const driver = await Driver.open()
+    const db = driver.level()
+    await db.put('key', 'old')
+    const { opened, open } = gate()
+    driver.beforeBarrier = () => opened
+    const read = db.get('key')
+    await turn()
+    driver.beforeBarrier = () => Promise.reject(new RaftError('RAFT_OVERLOADED', 'too many reads'))
+    expect(await errorOf(db.get('key'))).toMatchObject({ code: 'LEVEL_OVERLOADED' })
+    const written = db.put('key', 'new')
+    await turn()
+    open()
+    await written
+    expect(await read).toBe('old')
+  })
+
   it('continue in the old state after a restore, whose database is deleted with the last iterator', async () => {
     const [driver, leader] = [await Driver.open(), await Driver.open()]
     const db = driver.level()
