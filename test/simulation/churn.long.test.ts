@@ -24,6 +24,12 @@ describe('the churn profile', () => {
     },
   )
 
+  it('an initial member with an empty disk, which the cluster has removed, joins through the others once they have (simulation seed 509)', async () => {
+    const { violation, coverage } = await runSeed(509n, { profile })
+    expect(violation).toBeNull()
+    expect(Object.keys(coverage)).toContain('deployments.emptyFounders.rejoined')
+  })
+
   it("the simulator detects an injected bug that loses a process's jobs when that process dies", async () => {
     expect(await runSeed(1n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
   })

@@ -28,6 +28,8 @@ interface Context {
 const CONNECT_PROBE: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 /** Interval between probes of the `join` addresses, in ms. */
 const PROBE_INTERVAL_MS = 1_000
+/** Interval between new handshakes with connected initial members that had no cluster, in ms. */
+const RECHECK_INTERVAL_MS = 10_000
 
 const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
@@ -44,6 +46,7 @@ export class Bootstrap {
   /** Until this time, an earlier cluster gets the chance to dial this node. */
   #listensUntil = 0
   #nextProbeAt = Number.NEGATIVE_INFINITY
+  #nextRecheckAt = 0
   #isClosed = true
   #wasHidden = false
   #isDone: boolean
@@ -62,6 +65,7 @@ export class Bootstrap {
     const { clock, healing } = this.#runtime.options
     this.#isClosed = false
     this.#listensUntil = clock.now() + this.#runtime.rules.bootstrapDelayMs(healing.bootstrapDelayMs)
+    this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
     this.#poll()
   }
 
@@ -205,10 +209,21 @@ export class Bootstrap {
         transport.send(this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
     }
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
+    if (clock.now() >= this.#nextRecheckAt) this.#recheck(list)
     const nextAt = clock.now() + settings.heartbeatIntervalMs
     const isListening = clock.now() < this.#listensUntil
     this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
     this.#bootstrapOrWait()
+  }
+
+  /**
+   * Peers report their cluster only in the handshake. One that has since joined an existing cluster still appears to have
+   * none, and if that cluster has removed this node, no member dials it. The transport passes each new hello on.
+   */
+  #recheck(list: readonly Member[]): void {
+    const { id: own, clock, transport } = this.#runtime.options
+    this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
+    for (const { id, address } of list) if (id !== own && this.#isPresent(id)) void transport.answersAt?.(id, address)
   }
 
   /**

@@ -119,7 +119,11 @@ export class Clone implements Transport {
   }
 
   #knowsOriginal({ id, reached }: VirtualTransport): boolean {
-    return reached.has(this.#options.id) && this.#fleet.cluster.network.areConnected(id, this.#options.id)
+    const { cluster } = this.#fleet
+    // A process that was removed has no vote to protect, and no address at which to look for it.
+    const configuration = cluster.process(id)?.current?.observer.configuration?.configuration ?? null
+    if (findMember(configuration, this.#options.id) === null) return false
+    return reached.has(this.#options.id) && cluster.network.areConnected(id, this.#options.id)
   }
 
   #later(act: () => void): void {
