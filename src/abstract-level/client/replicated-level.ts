@@ -61,17 +61,13 @@ const NO_PAIRS: readonly Pair[] = []
  * A replicated, sorted key-value database with the API of Level. Each write is applied exactly once, in the order of the
  * calls, and resolves when a majority has stored it. Reads are linearizable by default. Failures are `LevelError`s.
  * @example
- * import { mkdtemp } from 'node:fs/promises'
- * import { tmpdir } from 'node:os'
- * import { join } from 'node:path'
  * import { MemoryNetwork } from 'helios-raft'
  * import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
  * import { openCluster } from 'helios-raft/cluster'
  *
- * const directory = await mkdtemp(join(tmpdir(), 'shop-'))
  * const transport = new MemoryNetwork().transport('a')
- * const cluster = await openCluster({ directory, transport, states: { data: new LevelState() } })
- * const db = new ReplicatedLevel<string, number>(cluster.state('data'), 'shop', { valueEncoding: 'json' })
+ * const cluster = await openCluster({ directory: './data', transport, states: { data: new LevelState() } })
+ * const db = new ReplicatedLevel(cluster.state('data'), 'shop', { valueEncoding: 'json' })
  * await db.put('bolts', 20)
  * console.log(await db.update('bolts', (stock = 0) => stock - 1)) // 19
  * await cluster.close()

@@ -38,11 +38,11 @@ export const databasesOfOptions: WeakMap<LevelStateOptions, LevelStoreOptions['d
  * A state machine that keeps sorted keys and values in LevelDB, in any number of named databases. Read and write them
  * with a `ReplicatedLevel`. To add commands of your own, extend this class and implement `execute`.
  * @example
- * import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+ * import { LevelState } from 'helios-raft/abstract-level'
  *
- * class Counters extends LevelState<string, number> {
- *   protected override execute(name: string, transaction: LevelTransaction): number {
- *     const counters = transaction.database<string, number>('counters', { valueEncoding: 'json' })
+ * class Counters extends LevelState {
+ *   execute(name, transaction) {
+ *     const counters = transaction.database('counters', { valueEncoding: 'json' })
  *     const count = (counters.get(name) ?? 0) + 1
  *     counters.put(name, count)
  *     return count

@@ -54,9 +54,15 @@ export class FeedReader {
 
   /** Compares the whole database with the ledger, as soon as it can be read. */
   async checkContents(): Promise<void> {
-    const attempt = (): Promise<unknown> =>
-      this.#readSnapshot().catch((error: unknown) => this.#process.outcomeOf(error))
-    while (typeof (await attempt()) !== 'number') await this.#process.pause(this.#process.context.settings.unitMs)
+    for (;;) {
+      try {
+        await this.#readSnapshot()
+        return
+      } catch (error) {
+        this.#process.outcomeOf(error)
+        await this.#process.pause(this.#process.context.settings.unitMs)
+      }
+    }
   }
 
   /** Reads the whole database, and returns the cursor at which it was read. */
