@@ -157,9 +157,13 @@ export class Operator {
     const voting = (): readonly Pod[] => pods.filter((pod) => fleet.votes(pod))
     const spares = this.#budget.sparesBeside(pods)
     const mayKeep = spares === 0 ? pods.length : Math.max(0, voting().length - spares)
+    const countVoters = (): number => fleet.running.filter((pod) => !pods.includes(pod) && fleet.votes(pod)).length
+    const votersBefore = countVoters()
     for (const pod of pods) fleet.close(pod)
     if (!(await this.closed(pods))) return false
     if (voting().length <= mayKeep) return true
+    // A cluster that was still growing has used every spare, and has none left for the last vote.
+    if (countVoters() - votersBefore >= spares) return true
     const kept = voting().map(({ id }) => id)
     fleet.cluster.invariants.fail(
       'vote-handed-over',
