@@ -1,0 +1,112 @@
+// The change feed of a ReplicatedLevel: what it yields, when it ends, and the gaps that it reports.
+import { LevelState } from 'helios-raft/abstract-level'
+import { describe, expect, it } from 'vitest'
+import { Driver, gate, turn } from '../../support/level-driver.js'
+import { errorOf } from '../../support/test-cluster.js'
+
+const JSON_VALUES = { valueEncoding: 'json' }
+
+async function cursorOf(driver: Driver): Promise<string> {
+  const db = driver.level()
+  await db.open()
+  return db.snapshot().cursor()
+}
+
+describe('the change feed', () => {
+  it('yields the changes of its database from the call on, whichever object made them, until the database closes', async () => {
+    const driver = await Driver.open()
+    const [db, writer] = [driver.level(), driver.level()]
+    await writer.put('early', '0')
+    const feed = db.changes()
+    await writer.batch().put('a', '1').del('early').write()
+    await driver.level('other').put('b', '2')
+    await writer.put('c', '3')
+    expect([(await feed.next()).value, (await feed.next()).value]).toEqual([
+      {
+        index: 2,
+        cursor: expect.any(String),
+        operations: [
+          { type: 'put', key: 'a', value: '1' },
+          { type: 'del', key: 'early' },
+        ],
+      },
+      { index: 4, cursor: expect.any(String), operations: [{ type: 'put', key: 'c', value: '3' }] },
+    ])
+    const waiting = feed.next()
+    await db.close()
+    expect(await waiting).toEqual({ done: true, value: undefined })
+  })
+
+  it('decodes only the keys of a sublevel, and ends at its signal', async () => {
+    const db = (await Driver.open()).level()
+    const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
+    const controller = new AbortController()
+    const feed = db.changes({ sublevel, signal: controller.signal })
+    const undecodable = db.changes(JSON_VALUES)
+    await db.put('text', 'no JSON')
+    await sublevel.put('a', 1)
+    expect((await feed.next()).value).toEqual({
+      index: 2,
+      cursor: expect.any(String),
+      operations: [{ type: 'put', key: 'a', value: 1 }],
+    })
+    expect(await errorOf(undecodable.next())).toMatchObject({ code: 'LEVEL_DECODE_ERROR' })
+    const waiting = feed.next()
+    controller.abort()
+    expect((await waiting).done).toBe(true)
+  })
+
+  it('ends at return() while it waits for a change or for a majority', async () => {
+    const driver = await Driver.open()
+    driver.beforeBarrier = () => gate().opened
+    for (const after of ['0-0', '99-0']) {
+      const feed = driver.level().changes({ after })
+      const waiting = feed.next()
+      await turn()
+      await feed.return()
+      expect((await waiting).done).toBe(true)
+    }
+  })
+
+  it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {
+    const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
+    const db = driver.level()
+    await db.put('a', '')
+    const first = await db.snapshot().cursor()
+    for (const key of ['b', 'c']) await db.put(key, '')
+    expect((await db.changes({ after: first }).next()).value).toMatchObject({ index: 2 })
+    expect(await errorOf(db.changes({ after: '0-0' }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const after = await db.snapshot().cursor()
+    await db.put('d', '')
+    expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'd' }] })
+    expect(driver.state.stats().feedGaps).toBe(1)
+  })
+
+  it('reports a gap after a restore or restart that skipped changes, and for an index that the cluster lacks', async () => {
+    const [driver, leader] = [await Driver.open(), await Driver.open()]
+    const db = driver.level()
+    const waiting = errorOf(db.changes().next())
+    await leader.level().put('a', '1')
+    await driver.restoreFrom(leader)
+    expect(await waiting).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    await driver.reopen()
+    for (const after of ['0-0', '99-0'])
+      expect(await errorOf(db.changes({ after }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const after = await cursorOf(leader)
+    await db.put('b', '2')
+    expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
+  })
+
+  it('reports a gap for a cursor whose index another history has used, as after restoring a backup', async () => {
+    const [lost, restored] = [await Driver.open(), await Driver.open()]
+    for (const driver of [lost, restored]) await driver.level().put('in the backup', '')
+    const common = await cursorOf(lost)
+    await lost.level().put('lost', '')
+    for (const key of ['new', 'newer']) await restored.level().put(key, '')
+    const db = restored.level()
+    expect(await errorOf(db.changes({ after: await cursorOf(lost) }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    const { cursor } = (await db.changes({ after: common }).next()).value!
+    expect((await db.changes({ after: cursor }).next()).value).toMatchObject({ operations: [{ key: 'newer' }] })
+    expect(() => db.changes({ after: 2 as never })).toThrow(/give the cursor/)
+  })
+})
