@@ -145,6 +145,13 @@ export class ByteReader {
     return this.#payloads.subarray(start, start + length)
   }
 
+  /** Returns a view of the next bytes. Use only if the input is never modified. */
+  view(length: number, name: string): Uint8Array {
+    this.need(length, name)
+    this.#offset += length
+    return this.#bytes.subarray(this.#offset - length, this.#offset)
+  }
+
   /** Returns a view of the remaining bytes. Use only if the input is never modified. */
   rest(): Uint8Array {
     const rest = this.#bytes.subarray(this.#offset)

@@ -3,10 +3,10 @@ declare module 'msgpackr/index-no-eval' {
   export class Packr {
     constructor(options: {
       readonly useRecords: false
-      readonly copyBuffers: true
+      readonly copyBuffers: boolean
       readonly mapsAsObjects: true
     })
     pack(value: unknown): Uint8Array
-    unpack(data: Uint8Array): unknown
+    unpack(data: Uint8Array, range?: { readonly start: number; readonly end: number }): unknown
   }
 }

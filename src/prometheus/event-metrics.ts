@@ -24,6 +24,7 @@ const COUNTERS: readonly Kind[] = [
     label: 'code',
     values: ['RAFT_NO_LEADER', 'RAFT_LEADERSHIP_LOST', 'RAFT_TIMEOUT', 'RAFT_OVERLOADED'],
   },
+  { name: 'raft_batched_commands_total', help: 'Applied commands that shared a log entry with an earlier one' },
   {
     name: 'raft_reads_total',
     help: 'Reads on this node, by consistency level',

@@ -6,7 +6,7 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
-import type { Session } from '../../node/sessions/session.js'
+import type { BatchingSession } from '../../node/sessions/session.js'
 import { Lease } from './lease.js'
 import type { ClusterRules } from '../rules.js'
 import type { ClusterCommand, ClusterState } from '../state/cluster-state.js'
@@ -42,7 +42,7 @@ export interface LivenessOptions {
  * registered.
  */
 export interface Registration {
-  readonly session: Session<unknown, unknown>
+  readonly session: BatchingSession<unknown, unknown>
   readonly process: Incarnation
 }
 
@@ -104,6 +104,11 @@ export class Liveness {
   /** The session, for commands sent during shutdown, between `end` and the `bye` command. */
   get session(): Registration['session'] | null {
     return this.#session
+  }
+
+  /** The current registration; null while there is none, and once the cluster is closed. */
+  get registration(): Registration | null {
+    return this.isClosed ? null : this.#registration
   }
 
   /** Starts registering and sending heartbeats. Idempotent. */
@@ -208,7 +213,7 @@ export class Liveness {
     const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#closeController.signal }
     // The session needn't keep the results of calls that were abandoned, because the cluster layer never asks for them
     // again.
-    this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
+    this.#session ??= (await node.openSession({ ...call, forgetAbandonedCalls: true })) as Registration['session']
     const session = this.#session
     // The session was opened by a log entry, so the local state already shows any exclusion from before this start.
     if (this.isExcluded)

@@ -1,5 +1,5 @@
-// Requests state version 4, which corrects rules of queues and rate limits and adds budgets. No older release can rejoin
-// once it is in force, so only a cluster that uses such a feature requests it. The request waits until every member has
+// Requests state version 4, which corrects rules of queues and rate limits and adds budgets and batches. No older release
+// can rejoin once it is in force, so only a cluster that gains from it requests it. The request waits until every member has
 // announced support: a version that can't be reached would also hold back the upgrades of the application's own states.
 import { FOURTH_VERSION_REQUEST } from '../state/cluster-state.js'
 import { FOURTH_VERSION } from '../state/versions.js'
@@ -11,10 +11,15 @@ interface EngineParts extends Pick<LivenessOptions, 'node' | 'state'> {
   propose(part: 'orders', command: typeof FOURTH_VERSION_REQUEST): Promise<unknown>
 }
 
+/** A process requests the version after this many calls that could have shared an entry. */
+const CONCURRENT_CALLS = 10_000
+
 export class VersionUpgrade {
   readonly #engine: EngineParts
   #isWanted = false
   #isRequesting = false
+  #pendingCalls = 0
+  #concurrentCalls = 0
 
   constructor(engine: EngineParts) {
     this.#engine = engine
@@ -39,6 +44,13 @@ export class VersionUpgrade {
   want(): void {
     this.#isWanted = true
     this.#requestIfDue()
+  }
+
+  /** Counts a call that has an entry of its own for lack of the version. Call the result when it has settled. */
+  countCall(): () => void {
+    if (this.#pendingCalls > 0 && ++this.#concurrentCalls === CONCURRENT_CALLS) this.want()
+    this.#pendingCalls += 1
+    return () => void (this.#pendingCalls -= 1)
   }
 
   #requestIfDue(): void {

@@ -29,6 +29,8 @@ const OPTION_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
   ['repeat', 'the method schedule'],
 ])
 const NOTHING = new Uint8Array(0)
+/** The default for the options of `add`, which needs no checks. */
+export const NO_OPTIONS: AddOptions = Object.freeze({})
 
 /**
  * Encodes a value; undefined becomes zero bytes.
@@ -46,6 +48,7 @@ export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMIT
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
 export function addCommandOf(queue: string, data: unknown, given: AddOptions, ...more: readonly unknown[]): AddCommand {
+  if (given === NO_OPTIONS && more[0] === undefined) return { type: 'add', queue, data: dataOf(queue, data) }
   const options = currentOptions('add', given)
   // Reject the `add(name, data)` signature of other queue libraries, whose data would be mistaken for options.
   const isNamed =
@@ -74,7 +77,11 @@ function templateIn(queue: string, data: unknown, options: JobOptions): JobTempl
   }
   if (group !== undefined) checkName('group', group)
   const times = { retryMs: spanOf('retryMs', options.retryMs, 0), timeoutMs: spanOf('timeoutMs', options.timeoutMs, 1) }
-  return { data: bytesOf(`the data of a job of queue '${queue}'`, data), attempts, priority, group, ...times }
+  return { data: dataOf(queue, data), attempts, priority, group, ...times }
+}
+
+function dataOf(queue: string, data: unknown): Uint8Array {
+  return bytesOf(`the data of a job of queue '${queue}'`, data)
 }
 
 /**

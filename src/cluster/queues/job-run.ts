@@ -19,6 +19,7 @@ import type { RunJob, RunningJob } from './types.js'
 export const ABORT_GRACE_MS = 5_000
 /** Minimum interval between two log entries that report a job's progress, in ms. */
 const PROGRESS_MS = 200
+const DONE: RunEnd = { how: 'done' }
 
 /** Stands in for a result or a progress value that couldn't be copied out of its worker thread. */
 export class UncloneableValue {
@@ -95,10 +96,7 @@ export class JobRun {
     }
     if (this.#aborted !== null) return this.#aborted.end
     try {
-      return {
-        how: 'done',
-        result: result === undefined ? undefined : storableBytesOf('what the job returned', result),
-      }
+      return result === undefined ? DONE : { how: 'done', result: storableBytesOf('what the job returned', result) }
     } catch (error) {
       // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
       return { how: 'done', result: RESULT_NOT_STORED, error: failureOf(error).error ?? '' }

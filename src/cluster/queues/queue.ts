@@ -5,7 +5,7 @@ import { checkName } from '../engine/check-name.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
 import type { Job } from '../state/queues/job.js'
 import { QueueTable } from '../state/queues/queue-table.js'
-import { addCommandOf, intervalOf, templateOf } from './checks.js'
+import { addCommandOf, NO_OPTIONS, intervalOf, templateOf } from './checks.js'
 import type { ClusterQueues } from './cluster-queues.js'
 import { deleteFailed, retryFailed } from './failed-jobs.js'
 import { fullError } from './full-error.js'
@@ -31,7 +31,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
 
   async add(
     data: Data,
-    options: Public.AddOptions = {},
+    options: Public.AddOptions = NO_OPTIONS,
     ...more: readonly unknown[]
   ): Promise<Public.AddedJob<Result>> {
     const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options, ...more))) as Added

@@ -9,7 +9,7 @@ import type { BudgetUsage, StateLimits } from './budgets.js'
  */
 export type Incarnation = number
 
-/** Information about the log entry being applied, passed to each part of the state machine (locks, maps and so on). */
+/** Information about the log entry being applied, passed to each part of the state machine (locks, maps and so on). Don't keep it. */
 export interface PartContext extends ApplyContext {
   /** Returns a new fencing token, greater than all earlier tokens for locks, roles and `once` jobs. */
   nextToken(): number
@@ -37,7 +37,7 @@ export interface StatePart<Command, Answer> {
    */
   nextDue(): number | null
   /**
-   * Processes the items that are due by `context.timestamp`, such as expired keys, up to a fixed number per log entry.
+   * Processes the items that are due by `context.timestamp`, such as expired keys, up to a fixed number per command.
    * Called before each command is applied.
    */
   takeDue(context: PartContext): void

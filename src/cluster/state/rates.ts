@@ -26,6 +26,8 @@ export const RATE_LIMITS = {
 const COUNTER_BYTES = 335
 /** The share of all counters that one limiter may hold, so that one full of blocked keys leaves some to the others. */
 const LIMITER_SHARE = 0.9
+/** The distance between the windows that one entry begins. A batch has at most 256 commands. */
+const WINDOW_STEP = 1 / 256
 
 /** Returns how many counters all limiters together may hold, from version 4. */
 export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
@@ -65,7 +67,7 @@ interface Drawn {
 export interface Counter {
   readonly name: string
   readonly key: string
-  /** Index of the entry that began the window. */
+  /** Index of the entry that began the window, plus a fraction if that entry began an earlier one too. */
   readonly window: number
   /** When the rate-limit window ends, on the replicated clock. */
   readonly endsAt: number
@@ -87,6 +89,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   readonly #limiters = new Map<string, Limiter>()
   readonly #fingerprint = new Fingerprint()
   #size = 0
+  #lastWindow = -1
   /** Lower bound on the earliest expiry. Only an optimization: it doesn't affect which counters expire. */
   #firstEnd = Number.POSITIVE_INFINITY
 
@@ -173,8 +176,11 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     }
     const isFull = version < FOURTH_VERSION && this.#size >= RATE_LIMITS.counters
     const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
-    this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want, limit })
-    return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }
+    // The commands of a batch share their index. No snapshot falls between them, so `#lastWindow` needn't be in one.
+    const window = Math.floor(this.#lastWindow) === index ? this.#lastWindow + WINDOW_STEP : index
+    this.#lastWindow = window
+    this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit })
+    return { type: 'drawn', window, first: 1, leftMs: windowMs, ...crowded }
   }
 
   /** Returns whether the limiter may add a counter. Above a lowered limit it evicts two, so that the counters shrink. */

@@ -1,5 +1,6 @@
 // Encodes, stores and decodes map values. Readers get a frozen value, so that one reader can't change what the others
 // see.
+import { Buffer } from 'node:buffer'
 import { encodePlain, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
 import { RaftError } from '../../errors.js'
@@ -46,18 +47,21 @@ const NO_BYTES = new Uint8Array(0)
 const chunks = new SharedChunks()
 /** Shared scratch buffer; its contents are valid only until the next call. */
 const scratch = new Uint8Array(SHORT_BYTES)
+/** The same memory, for Node's native conversions. */
+const scratchBuffer = Buffer.from(scratch.buffer)
 
 /** Converts bytes to their stored form, without retaining a reference to `bytes`. */
 export function keptBytes(bytes: Uint8Array): KeptBytes {
   if (bytes.length > SHORT_BYTES) return new Uint8Array(bytes)
-  // Spreading the bytes would go through their iterator, which takes ten times as long.
-  return Reflect.apply(String.fromCharCode, undefined, bytes) as string
+  if (bytes.length === 0) return ''
+  scratch.set(bytes)
+  return scratchBuffer.toString('latin1', 0, bytes.length)
 }
 
 /** Returns the bytes without copying. They are valid until the next call and must not be modified. */
 export function bytesOfKept(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
-  for (let at = 0; at < kept.length; at++) scratch[at] = kept.charCodeAt(at)
+  scratchBuffer.write(kept, 0, 'latin1')
   return scratch.subarray(0, kept.length)
 }
 

@@ -7,6 +7,8 @@ import { RaftError } from '../../errors.js'
 
 /** Format version, stored in the first byte of each session entry. */
 const VERSION = 1
+/** The version of an entry with several commands, so that an older release asks for an upgrade. */
+const BATCH_VERSION = 2
 /** Header size: one byte each for the version, the kind and the id length. */
 const HEAD_BYTES = 3
 
@@ -15,6 +17,9 @@ const MAX_SESSION_ID_BYTES = 128
 
 /** Fixed overhead of a session command in the log, in bytes, excluding the command itself and the session id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
+
+/** Overhead of each command in an entry with several, in bytes: its length. */
+export const BATCHED_COMMAND_OVERHEAD_BYTES = 4
 
 /** A session operation, as stored in the log. */
 export type SessionEntry =
@@ -32,6 +37,11 @@ export type SessionEntry =
       /** The client no longer needs the results up to this sequence. */
       readonly acknowledged: number
       readonly command: Uint8Array
+      /**
+       * All commands, in order, if the entry has several; `command` is then the first. Only `helios-raft/cluster`
+       * writes such entries.
+       */
+      readonly batch?: readonly Uint8Array[]
     }
   | { readonly type: 'close'; readonly id: string; readonly openedAt: LogIndex }
 
@@ -73,7 +83,8 @@ export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   if (wrong !== undefined)
     throw new RaftError('RAFT_INVALID_OPTION', `the numbers of a session are whole, from 0 to 2^53 - 1, not ${wrong}`)
   const writer = new ByteWriter(new Uint8Array(HEAD_BYTES + id.length + fieldBytes(entry)), 0)
-  writer.uint8(VERSION)
+  const batch = entry.type === 'command' ? entry.batch : undefined
+  writer.uint8(batch === undefined ? VERSION : BATCH_VERSION)
   writer.uint8(KINDS.indexOf(entry.type))
   writer.uint8(id.length)
   writer.raw(id)
@@ -82,7 +93,11 @@ export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   if (entry.type !== 'command') return writer.bytes
   writer.integer(entry.sequence)
   writer.integer(entry.acknowledged)
-  writer.raw(entry.command)
+  if (batch === undefined) writer.raw(entry.command)
+  for (const command of batch ?? []) {
+    writer.uint32(command.length)
+    writer.raw(command)
+  }
   return writer.bytes
 }
 
@@ -93,13 +108,14 @@ export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
 export function decodeSessionEntry(data: Uint8Array): SessionEntry {
   const reader = new ByteReader(data, 'An entry of a session')
   const version = reader.uint8('version')
-  if (version !== VERSION) {
+  if (version !== VERSION && version !== BATCH_VERSION) {
     throw new RaftError(
       'RAFT_VERSION',
-      `an entry of a session has version ${version}, not ${VERSION}: upgrade this node`,
+      `an entry of a session has version ${version}, not ${VERSION} or ${BATCH_VERSION}: upgrade this node`,
     )
   }
   const type = KINDS[reader.uint8('kind')]
+  if (version === BATCH_VERSION && type !== 'command') reader.fail('its kind is unknown')
   const id = readId(reader)
   const openedAt = reader.integer('openedAt')
   switch (type) {
@@ -110,11 +126,19 @@ export function decodeSessionEntry(data: Uint8Array): SessionEntry {
     case 'command': {
       const sequence = reader.integer('sequence')
       const acknowledged = reader.integer('acknowledged')
-      return { type, id, openedAt, sequence, acknowledged, command: reader.rest() }
+      if (version === VERSION) return { type, id, openedAt, sequence, acknowledged, command: reader.rest() }
+      const batch = readBatch(reader)
+      return { type, id, openedAt, sequence, acknowledged, command: batch[0] as Uint8Array, batch }
     }
     default:
       return reader.fail('its kind is unknown')
   }
+}
+
+function readBatch(reader: ByteReader): readonly Uint8Array[] {
+  const batch: Uint8Array[] = []
+  while (reader.remaining > 0 || batch.length < 2) batch.push(reader.view(reader.uint32('length'), 'command'))
+  return batch
 }
 
 function readId(reader: ByteReader): string {
@@ -128,5 +152,7 @@ function readId(reader: ByteReader): string {
 
 function fieldBytes(entry: SessionEntry): number {
   if (entry.type === 'close') return 8
-  return entry.type === 'open' ? 2 * 8 : 3 * 8 + entry.command.length
+  if (entry.type === 'open') return 2 * 8
+  const commandBytes = entry.batch?.reduce((sum, { length }) => sum + BATCHED_COMMAND_OVERHEAD_BYTES + length, 0)
+  return 3 * 8 + (commandBytes ?? entry.command.length)
 }

@@ -4,8 +4,9 @@
 import { RaftError, isRaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
-import type { Spans } from '../options/spans.js'
+import type { Span, Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
+import { turnScheduler } from '../platform/system-clock.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -13,7 +14,7 @@ import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Maximum number of calls that may wait in one session. */
-const MAX_QUEUED_STEPS = 65_536
+const MAX_QUEUED_CALLS = 65_536
 /** Maximum number of commands and bytes in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
 const BATCH_BYTES: number = 256 * 1024
@@ -31,6 +32,11 @@ export class SessionQueue implements SessionStepOwner {
   readonly #runtime: NodeRuntime
   readonly #proposals: Proposals
   #waiting: SessionStep[] = []
+  #waitingCalls = 0
+  /** Whether the last proposal had a batch of several calls. */
+  #isConcurrent = false
+  #isPumpScheduled = false
+  #nextTurn: ((run: () => void) => void) | null = null
   /** The steps in the proposal that is in progress. */
   #sent: readonly SessionStep[] = []
   #attempt: ProposalCall | null = null
@@ -53,6 +59,10 @@ export class SessionQueue implements SessionStepOwner {
     return this.#runtime.state.leaderId === null
   }
 
+  get commandBytes(): number {
+    return this.#runtime.settings.limits.commandBytes
+  }
+
   /**
    * Checks that the session's limits allow another call. Call it before assigning the call's sequence number.
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED
@@ -60,21 +70,34 @@ export class SessionQueue implements SessionStepOwner {
   checkCapacity(sizeBytes: number): void {
     if (this.calls.refusesNew)
       throw new RaftError('RAFT_STOPPED', 'the node was stopped: resume the session on another node')
-    if (this.#waiting.length >= MAX_QUEUED_STEPS) {
-      throw new RaftError('RAFT_OVERLOADED', `${MAX_QUEUED_STEPS} calls wait in this session already: call again later`)
+    if (this.#waitingCalls >= MAX_QUEUED_CALLS) {
+      throw new RaftError('RAFT_OVERLOADED', `${MAX_QUEUED_CALLS} calls wait in this session already: call again later`)
     }
-    this.#proposals.reserve(sizeBytes, false)
-    this.#proposals.unreserve(sizeBytes)
+    this.#proposals.requireCapacity(sizeBytes)
   }
 
   /** Queues a call. Call `checkCapacity` first, in the same turn. */
   add(plan: SessionStepPlan, options: ResolvedProposeOptions): Promise<unknown> {
     const step = new SessionStep(this, options, plan)
+    this.enqueue(step)
+    return step.promise
+  }
+
+  enqueue(step: SessionStep): void {
     this.#reserve(step)
     this.#waiting.push(step)
-    // Deferred, so that calls made in the same turn are batched.
-    microtask(() => this.#pump())
-    return step.promise
+    this.#pumpSoon()
+  }
+
+  /** Accounts for a call of this size that has joined a waiting step. */
+  joined(sizeBytes: number): void {
+    this.#waitingCalls += 1
+    this.#proposals.reserveMore(sizeBytes)
+  }
+
+  /** Takes back the proposal that carries the step, if no leader has seen it. The step is then encoded again. */
+  withdraw(step: SessionStep): void {
+    if (!step.isReserved && this.#attempt?.stage === 'waiting') this.#abandon()
   }
 
   /**
@@ -98,6 +121,21 @@ export class SessionQueue implements SessionStepOwner {
     }
   }
 
+  /**
+   * Sends the waiting calls once those of the same turn have been made. Concurrent callers return at different depths
+   * of the microtask queue, and would otherwise split into groups that each pay for a round trip.
+   */
+  #pumpSoon(): void {
+    if (this.#isPumpScheduled) return
+    this.#isPumpScheduled = true
+    const pump = (): void => {
+      this.#isPumpScheduled = false
+      this.#pump()
+    }
+    if (this.#isConcurrent) (this.#nextTurn ??= turnScheduler(this.#runtime.clock))(pump)
+    else microtask(pump)
+  }
+
   #pump(): void {
     if (this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isClosed) return
     const steps = this.#take()
@@ -106,7 +144,8 @@ export class SessionQueue implements SessionStepOwner {
     this.#sent = steps
     const { ifTerm } = first.plan
     // Several calls share this proposal, so attach its spans only once, to the first call that is being traced.
-    const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
+    const span = this.spans === null ? undefined : (tracedSpanOf(steps) ?? first.callSpan ?? undefined)
+    this.#isConcurrent = steps.some(({ plan }) => (plan.callCount ?? 1) > 1)
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
       const commands = steps.flatMap((step) => step.entries())
@@ -170,11 +209,13 @@ export class SessionQueue implements SessionStepOwner {
 
   #reserve(step: SessionStep): void {
     step.isReserved = true
-    this.#proposals.reserve(step.plan.sizeBytes, true)
+    this.#waitingCalls += step.plan.callCount ?? 1
+    this.#proposals.reserve(step.plan.sizeBytes)
   }
 
   #unreserve(step: SessionStep): void {
     step.isReserved = false
+    this.#waitingCalls -= step.plan.callCount ?? 1
     this.#proposals.unreserve(step.plan.sizeBytes)
   }
 
@@ -192,7 +233,8 @@ export class SessionQueue implements SessionStepOwner {
     }
     if (again.length > 0) this.#oneByOne = true
     this.#requeue(again)
-    this.#pump()
+    if (!this.#isConcurrent) this.#pump()
+    else if (this.#waiting.length > 0) this.#pumpSoon()
   }
 
   #onFailed(error: unknown): void {
@@ -205,7 +247,9 @@ export class SessionQueue implements SessionStepOwner {
       else step.attemptFailed(failure)
     }
     const isTooLarge = isRaftError(failure, 'RAFT_TOO_LARGE') && steps.length > 1
-    if (isGivenUp || isTooLarge) {
+    const parts = isRaftError(failure, 'RAFT_TOO_LARGE') && !isTooLarge ? steps[0]?.split() : null
+    if (parts) this.#requeue(parts)
+    else if (isGivenUp || isTooLarge) {
       this.#oneByOne = isTooLarge
       this.#requeue(steps)
     } else if (this.#isFinal(failure)) {
@@ -243,4 +287,8 @@ export class SessionQueue implements SessionStepOwner {
       this.#pump()
     })
   }
+}
+
+function tracedSpanOf(steps: readonly SessionStep[]): Span | null | undefined {
+  return steps.map(({ callSpan }) => callSpan).find((span) => span?.carrier !== undefined)
 }

@@ -3,7 +3,7 @@
 import type { Term } from '../../core/types.js'
 import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../errors.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
-import type { Spans } from '../options/spans.js'
+import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
@@ -27,13 +27,23 @@ export interface SessionStepPlan {
   readonly sequence: number | null
   /** Whether the caller may have sent the command before, possibly through another node. */
   readonly mayHaveRun: boolean
+  /** Number of entries. */
   readonly count: number
+  /** Number of calls that share the step. @defaultValue 1 */
+  readonly callCount?: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
   /** Whether the result isn't kept for a retry, in which case errors don't suggest one. @defaultValue false */
   readonly isForgotten?: boolean
-  /** Encodes the entries. Called for each attempt, so that they carry the latest acknowledgement. */
-  entries(attempt: number): readonly Uint8Array[]
+  /**
+   * Encodes the entries. Called for each attempt, so that they carry the latest acknowledgement.
+   * @param isInDoubt - whether an earlier attempt may have been applied
+   */
+  entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[]
+  /** Returns the span of one of the calls that share the step. The step then has none of its own. */
+  span?(): Span | null
+  /** Ends the step, and returns one new step for each of its calls; null if it has only one. */
+  split?(): readonly SessionStep[] | null
   /** Whether the acknowledgement has advanced since the entries were last encoded. */
   hasNewAcknowledgement(): boolean
   /**
@@ -66,7 +76,8 @@ export class SessionStep extends PendingCall<unknown> {
   #lastFailure: RaftError | null = null
 
   constructor(owner: SessionStepOwner, options: ResolvedProposeOptions, plan: SessionStepPlan) {
-    super(owner.calls, options, owner.spans?.begin('raft.session', { 'raft.commands': plan.count }) ?? null)
+    const spans = plan.span === undefined ? owner.spans : null
+    super(owner.calls, options, spans?.begin('raft.session', { 'raft.commands': plan.count }) ?? null)
     this.#owner = owner
     this.plan = plan
   }
@@ -74,7 +85,17 @@ export class SessionStep extends PendingCall<unknown> {
   /** Counts a new attempt to propose this call, and returns its encoded log entries. */
   entries(): readonly Uint8Array[] {
     this.#attempts += 1
-    return this.plan.entries(this.#attempts)
+    return this.plan.entries(this.#attempts, this.#mayHaveRun)
+  }
+
+  /** The span of the step, or of one of its calls. */
+  get callSpan(): Span | null {
+    return this.span ?? this.plan.span?.() ?? null
+  }
+
+  /** Replaces the step by one for each of its calls. Returns null if that is impossible or could apply one twice. */
+  split(): readonly SessionStep[] | null {
+    return this.#mayHaveRun ? null : (this.plan.split?.() ?? null)
   }
 
   /** Records that this session call was submitted as part of the proposal `attempt`. */

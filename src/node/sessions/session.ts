@@ -6,6 +6,7 @@ import type { Codec } from '../../interfaces/codec.js'
 import {
   type CallOptions,
   type Proposed,
+  type ResolvedCallOptions,
   type ResolvedSessionProposeOptions,
   resolveCallOptions,
   resolveSessionProposeOptions,
@@ -15,7 +16,8 @@ import {
 import type { NodeRules } from '../rules/node-rules.js'
 import { refuse, show } from '../../option-checks.js'
 import { throwIfAborted } from '../calls/pending-call.js'
-import { encodeSessionEntry, SESSION_COMMAND_OVERHEAD_BYTES } from '../replicated/session-entry.js'
+import { Batcher } from './session-batch.js'
+import { encodeSessionEntry, encodeSessionId, SESSION_COMMAND_OVERHEAD_BYTES } from '../replicated/session-entry.js'
 import type { SessionQueue } from './session-queue.js'
 import type { SessionAnswer } from '../replicated/session-record.js'
 import { MAX_ANSWERS, type SessionReply } from '../replicated/session-table.js'
@@ -64,6 +66,17 @@ export interface Session<Command, Result> {
   close(options?: CallOptions): Promise<void>
 }
 
+/** What every session of this library can do besides. Not public, because a state machine has to be written for it. */
+export interface BatchingSession<Command, Result> extends Session<Command, Result> {
+  /**
+   * Like `propose`, but the command may share its entry, and so its index, with those of adjacent calls. Every member
+   * must be able to read such entries, and the call can't be resumed. The command must not be for a state on disk.
+   * `apply` must copy the bytes that it keeps of it, and never change a result that it has returned.
+   * @throws RaftError as `propose`, synchronously if the call isn't admitted
+   */
+  proposeBatched(command: Command, options: CallOptions): Promise<Result>
+}
+
 interface ClientSessionParts<Command, Result> {
   readonly id: string
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
@@ -74,7 +87,7 @@ interface ClientSessionParts<Command, Result> {
   readonly forgetAbandonedCalls: boolean
 }
 
-export class ClientSession<Command, Result> implements Session<Command, Result> {
+export class ClientSession<Command, Result> implements BatchingSession<Command, Result> {
   readonly id: string
   readonly openedAt: LogIndex
   readonly #parts: ClientSessionParts<Command, Result>
@@ -83,6 +96,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   #lastSequence: number
   #acknowledged: number
   #isClosed = false
+  #batcher: Batcher | null = null
 
   constructor(parts: ClientSessionParts<Command, Result>) {
     const { openedAt, lastSequence, acknowledged } = parts.opened
@@ -108,6 +122,14 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   ): Promise<readonly Proposed<Result>[]> {
     if (!Array.isArray(commands)) refuse(`proposeMany takes an array of commands, not ${show(commands)}`)
     return this.#propose(commands as readonly Command[], options, 'proposeMany')
+  }
+
+  proposeBatched(command: Command, options: CallOptions): Promise<Result> {
+    const call = resolveCallOptions(options)
+    const encoded = this.#parts.encode([command])
+    const sequence = this.#admit(encoded, call)
+    this.#batcher ??= this.#createBatcher()
+    return this.#batcher.add(sequence, encoded[0] as Uint8Array, call) as Promise<Result>
   }
 
   acknowledge(upTo: number): void {
@@ -170,7 +192,10 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   }
 
   /** Checks the call, and returns the sequence of its first command. @throws RaftError */
-  #admit(encoded: readonly Uint8Array[], call: ResolvedSessionProposeOptions): number {
+  #admit(
+    encoded: readonly Uint8Array[],
+    call: ResolvedCallOptions & { readonly sequence?: number | undefined },
+  ): number {
     try {
       throwIfAborted(call)
       if (this.#isClosed) throw new RaftError('RAFT_SESSION_EXPIRED', 'the session was closed: open another one')
@@ -189,7 +214,6 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
       what,
     }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: string },
   ): Promise<unknown> {
-    const sequences = encoded.map((_, at) => first + at)
     const { rules, queue, forgetAbandonedCalls } = this.#parts
     let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
@@ -214,15 +238,42 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         hasNewAcknowledgement: () => Math.min(this.#acknowledged, first - 1) > sentAcknowledged,
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
-          if (end === 'unknown' && !forgetAbandonedCalls) return
-          // Skip already acknowledged sequences, which a retry may use, because they would never be removed from the
-          // set.
-          for (const sequence of sequences) if (sequence > this.#acknowledged) this.#settled.add(sequence)
-          this.#advanceAcknowledged()
+          if (end !== 'unknown' || forgetAbandonedCalls) this.#settle(first, encoded.length)
         },
       },
       call,
     )
+  }
+
+  #createBatcher(): Batcher {
+    const { id, openedAt } = this
+    const { queue, rules, resultCodec } = this.#parts
+    const acknowledgedBefore = (sequence: number): number => Math.min(this.#acknowledged, sequence - 1)
+    return new Batcher({
+      queue,
+      what: `propose of session '${id}'`,
+      headerBytes: SESSION_COMMAND_OVERHEAD_BYTES + encodeSessionId(id).length,
+      canShare: carriesLists(resultCodec as Codec<unknown>),
+      acknowledgedBefore,
+      entryOf: (first, attempt, batch) => {
+        const sequence = rules.sequenceOfAttempt(first, attempt)
+        const [acknowledged, command] = [acknowledgedBefore(sequence), batch[0] as Uint8Array]
+        const entry = { type: 'command', id, openedAt, sequence, acknowledged, command } as const
+        return encodeSessionEntry(batch.length === 1 ? entry : { ...entry, batch })
+      },
+      resultOf: (reply) => this.#proposedOf(reply).result,
+      settle: (first, count) => this.#settle(first, count),
+    })
+  }
+
+  /** Records that these sequences no longer need their results. */
+  #settle(first: number, count: number): void {
+    const last = first + count - 1
+    if (first === this.#acknowledged + 1 && this.#settled.size === 0) this.#acknowledged = last
+    // Skip already acknowledged sequences, which a retry may use, because they would never be removed from the set.
+    for (let sequence = Math.max(first, this.#acknowledged + 1); sequence <= last; sequence++)
+      this.#settled.add(sequence)
+    this.#advanceAcknowledged()
   }
 
   /** Takes `count` consecutive sequences, and returns the first. @throws RaftError RAFT_OVERLOADED */
@@ -260,6 +311,15 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
       `the command was applied at index ${index}, but its result was not kept, because the resultCodec can't encode it: ${reason}`,
       { outcome: 'unknown', sequence },
     )
+  }
+}
+
+/** A batch keeps its results as one list, which a custom codec may not support. */
+function carriesLists(codec: Codec<unknown>): boolean {
+  try {
+    return Array.isArray(codec.decode(codec.encode([{ type: 'none' }])))
+  } catch {
+    return false
   }
 }
 

@@ -23,6 +23,8 @@ interface Applied {
   readonly appliedIndex: LogIndex
   /** Total payload of the entries applied since startup, in bytes. */
   readonly appliedBytes: number
+  /** Counts each command of a batch as an entry. @defaultValue `appliedIndex` */
+  readonly appliedWeight?: number
 }
 
 interface RetentionRuntime {
@@ -45,6 +47,8 @@ export class LogRetention {
   readonly #runtime: RetentionRuntime
   readonly #trailing: LogTail
   readonly #forPeers: LogTail
+  /** Samples since the first batch. The log has the weight of `trailingEntries` after the first one. Never empty. */
+  readonly #weights: { readonly index: LogIndex; readonly weight: number }[] = [{ index: 0, weight: 0 }]
 
   constructor(runtime: RetentionRuntime, beginning: Beginning) {
     this.#runtime = runtime
@@ -58,6 +62,8 @@ export class LogRetention {
     const leastBytes = this.#runtime.rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
     const limitBytes = Math.max(leastBytes, 2 * snapshotBytes, 2 * this.bytesForPeers)
     this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : leastBytes)
+    const { appliedIndex: index, appliedWeight: weight = index } = applied
+    if (weight !== index) this.#sampleWeight(index, weight)
   }
 
   /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
@@ -65,9 +71,16 @@ export class LogRetention {
     this.onApplied(applied, snapshotBytes)
     const { settings, rules } = this.#runtime
     const { appliedIndex: lastIncludedIndex } = applied
-    const byEntries = Math.max(0, lastIncludedIndex - settings.snapshot.trailingEntries)
+    const byEntries = Math.max(this.#weights[0]?.index ?? 0, lastIncludedIndex - settings.snapshot.trailingEntries)
     const compactableIndex = rules.compactableIndex({ byEntries, byBytes: this.#trailing.baseIndex })
     return { lastIncludedIndex, compactableIndex, expendableIndex: this.#forPeers.baseIndex }
+  }
+
+  #sampleWeight(index: LogIndex, weight: number): void {
+    const { trailingEntries } = this.#runtime.settings.snapshot
+    const samples = this.#weights
+    if (weight - (samples.at(-1)?.weight ?? 0) > trailingEntries / SAMPLES_PER_LIMIT) samples.push({ index, weight })
+    while (samples[1] !== undefined && weight - samples[1].weight >= trailingEntries) samples.shift()
   }
 }
 

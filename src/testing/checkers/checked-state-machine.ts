@@ -25,6 +25,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
   /** The commands returned by `beforePropose`. Cleared by the code that compares them with the log. */
   readonly prepared: Command[] = []
   #lastApplied: LogIndex = 0
+  /** The entry with several commands that is being applied; null if there is none. */
+  #batch: { readonly size: number; readonly results: Result[] } | null = null
 
   constructor(options: CheckedStateMachineOptions<Command, Result>) {
     this.#options = options
@@ -47,7 +49,14 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     const { id, inner, invariants, gate } = this.#options
     // A simulated process that crashed during this event keeps applying entries until the event ends. No client or peer
     // can see those applies, so they aren't checked.
-    if (!gate.isDead) invariants.applies(id, this.#lastApplied, context)
+    if (!gate.isDead) {
+      if (this.#batch === null) {
+        invariants.applies(id, this.#lastApplied, context)
+        const size = invariants.committed.weightAt(context.index)
+        if (size > 1) this.#batch = { size, results: [] }
+      } else if (context.index !== this.#lastApplied)
+        invariants.fail('applied-in-order', `${id}: did not apply all commands at ${this.#lastApplied}`)
+    }
     this.#lastApplied = context.index
     const result = inner.apply(command, context)
     if (!isThenable(result)) {
@@ -82,7 +91,10 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     const { id, invariants, gate, onApplied } = this.#options
     // Don't check results computed after the simulated process crashed, because no client can see them.
     if (gate.isDead) return
-    invariants.applied(id, context.index, result)
+    const batch = this.#batch
+    if (batch !== null && batch.results.push(result) < batch.size) return
+    this.#batch = null
+    invariants.applied(id, context.index, batch?.results ?? result)
     onApplied(context)
   }
 }

@@ -2,6 +2,7 @@
 // 3: log matching, leader completeness, state machine safety). It is never compacted.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
+import { decodeSessionEntry } from '../../node/replicated/session-entry.js'
 import type { Check, Violation } from './checks.js'
 
 /** A log entry as tracked by the checkers. */
@@ -69,6 +70,13 @@ export class CommittedLog {
 
   at(index: LogIndex): CommittedEntry | undefined {
     return this.#entries[index - 1]
+  }
+
+  /** Returns the number of commands in the entry if it is a batch, and otherwise 1. */
+  weightAt(index: LogIndex): number {
+    const entry = this.at(index)?.entry
+    const step = entry?.type === 'session' ? decodeSessionEntry(entry.data) : null
+    return step?.type === 'command' ? (step.batch?.length ?? 1) : 1
   }
 
   get entries(): readonly CommittedEntry[] {

@@ -72,6 +72,9 @@ export class SnapshotChecker {
   ): void {
     if (index <= Math.max(0, snapshotIndex - trailingEntries)) return
     if (index <= snapshotIndex) {
+      let kept = 0
+      for (let at = index + 1; at <= snapshotIndex; at++) kept += this.#context.committed.weightAt(at)
+      if (kept >= trailingEntries) return
       const due = `${trailingEntries} entries are to be kept behind the snapshot of ${snapshotIndex}`
       return this.#fail('kept-for-others', `${id}: the log forgets up to ${index}, and ${due}`)
     }

@@ -29,6 +29,24 @@ class Replica {
 }
 
 describe('rate limit counters', () => {
+  it('the windows that one batch begins are distinct, so a refund misses a later one and each expires', () => {
+    const { state, timestamp } = new Replica(4)
+    const apply = (command: RateCommand) =>
+      state.apply(['rates', 1, command], { index: 2, term: 1, timestamp, version: 4 })
+    const draw = (key: string) =>
+      apply({ type: 'draw', name: 'api', key, want: 1, windowMs: 1_000 }) as { window: number }
+    const windows = ['ada', 'bob', 'eve'].map((key) => draw(key).window)
+    apply({ type: 'reset', name: 'api', key: 'bob' })
+    windows.push(draw('bob').window)
+    expect(new Set(windows).size).toBe(4)
+    const refund = (window: number) =>
+      state.beforePropose(['rates', 1, { type: 'refund', name: 'api', key: 'bob', window }])
+    state.apply(refund(windows[1]!), { index: 3, term: 1, timestamp, version: 4 })
+    expect(state.parts.rates.get('api', 'bob')?.drawn).toBe(1)
+    state.apply(['tick'], { index: 4, term: 1, timestamp: timestamp + 1_000, version: 4 })
+    expect(state.parts.rates.digest).toBe('')
+  })
+
   it('a rate limit counter resets exactly when its window ends', () => {
     const replica = new Replica()
     replica.draw('api', 'ada')

@@ -1,6 +1,7 @@
 // A key of a replicated map with its value. Entries are immutable, so snapshots and watchers can hold on to them. The
 // replicated form is the bytes; the value is decoded from them on demand.
 import { portableCrc32 } from '../../../codec/portable-crc32.js'
+import { hashOf } from '../fingerprint.js'
 import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 
@@ -63,7 +64,8 @@ export class MapEntry implements EntryFields {
   readonly owner: Incarnation
   readonly kind: EntryKind | undefined
   readonly map: MapName
-  readonly checksum: number
+  /** The entry's part of the digest. A signed 32-bit integer, which V8 stores without allocating. */
+  readonly hash: number
   readonly #bytes: KeptBytes
   #value: unknown = UNREAD
 
@@ -74,7 +76,9 @@ export class MapEntry implements EntryFields {
     this.endsAt = endsAt
     this.owner = owner
     this.kind = kind
-    this.checksum = portableCrc32(bytes)
+    const fields = [map.name, key, version, endsAt, owner, portableCrc32(bytes)]
+    if (kind !== undefined) fields.push(kind)
+    this.hash = hashOf(fields) | 0
     this.#bytes = keptBytes(bytes)
   }
 

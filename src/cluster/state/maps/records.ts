@@ -1,4 +1,4 @@
-// The maps in a snapshot, and what their digest covers.
+// The maps in a snapshot.
 import { ENTRY_KINDS, type EntryFields, type MapEntry } from './entry.js'
 import type { Incarnation } from '../part.js'
 
@@ -37,11 +37,4 @@ export function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecor
 
 export function fieldsOf([key, , version, endsAt, owner, kind]: EntryRecord): EntryFields {
   return { key, version, endsAt, owner, kind: kind === undefined ? undefined : ENTRY_KINDS[kind] }
-}
-
-export function fingerprintFieldsOf(entry: MapEntry): readonly (string | number)[] {
-  const { map, key, version, endsAt, owner, checksum, kind } = entry
-  const fields = [map.name, key, version, endsAt, owner, checksum]
-  if (kind !== undefined) fields.push(kind)
-  return fields
 }

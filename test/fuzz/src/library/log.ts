@@ -61,6 +61,7 @@ const sessionEntries: FuzzTarget = {
   samples: () =>
     [
       { ...COMMAND, type: 'command' } as const,
+      { ...COMMAND, type: 'command', batch: [COMMAND.command, new Uint8Array(0), new Uint8Array(300)] } as const,
       { type: 'open', id: 'sitzung-ß', openedAt: 0, ttlMs: 60_000 } as const,
       { type: 'close', id: 'a', openedAt: 2 ** 40 } as const,
     ].map(encodeSessionEntry),

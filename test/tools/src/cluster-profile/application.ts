@@ -24,7 +24,7 @@ export class Application {
   readonly #fairness: FairnessChecker
   readonly #members = new Map<NodeId, Member>()
   readonly #followers = new Map<NodeId, Follower>()
-  #lastIndex = 0
+  #lastPosition = 0
   #isOver = false
 
   constructor(cluster: LayerCluster, options: ApplicationOptions) {
@@ -68,8 +68,8 @@ export class Application {
    * result.
    */
   applied(entry: AppliedEntry): void {
-    if (entry.index <= this.#lastIndex) return
-    this.#lastIndex = entry.index
+    if (entry.position <= this.#lastPosition) return
+    this.#lastPosition = entry.position
     this.#fairness.applied(entry)
     this.world.held.applied(entry)
     this.world.map.applied(entry)

@@ -4,9 +4,11 @@ import type { BudgetPressure } from '../../../../dist/cluster/state/budgets.js'
 import { type ClusterAnswer, type ClusterCommand, ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
-/** An entry that a node has applied, and the state after it. */
+/** A command that a node has applied, and the state after it. */
 export interface AppliedEntry {
   readonly index: number
+  /** The index, plus a fraction for the command's place in its batch. */
+  readonly position: number
   readonly command: ClusterCommand
   readonly answer: ClusterAnswer
   readonly state: ClusterState
@@ -19,6 +21,7 @@ export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly version: number
   readonly #onApplied: (entry: AppliedEntry) => void
   readonly #pressure: BudgetPressure[] = []
+  #position = 0
 
   /** @param version - the newest state version supported, to simulate an older release */
   constructor(onApplied: (entry: AppliedEntry) => void, version?: number) {
@@ -33,7 +36,10 @@ export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer>
 
   apply(command: ClusterCommand, context: ApplyContext): ClusterAnswer {
     const answer = this.state.apply(command, context)
-    this.#onApplied({ index: context.index, command, answer, state: this.state, pressure: this.#pressure.splice(0) })
+    const { index } = context
+    const position = Math.floor(this.#position) === index ? this.#position + 1 / 1_024 : index
+    this.#position = position
+    this.#onApplied({ index, position, command, answer, state: this.state, pressure: this.#pressure.splice(0) })
     return answer
   }
 

@@ -13,7 +13,7 @@ export class DataCheckers {
   readonly rates: RateChecker
   readonly #world: CheckerWorld
   readonly #all: readonly { applied(entry: AppliedEntry): void }[]
-  #lastIndex = 0
+  #lastPosition = 0
   #version = 1
 
   constructor(world: CheckerWorld) {
@@ -26,9 +26,10 @@ export class DataCheckers {
 
   /** Checks each entry once, when the first node applies it. The other nodes must get the same result. */
   applied(entry: AppliedEntry): void {
-    if (entry.index <= this.#lastIndex) return
-    this.#lastIndex = entry.index
+    if (entry.position <= this.#lastPosition) return
+    this.#lastPosition = entry.position
     const { coverage } = this.#world
+    if (entry.position !== entry.index) coverage.count(`data.batched.${entry.command[0]}`)
     const { versionInForce } = entry.state
     if (versionInForce > this.#version) coverage.count(`data.upgrade.${this.#version}to${versionInForce}`)
     this.#version = versionInForce

@@ -34,6 +34,10 @@ export function drawData(random: SimulationRandom): DataSettings {
 
 /** Coverage buckets that a batch of runs of this profile must hit at least once. */
 export const DATA_BUCKETS: readonly string[] = [
+  'data.batched.bullmq',
+  'data.batched.maps',
+  'data.batched.queues',
+  'data.batched.rates',
   'data.bullmq.add.RAFT_OVERLOADED',
   'data.bullmq.gone.drop',
   'data.bullmq.gone.evicted',

@@ -130,7 +130,7 @@ describe('ClusterState', () => {
         command = state.beforePropose(nextCommand(draw, index))
         const context = { index, term: 1, timestamp: draw.time, version }
         const { answer, pressure } = twins.apply({ data: new Uint8Array(msgpackCodec.encode(command)), context })
-        checkers.applied({ index, command, answer, state, pressure })
+        checkers.applied({ index, position: 0, command, answer, state, pressure })
         if (!twins.hasSnapshot && draw.chance(0.04)) twins.beginSnapshot()
         if (twins.hasSnapshot && draw.chance(0.25)) await twins.restore()
       }

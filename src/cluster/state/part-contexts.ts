@@ -1,0 +1,54 @@
+// The context that each part gets with a command. The objects are reused from entry to entry, because creating one for
+// each part would cost more than applying most commands.
+import type { ApplyContext } from '../../interfaces/state-machine.js'
+import { DEFAULT_LIMITS, type StateLimits } from './budgets.js'
+import { fitsInShare } from './memory-share.js'
+import type { PartContext, StatePart } from './part.js'
+import { FOURTH_VERSION } from './versions.js'
+
+type AnyPart = StatePart<never, unknown>
+type ReusedContext = { -readonly [Key in keyof PartContext]: PartContext[Key] }
+
+/** The replicated values that all parts share. */
+interface Shared {
+  readonly heapBytes: () => number
+  readonly nextToken: (timestamp: number) => number
+}
+
+export class PartContexts {
+  readonly all: { readonly part: AnyPart; readonly context: ReusedContext }[] = []
+  readonly #contexts = new Map<AnyPart, PartContext>()
+
+  constructor(parts: readonly AnyPart[], { heapBytes, nextToken }: Shared) {
+    for (const part of parts) {
+      const context: ReusedContext = {
+        index: 0,
+        term: 0,
+        timestamp: 0,
+        version: 1,
+        limits: DEFAULT_LIMITS,
+        nextToken: () => nextToken(context.timestamp),
+        fitsInMemory: (bytes) =>
+          heapBytes() + bytes <= context.limits.memoryBytes ||
+          (context.version >= FOURTH_VERSION && fitsInShare(part, bytes, context.limits)),
+      }
+      this.all.push({ part, context })
+      this.#contexts.set(part, context)
+    }
+  }
+
+  /** Sets all contexts to the entry of the next command. */
+  begin({ index, term, timestamp, version = 1 }: ApplyContext, limits: StateLimits): void {
+    for (const { context } of this.all) {
+      context.index = index
+      context.term = term
+      context.timestamp = timestamp
+      context.version = version
+      context.limits = limits
+    }
+  }
+
+  of(part: AnyPart): PartContext {
+    return this.#contexts.get(part) as PartContext
+  }
+}

@@ -1,0 +1,36 @@
+// Applies the commands of one entry in order. A command may be slow, such as one that expires a thousand keys, so a
+// batch yields to the event loop like a run of separate entries, and heartbeats continue (H16).
+import type { Clock } from '../../interfaces/clock.js'
+import { isThenable } from '../platform/promises.js'
+
+/** How long a batch may block the event loop, in ms. Same as the applier's time slice. */
+const SLICE_MS = 8
+
+/** Returns the results in order, or a promise of them if the batch had to wait. */
+export function applyBatch(
+  commands: readonly Uint8Array[],
+  clock: Clock,
+  apply: (command: Uint8Array) => unknown,
+): unknown {
+  const results: unknown[] = []
+  let sliceEndsAt = clock.now() + SLICE_MS
+  const onSettled = (result: unknown): unknown => {
+    results.push(result)
+    return run()
+  }
+  const onNextTurn = (): unknown => {
+    sliceEndsAt = clock.now() + SLICE_MS
+    return run()
+  }
+  const run = (): unknown => {
+    for (let at = results.length; at < commands.length; at++) {
+      if (at > 0 && clock.now() >= sliceEndsAt)
+        return new Promise<void>((resolve) => clock.schedule(clock.now(), resolve)).then(onNextTurn)
+      const result = apply(commands[at] as Uint8Array)
+      if (isThenable(result)) return Promise.resolve(result).then(onSettled)
+      results.push(result)
+    }
+    return results
+  }
+  return run()
+}
