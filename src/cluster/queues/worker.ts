@@ -204,7 +204,7 @@ export class QueueWorker {
     }
     if (run.isPending && isWanted()) await this.#confirmStart(job, run)
     // Don't start without a valid lease, because the cluster may declare this process dead.
-    while (isWanted() && !liveness.lease.isValid) {
+    while (!liveness.lease.isValid && isWanted()) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
       await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
     }
@@ -228,15 +228,15 @@ export class QueueWorker {
   }
 
   async #finish(job: Job, { process, token }: Run, end: RunEnd): Promise<void> {
-    const command = { type: 'finish', queue: job.queue, id: job.id, token } as const
+    const { queue, id } = job
     try {
-      await this.#engine.proposeUntilApplied(process, 'queues', { ...command, ...end })
+      await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
       // The result or the error is too large for this node's command size limit, which is lower than the default. That
       // must not change how the run ended.
       if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
-      await this.#engine.release(process, 'queues', { ...command, ...shortened(end, error.message) })
+      await this.#engine.release(process, 'queues', { type: 'finish', queue, id, token, ...shortened(end, error.message) })
     }
   }
 

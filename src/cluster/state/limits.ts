@@ -30,8 +30,6 @@ export class Limits implements StatePart<LimitsCommand, { readonly type: 'noted'
     return null
   }
 
-  takeDue(): void {}
-
   save(): readonly StateLimits[] {
     return [this.current]
   }

@@ -115,8 +115,6 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return null
   }
 
-  takeDue(): void {}
-
   save(): readonly object[] {
     return [...this.#locks.values()].flatMap(({ holder, waiting }) => [holder, ...waiting])
   }

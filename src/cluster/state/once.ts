@@ -108,8 +108,6 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     return null
   }
 
-  takeDue(): void {}
-
   save(): readonly OnceJob[] {
     return [...this.#jobs.values()]
   }

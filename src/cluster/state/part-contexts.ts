@@ -17,6 +17,7 @@ interface Shared {
 
 export class PartContexts {
   readonly all: { readonly part: AnyPart; readonly context: ReusedContext }[] = []
+  readonly #timed: PartContexts['all']
   readonly #contexts = new Map<AnyPart, PartContext>()
 
   constructor(parts: readonly AnyPart[], { heapBytes, nextToken }: Shared) {
@@ -35,6 +36,7 @@ export class PartContexts {
       this.all.push({ part, context })
       this.#contexts.set(part, context)
     }
+    this.#timed = this.all.filter(({ part }) => part.takeDue !== undefined)
   }
 
   /** Sets all contexts to the entry of the next command. */
@@ -46,6 +48,11 @@ export class PartContexts {
       context.version = version
       context.limits = limits
     }
+  }
+
+  /** Lets each part process what is due. */
+  takeDue(): void {
+    for (const { part, context } of this.#timed) part.takeDue?.(context)
   }
 
   of(part: AnyPart): PartContext {

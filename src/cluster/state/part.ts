@@ -40,7 +40,7 @@ export interface StatePart<Command, Answer> {
    * Processes the items that are due by `context.timestamp`, such as expired keys, up to a fixed number per command.
    * Called before each command is applied.
    */
-  takeDue(context: PartContext): void
+  takeDue?(context: PartContext): void
   /**
    * A hash that is equal for equal states, and almost always differs otherwise. It is maintained incrementally, since
    * it is read between entries. A part added after version 1 has an empty digest while in its initial state, and is
@@ -49,7 +49,7 @@ export interface StatePart<Command, Answer> {
   readonly digest: string
   /**
    * The estimated memory of the part that counts towards `memoryBytes`. It depends only on the replicated data, and
-   * costs O(1).
+   * costs O(1). `ClusterState.heapBytes` must name the part.
    */
   readonly heapBytes?: number
   /** How much of `heapBytes` is a bounded record of past changes, which doesn't use up the part's guaranteed share. */

@@ -2,37 +2,21 @@
 // prefix followed by MessagePack.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
+import { LENGTH_BYTES, RecordWriter } from './record-writer.js'
 
 /** Target size of a snapshot chunk, in bytes. Records aren't split, so a chunk may be larger. */
 const CHUNK_BYTES = 64 * 1024
-const LENGTH_BYTES = 4
+/** Space for the record that crosses the target size. */
+const SPARE_BYTES = 2 * 1024
 
 /** Encodes the records as they are pulled. */
 export async function* encodeRecords(records: Iterable<unknown>): AsyncGenerator<Uint8Array> {
-  let parts: Uint8Array[] = []
-  let bytes = 0
+  const writer = new RecordWriter(CHUNK_BYTES + SPARE_BYTES)
   for (const record of records) {
-    const encoded = msgpackCodec.encode(record)
-    parts.push(encoded)
-    bytes += LENGTH_BYTES + encoded.length
-    if (bytes < CHUNK_BYTES) continue
-    yield framed(parts, bytes)
-    parts = []
-    bytes = 0
+    writer.write(record)
+    if (writer.length >= CHUNK_BYTES) yield writer.take()
   }
-  if (bytes > 0) yield framed(parts, bytes)
-}
-
-function framed(parts: readonly Uint8Array[], bytes: number): Uint8Array {
-  const chunk = new Uint8Array(bytes)
-  const view = new DataView(chunk.buffer)
-  let at = 0
-  for (const part of parts) {
-    view.setUint32(at, part.length)
-    chunk.set(part, at + LENGTH_BYTES)
-    at += LENGTH_BYTES + part.length
-  }
-  return chunk
+  if (writer.length > 0) yield writer.take()
 }
 
 /**

@@ -65,6 +65,12 @@ export function bytesOfKept(kept: KeptBytes): Uint8Array {
   return scratch.subarray(0, kept.length)
 }
 
+/** Returns the bytes for a snapshot's record. They stay valid, and must not be modified. */
+export function savedBytes(kept: KeptBytes): Uint8Array {
+  if (typeof kept !== 'string') return kept
+  return kept === '' ? NO_BYTES : Buffer.from(kept, 'latin1')
+}
+
 /**
  * Returns a copy of the stored bytes. Short copies share one buffer, because a separate allocation for each would
  * dominate the cost of a snapshot.

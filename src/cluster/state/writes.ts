@@ -51,8 +51,6 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
     return null
   }
 
-  takeDue(): void {}
-
   save(): readonly object[] {
     return []
   }

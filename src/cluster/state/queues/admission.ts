@@ -30,7 +30,7 @@ export class Admission {
 
   /** Returns the limit that the command would exceed, or null if it fits. */
   limitOf(command: QueueCommand, context: PartContext): QueueLimit | null {
-    if (command.type === 'add') return this.limitOfJobs([command], context)
+    if (command.type === 'add') return this.#limitOfJob(command, context)
     const { tables } = this.#contents
     const table = tables.get(command.queue)
     const makesOne =
@@ -80,6 +80,14 @@ export class Admission {
     if (context.version < FOURTH_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes }) === null
     const own = { jobs: 0, bytes, heapBytes: heapOfJob(after) - heapOfJob({ ...before, run: null }) }
     return this.#contents.budget.limitOf(before.queue, { own, all: own }, context) === null
+  }
+
+  /** Like `limitOfJobs` for one job, without the sums for each queue if its queue exists. */
+  #limitOfJob(command: AddCommand, context: PartContext): QueueLimit | null {
+    const { tables, budget } = this.#contents
+    if (context.version < FOURTH_VERSION || !tables.has(command.queue)) return this.limitOfJobs([command], context)
+    const growth = this.#growthOf(command, context)
+    return budget.limitOf(command.queue, { own: growth, all: growth }, context)
   }
 
   #growthOf({ queue, id, data, group = '' }: AddCommand, { version }: PartContext): Amount {

@@ -70,13 +70,18 @@ export class Eviction {
   }
 
   #expired(now: number): Victim | null {
-    const [done, failed] = [this.#contents.jobs.done.first, this.#contents.jobs.failed.first]
+    const done = this.#contents.jobs.done.first
+    const failed = this.#contents.jobs.failed.first
     if (done !== undefined && done.at + RETENTION_MS.done <= now) return [done, null]
     return failed !== undefined && failed.at + RETENTION_MS.failed <= now ? [failed, null] : null
   }
 
   #report(victims: readonly Victim[]): void {
-    if (victims.length === 0) return
+    const only = victims[0]
+    if (only === undefined) return
+    // With a full budget, each job that is done evicts one.
+    if (victims.length === 1 && only[1] !== null)
+      return this.#queueEvent('pressure', { budget: only[1], action: 'evicted', count: 1, owner: only[0].queue })
     const counts = new Map<string, { readonly owner: string; readonly budget: BudgetName | null; count: number }>()
     for (const [{ queue, state }, budget] of victims) {
       if (budget === null && state === 'done') continue

@@ -71,6 +71,8 @@ export interface Moment {
   readonly number: number
 }
 
+/** Up to this length, as for ids, a loop is faster than a regular expression. */
+const SHORT_TEXT = 16
 const LOW_DIGITS = 5
 const LOW_HALF: number = 36 ** LOW_DIGITS
 
@@ -110,6 +112,28 @@ export function newJob(
   }
 }
 
+/** Returns the job's record after it was assigned to a worker. */
+export function withRun(job: Job, run: Run): Job {
+  const next = copyOf(job)
+  next.state = 'running'
+  next.run = run
+  return next
+}
+
+/** For the transitions that every job makes. V8 is several times slower at spreading an object with large numbers. */
+function copyOf(job: Job): { -readonly [Field in keyof Job]: Job[Field] } {
+  // biome-ignore format: one line for what was given, one for what became of it
+  const {
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, result, error,
+  } = job
+  // biome-ignore format: as above
+  return {
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, result, error,
+  }
+}
+
 /** Returns the job's record after its run has ended, or null if the job was cancelled. */
 export function afterRun(job: Job, end: RunEnd, { now, number }: Moment): Job | null {
   const recall = job.run?.recall
@@ -117,8 +141,14 @@ export function afterRun(job: Job, end: RunEnd, { now, number }: Moment): Job | 
   if (recall === 'replaced') return { ...job, run: null, state: job.at > now ? 'delayed' : 'waiting' }
   if (end.how === 'returned') return { ...job, run: null, state: 'waiting' }
   if (end.how === 'done') {
-    const result = end.result === undefined ? '' : keptBytes(end.result)
-    return { ...job, run: null, state: 'done', place: number, at: now, result, error: null }
+    const done = copyOf(job)
+    done.state = 'done'
+    done.place = number
+    done.at = now
+    done.run = null
+    done.result = end.result === undefined ? '' : keptBytes(end.result)
+    done.error = null
+    return done
   }
   if (end.how === 'stalled') {
     const stalls = job.stalls + 1
@@ -157,7 +187,9 @@ export function withShortError(job: Job): Job {
 
 /** Returns the bytes that V8 may use for each character of this text. */
 export function bytesPerCharacter(text: string): 1 | 2 {
-  return /[\u0080-\uffff]/.test(text) ? 2 : 1
+  if (text.length > SHORT_TEXT) return /[\u0080-\uffff]/.test(text) ? 2 : 1
+  for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return 2
+  return 1
 }
 
 /** Returns whether the job still occupies its id. A failed or cancelled job doesn't. */

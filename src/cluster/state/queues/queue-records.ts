@@ -1,6 +1,6 @@
 // The snapshot format of the queues. Each queue starts with its queue-wide settings and its workers, followed by its
 // schedules and jobs.
-import { copyOfKept, keptBytes } from '../stored-value.js'
+import { keptBytes, savedBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
@@ -63,11 +63,11 @@ export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Ite
 
 function recordOf(job: Job): JobRecord {
   const { id, number, attempts, retryMs, timeoutMs, priority, group, addedAt, state, place, at, failures, stalls } = job
-  const run = job.run && { ...job.run, progress: copyOfKept(job.run.progress) }
+  const run = job.run && { ...job.run, progress: savedBytes(job.run.progress) }
   // biome-ignore format: one line for what was given, one for what became of it
   return [
-    id, number, copyOfKept(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
-    state, place, at, failures, stalls, run, copyOfKept(job.result), job.error,
+    id, number, savedBytes(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
+    state, place, at, failures, stalls, run, savedBytes(job.result), job.error,
   ]
 }
 

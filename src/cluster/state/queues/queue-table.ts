@@ -67,6 +67,8 @@ export class QueueTable {
   readonly held: Amount = noAmount()
   /** The queue's done jobs. */
   readonly done: Amount = noAmount()
+  /** Whether the current command has changed the queue, so that it may have jobs to dispatch. */
+  isTouched = false
   isPaused = false
   /** Concurrency limit across all processes; 0 for no limit. */
   atOnceInAll = 0
