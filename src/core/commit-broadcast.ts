@@ -5,6 +5,7 @@ import type { Core } from './core.js'
 import { sendHeartbeat } from './heartbeat.js'
 import type { Progress } from './progress.js'
 import type { CoreState } from './state.js'
+import type { NodeId } from './types.js'
 
 /**
  * Idle time after the last commit that ends a burst of entries, in ms. A caller that writes in a loop proposes again
@@ -43,7 +44,7 @@ export function announceCommit(core: Core): void {
   const { state } = core
   const mayWait = state.commitIndex - state.burstAfter > EAGER_COMMIT_ENTRIES && state.now < state.newsDeadline
   for (const [peer, progress] of state.progress) {
-    if (Math.min(state.commitIndex, progress.matchIndex) <= progress.toldCommit) continue
+    if (!hasUntoldCommit(state, progress)) continue
     const isAwaited = progress.awaitsCommit > progress.toldCommit
     if (!isAwaited && !isQuiet(state, progress)) continue
     if (isAwaited || !mayWait) sendHeartbeat(core, peer, progress)
@@ -51,11 +52,21 @@ export function announceCommit(core: Core): void {
   }
 }
 
+/** Leader only: sends the commit index to a peer whose forwarded read needs it, if the peer has the entries. */
+export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progress): void {
+  const isAwaited = progress.awaitsCommit > progress.toldCommit
+  if (isAwaited && hasUntoldCommit(core.state, progress)) sendHeartbeat(core, peer, progress)
+}
+
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
 export function announceOverdueCommit(core: Core): void {
   if (core.state.now < core.state.newsDeadline) return
   announceCommit(core)
   core.state.newsDeadline = Number.POSITIVE_INFINITY
+}
+
+function hasUntoldCommit({ commitIndex }: CoreState, { matchIndex, toldCommit }: Progress): boolean {
+  return Math.min(commitIndex, matchIndex) > toldCommit
 }
 
 function isQuiet({ log }: CoreState, { inflight, nextIndex }: Progress): boolean {

@@ -12,6 +12,7 @@ import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
 import { DISK_ROLLBACK_BUGS } from './disk-rollback.js'
 import { QUEUE_BUGS } from './queues.js'
+import { READ_REQUEST_BUGS } from './read-requests.js'
 import { READ_BUGS } from './reads.js'
 import { REPLICATION_BUGS } from './replication.js'
 import { RESTART_BUGS } from './restarts.js'
@@ -31,6 +32,7 @@ export const BUGS: BugTable = Object.freeze({
   ...REPLICATION_BUGS,
   ...LOG_TIME_BUGS,
   ...READ_BUGS,
+  ...READ_REQUEST_BUGS,
   ...FORWARD_BUGS,
   ...DRIVER_BUGS,
   ...STORAGE_BUGS,

@@ -24,6 +24,7 @@ import { LogTimeChecker } from './log-time-checker.js'
 import { CommitBroadcastChecker } from './commit-broadcast-checker.js'
 import { ChangeRequestChecker } from './change-request-checker.js'
 import { StaleResponseChecker } from './stale-response-checker.js'
+import { ReadRequestChecker } from './read-request-checker.js'
 import { LeaderClaims } from './leader-claims.js'
 import { TransferChecker } from './transfer-checker.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
@@ -41,6 +42,7 @@ export class NodeObserver {
   readonly #transfers: TransferChecker
   readonly #compactions: CompactionChecker
   readonly #sessions = new StaleResponseChecker()
+  readonly #readRequests = new ReadRequestChecker()
   readonly #changes = new ChangeRequestChecker()
   readonly #forwards = new ForwardChecker()
   readonly #logTime = new LogTimeChecker()
@@ -125,7 +127,8 @@ export class NodeObserver {
     this.#checkMatches(state)
     this.#invariants.snapshots.observe(this.id, state, this.#disk.snapshots.latestIndex)
     this.#checkTransfer(this.#transfers.observe(state, event))
-    const foreign = this.#sessions.observe(state, event)
+    const request = this.#readRequests.observe(state, event, output)
+    const foreign = this.#sessions.observe(state, event) ?? request
     if (foreign !== null) this.#fail('other-session', foreign)
     const needless = this.leaderClaims.observe(state, event)
     if (needless !== null) this.#fail('vote-after-leader', needless)

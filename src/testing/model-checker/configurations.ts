@@ -15,13 +15,23 @@ export type HeldConfiguration = LogTrail['configurations'][number]
 /** Maps a node id to its name in a text representation. */
 export type NameOf = (id: NodeId) => string
 
+/** The boot number of the first incarnation on a wiped disk, in models with reads. No other incarnation reaches it. */
+export const WIPED_BOOT = 100
+
+/** Returns the id of the store on which an incarnation runs. Only ReadIndex requests are checked against it. */
+export function storeOfBoot(boot: number): string {
+  return boot < WIPED_BOOT ? 'first' : 'replacement'
+}
+
 /** Returns the configuration before the first entry: voters, then learners. */
 export function initialConfiguration(model: Model): Configuration {
   const specs = Array.from({ length: nodeCount(model) }, (_, node) => {
     const id = nodeId(node)
     return { id, address: id, suffrage: node < model.voters ? 'voter' : 'learner' } as const
   })
-  return bootstrapConfiguration(specs)
+  const configuration = bootstrapConfiguration(specs)
+  if (!model.wipes || model.reads === 0) return configuration
+  return { ...configuration, members: configuration.members.map((member) => ({ ...member, storeId: storeOfBoot(1) })) }
 }
 
 /**

@@ -10,7 +10,7 @@ import type { CoreState, RestoredState } from '../../core/state.js'
 import type { Configuration, LogEntry, Term } from '../../core/types.js'
 import * as time from './abstract-time.js'
 import { type Action, type LocalAction, localCode, PARAMETERS } from './action.js'
-import { configurationOf, type HeldConfiguration, initialConfiguration } from './configurations.js'
+import { configurationOf, type HeldConfiguration, initialConfiguration, WIPED_BOOT } from './configurations.js'
 import type { RemovedGuard } from './removed-guards.js'
 import * as disks from './disk.js'
 import { type BrokenInvariant, checkDisk } from './invariants.js'
@@ -181,7 +181,8 @@ export class Environment {
     }
   }
 
-  #wipe({ node, boot, ghost, core: { now } }: NodeState): StepResult {
+  #wipe({ node, boot: before, ghost, core: { now } }: NodeState): StepResult {
+    const boot = this.model.reads > 0 ? WIPED_BOOT + before : before
     return silentStep(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, ghost: ghostAfterRestart(ghost) }))
   }
 

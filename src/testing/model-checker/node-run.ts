@@ -11,7 +11,7 @@ import type { CoreOptions, CoreState } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
 import * as time from './abstract-time.js'
 import type { LocalAction } from './action.js'
-import { changeTo, initialConfiguration } from './configurations.js'
+import { changeTo, initialConfiguration, storeOfBoot } from './configurations.js'
 import * as disks from './disk.js'
 import { type BrokenInvariant, checkVoteRequest, checkDisk, checkDurable, checkSent } from './invariants.js'
 import { type Model, nodeCount, nodeId, nodeNumber } from './model.js'
@@ -76,7 +76,9 @@ export class NodeRun {
     const wasLed = { ...this.#state }
     if (this.#model.programs.length > 0)
       this.#reportedVersions = reportedAfter(this.#reportedVersions, packet, this.#state)
+    if (message.type === 'readIndexRequest') this.#state.stores.set(nodeId(from), storeOfBoot(message.boot))
     this.#receive(from, message)
+    this.#state.stores.clear()
     this.#report(checkVoteRequest(wasLed, this.#state, packet, this.#sent))
   }
 
@@ -193,7 +195,7 @@ export class NodeRun {
     // takes effect.
     const { quorum } = state
     const output = this.#core.step(event, new Output())
-    this.#guard.tampers?.(state)
+    this.#guard.tampers?.(state, output, event)
     if (state.role === 'leader' && state.commitIndex > before.commitIndex) {
       this.#commits.push({ index: state.commitIndex, quorum })
     }

@@ -222,19 +222,6 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it("a follower's read triggers a new heartbeat round, which also brings it the commit index", () => {
-    const cluster = new CoreCluster()
-    cluster.elect('a')
-    cluster.node('a').propose('x')
-    cluster.settle(({ message }) => message.type !== 'heartbeat')
-    cluster.drop()
-    const id = cluster.read('b')
-    expect(cluster.node('b').state.lastApplied).toBe(1)
-    cluster.settle()
-    expect(cluster.node('b').reads).toEqual([{ type: 'ready', id, readIndex: 2 }])
-    expect(cluster.node('b').state.lastApplied).toBe(2)
-  })
-
   it('a read index covers everything committed before the read, under random delays and elections', () => {
     const lives = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.nat(3), fc.boolean()), { maxLength: 60 })
     const holds = fc.property(lives, (steps) => {

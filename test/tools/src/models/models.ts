@@ -102,6 +102,9 @@ const ROLLED_BACK = {
   sendsEagerly: true,
 } as const
 
+/** Base for the models of ReadIndex requests. Heartbeats are lost, so no round confirms a read. */
+const REQUESTED = { ...COMMON, start: LED, reads: 1, candidates: [1], resends: false } as const
+
 /** Models explored on every push, slowest first. */
 export const MODELS: readonly Model[] = [
   {
@@ -153,6 +156,27 @@ export const MODELS: readonly Model[] = [
     reads: 1,
     heartbeats: 'any',
     resends: false,
+  },
+  {
+    ...REQUESTED,
+    name: 'read-requests',
+    description: "two reads that only a follower's request can confirm, while the leader changes",
+    reads: 2,
+    maxEntries: 2,
+  },
+  {
+    ...REQUESTED,
+    name: 'read-requests-learner',
+    description: 'a read on a learner that still follows a replaced leader',
+    learners: 1,
+  },
+  {
+    ...REQUESTED,
+    name: 'read-requests-lost-disk',
+    description: 'a voter elects a new leader, loses its disk, and asks the old leader for a read index',
+    maxEntries: 2,
+    crashes: 1,
+    wipes: true,
   },
   {
     ...COMMON,

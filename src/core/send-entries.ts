@@ -1,0 +1,53 @@
+// Sends a leader's entries to its peers (§5.3), as far as each peer's window allows. Responses are handled in
+// replication.ts.
+import { assert } from './assert.js'
+import type { Core } from './core.js'
+import { termAt } from './log-trail.js'
+import { maySend, type Progress, sentRange } from './progress.js'
+import { sendRange } from './send.js'
+import type { LogIndex, NodeId } from './types.js'
+
+/** Leader only: sends entries to every peer whose window is not full. */
+export function broadcastAppends(core: Core): void {
+  for (const [peer, progress] of core.state.progress) replicateTo(core, peer, progress)
+}
+
+/** Leader only: sends a peer its missing entries, as far as its window allows. */
+export function replicateTo(core: Core, peer: NodeId, progress: Progress): void {
+  const { state, options } = core
+  while (progress.nextIndex <= state.log.lastIndex && maySend(progress, state.now, options)) {
+    if (progress.inflight.length === 0) progress.waitingSince = state.now
+    const last = Math.min(state.log.lastIndex, progress.nextIndex + options.appendEntries - 1)
+    const joined = sendAppend(core, peer, progress, last)
+    sentRange(progress, last, joined)
+  }
+}
+
+/** Leader only: sends an AppendEntries without entries, which checks that the peer has those before its next one. */
+export function sendEmptyAppend(core: Core, peer: NodeId, progress: Progress): void {
+  sendAppend(core, peer, progress, firstToSend(core, progress) - 1)
+}
+
+function firstToSend({ state }: Core, progress: Progress): LogIndex {
+  return progress.state === 'snapshot' ? state.log.baseIndex + 1 : progress.nextIndex
+}
+
+function sendAppend(core: Core, peer: NodeId, progress: Progress, last: LogIndex): boolean {
+  const { state } = core
+  const first = firstToSend(core, progress)
+  const prevLogIndex = first - 1
+  const prevLogTerm = termAt(state.log, prevLogIndex)
+  assert(prevLogTerm !== null, 'the log holds %, which % is asked about', prevLogIndex, peer)
+  // An append also carries the commit index, up to its own last entry.
+  if (last >= first) progress.toldCommit = Math.max(progress.toldCommit, Math.min(state.commitIndex, last))
+  return sendRange(core, peer, {
+    type: 'appendRange',
+    term: state.currentTerm,
+    addedAt: progress.session,
+    prevLogIndex,
+    prevLogTerm,
+    first,
+    last,
+    leaderCommit: state.commitIndex,
+  })
+}

@@ -1,0 +1,97 @@
+// Seeded bugs in the rule that a follower's ReadIndex request counts toward the leader's quorum. Each removes one of
+// its guards. The simulator and the model checker inject the same functions.
+import { findMember } from '../../core/configuration.js'
+import { currentConfiguration } from '../../core/core.js'
+import type { CoreEvent } from '../../core/event.js'
+import type { Output } from '../../core/output.js'
+import { hasQuorum } from '../../core/quorum.js'
+import type { CoreState, PendingRead } from '../../core/state.js'
+import type { NodeId } from '../../core/types.js'
+import type { Internals } from '../../node/rules/internals.js'
+import type { BugTable } from './seeded-bug.js'
+import { received, tampered, withFields } from './tampered-core.js'
+
+/** Alters the state and the Output after a step of the core. */
+type AfterStep = (state: CoreState, output: Output, event: CoreEvent) => void
+
+/** The conditions under which a request of the leader's term confirms its read. */
+type Guard = 'quorum' | 'ownEntry' | 'store'
+
+export const READ_REQUEST_BUGS: BugTable = {
+  'asker-of-earlier-term': {
+    description: 'a ReadIndex request from an earlier term counts toward the quorum',
+    hazard: 'H64',
+    profile: 'lateCopies',
+    internals: tampered(({ state }) => ({
+      before: (event) => {
+        const isEarlier = state.role === 'leader' && event.type === 'receive' && event.message.term < state.currentTerm
+        return isEarlier ? withFields(event, 'readIndexRequest', { term: state.currentTerm }) : event
+      },
+    })),
+  },
+  'any-asker-confirms': {
+    description: 'a ReadIndex request confirms its read, although its sender and the leader are no quorum',
+    hazard: 'H62',
+    profile: 'staleReads',
+    internals: afterEachStep(confirmsWithout('quorum')),
+  },
+  'asker-before-own-entry': {
+    description: "a ReadIndex request confirms its read before an entry of the leader's term is committed",
+    hazard: 'H63',
+    internals: afterEachStep(confirmsWithout('ownEntry')),
+  },
+  'asker-with-other-store': {
+    description: 'a ReadIndex request counts toward the quorum, although its sender has lost the store of the member',
+    hazard: 'H19',
+    profile: 'storage',
+    internals: afterEachStep(confirmsWithout('store')),
+  },
+  'asker-confirms-others': {
+    description: 'a ReadIndex request also confirms the other pending reads, which may have begun after it was sent',
+    hazard: 'H121',
+    profile: 'staleReads',
+    internals: afterEachStep(confirmOtherReads),
+  },
+}
+
+/** Returns a bug that serves a forwarded read without a round if `removed` is the only guard that it fails. */
+export function confirmsWithout(removed: Guard): AfterStep {
+  return (state, output, event) => {
+    const from = requesterOf(state, event)
+    if (from === null || failedGuards(state, from).join() !== removed) return
+    for (const read of state.reads.splice(-1)) serve(read, state, output)
+  }
+}
+
+/** Serves all pending reads when a request has confirmed its own. */
+export function confirmOtherReads(state: CoreState, output: Output, event: CoreEvent): void {
+  const from = requesterOf(state, event)
+  if (from === null || failedGuards(state, from).length > 0) return
+  for (const read of state.reads.splice(0)) serve(read, state, output)
+}
+
+function afterEachStep(alter: AfterStep): Internals {
+  return tampered(({ state }) => ({ after: (output, event) => alter(state, output, event) }))
+}
+
+/** Returns the sender if the event is a request, without a lease, that this leader accepts; otherwise null. */
+function requesterOf({ role, currentTerm }: CoreState, event: CoreEvent): NodeId | null {
+  const request = received(event, 'readIndexRequest')
+  const isAccepted = role === 'leader' && request?.term === currentTerm && !request.byLease
+  return isAccepted && event.type === 'receive' ? event.from : null
+}
+
+function failedGuards(state: CoreState, from: NodeId): readonly Guard[] {
+  const failed: Guard[] = []
+  const expected = findMember(currentConfiguration(state), from)?.storeId
+  if (!hasQuorum(state.quorum, new Set([state.leaderId ?? from, from]))) failed.push('quorum')
+  if (state.commitIndex < state.termFirstIndex) failed.push('ownEntry')
+  if (expected !== undefined && expected !== state.stores.get(from)) failed.push('store')
+  return failed
+}
+
+function serve({ id, origin, boot }: PendingRead, state: CoreState, output: Output): void {
+  const { currentTerm: term, commitIndex: readIndex } = state
+  if (origin === null) output.reads.push({ type: 'ready', id, readIndex })
+  else output.messages.push({ to: origin, message: { type: 'readIndexResponse', term, boot, number: id, readIndex } })
+}

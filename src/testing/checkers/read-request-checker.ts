@@ -1,0 +1,30 @@
+// Checks that a leader doesn't count a ReadIndex request from an earlier term, or from a peer that lacks the member's
+// store (H19), toward its quorum. The read would almost always be correct anyway, so no other check would detect the bug.
+import { findMember } from '../../core/configuration.js'
+import type { CoreEvent, CoreView, Output } from '../../core/index.js'
+import { isSoleVoter } from '../../core/quorum.js'
+
+export class ReadRequestChecker {
+  #output: Output | null = null
+  /** Number of messages in `#output` from earlier steps. */
+  #messageCount = 0
+
+  /** Called after each step of the core. Returns a description of the violation, or null. */
+  observe(state: CoreView, event: CoreEvent | null, output: Output | null): string | null {
+    const earlier = output === this.#output ? this.#messageCount : 0
+    this.#output = output
+    this.#messageCount = output?.messages.length ?? 0
+    if (output === null || event?.type !== 'receive' || event.message.type !== 'readIndexRequest') return null
+    const { from, message: request } = event
+    const isServed = output.messages
+      .slice(earlier)
+      .some(({ message }) => message.type === 'readIndexResponse' && message.readIndex >= 0)
+    if (!isServed) return null
+    if (request.term !== state.currentTerm)
+      return `a readIndexRequest of term ${request.term} counted in term ${state.currentTerm}`
+    if (request.byLease || isSoleVoter(state.quorum, state.leaderId ?? from)) return null
+    const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
+    if (expected === undefined || expected === state.stores.get(from)) return null
+    return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}' (H19)`
+  }
+}
