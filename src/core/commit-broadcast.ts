@@ -2,16 +2,16 @@
 // heartbeat, so that it becomes visible on every node one message later. Under load, the commit index is piggybacked on
 // the next append. Safety never depends on this: the next regular heartbeat repeats a lost announcement.
 import type { Core } from './core.js'
-import { sendHeartbeat } from './heartbeat.js'
+import { sendCommitNotice } from './heartbeat.js'
 import type { Progress } from './progress.js'
 import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
  * Idle time after the last commit that ends a burst of entries, in ms. A caller that writes in a loop proposes again
- * sooner than this.
+ * sooner than this, even through a follower.
  */
-const BURST_GAP_MS = 0.5
+const BURST_GAP_MS = 2
 
 /**
  * In a burst of writes, the commits of this many first entries are announced to followers immediately, because one
@@ -23,7 +23,7 @@ const EAGER_COMMIT_ENTRIES = 4
  * Maximum time, in ms, that the leader delays sending a new commit index in the hope of piggybacking it on an
  * AppendEntries.
  */
-const PIGGYBACK_WAIT_MS = 1
+const PIGGYBACK_WAIT_MS = 5
 
 /**
  * Called before a node appends its own entries. Records whether they start a new burst of writes, and cancels any
@@ -47,7 +47,7 @@ export function announceCommit(core: Core): void {
     if (!hasUntoldCommit(state, progress)) continue
     const isAwaited = progress.awaitsCommit > progress.toldCommit
     if (!isAwaited && !isQuiet(state, progress)) continue
-    if (isAwaited || !mayWait) sendHeartbeat(core, peer, progress)
+    if (isAwaited || !mayWait) sendCommitNotice(core, peer, progress)
     else state.newsDeadline = Math.min(state.newsDeadline, state.now + PIGGYBACK_WAIT_MS)
   }
 }
@@ -55,7 +55,7 @@ export function announceCommit(core: Core): void {
 /** Leader only: sends the commit index to a peer whose forwarded read needs it, if the peer has the entries. */
 export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progress): void {
   const isAwaited = progress.awaitsCommit > progress.toldCommit
-  if (isAwaited && hasUntoldCommit(core.state, progress)) sendHeartbeat(core, peer, progress)
+  if (isAwaited && hasUntoldCommit(core.state, progress)) sendCommitNotice(core, peer, progress)
 }
 
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */

@@ -236,6 +236,7 @@ export interface ReconfigureEvent {
   readonly heartbeatIntervalMs: number
   readonly appendEntries: number
   readonly inflightMessages: number
+  readonly learnerBatchMs?: number | undefined
   readonly entryBytes?: number | undefined
   readonly stateVersion?: number | undefined
   /** What the members have announced. @defaultValue the list of the previous event */

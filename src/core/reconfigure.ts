@@ -17,6 +17,7 @@ export function onReconfigure(core: Core, event: ReconfigureEvent): void {
     heartbeatIntervalMs,
     appendEntries,
     inflightMessages,
+    learnerBatchMs: event.learnerBatchMs,
     entryBytes,
     stateVersion,
     announcedVersions: event.announcedVersions ?? before.announcedVersions,

@@ -75,6 +75,7 @@ export function becomeLeader(core: Core): void {
   }
   state.quorumCheckSince = state.now
   state.burstAfter = state.log.lastIndex
+  if (state.learnerBatch !== undefined) state.learnerBatch = undefined
   restartWallClockTrial(state)
   resetForwardOrigins(core)
   setLeader(core, options.id)

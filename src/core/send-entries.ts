@@ -2,6 +2,7 @@
 // replication.ts.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
+import { lastSendableIndex } from './learner-batches.js'
 import { termAt } from './log-trail.js'
 import { maySend, type Progress, sentRange } from './progress.js'
 import { sendRange } from './send.js'
@@ -12,12 +13,21 @@ export function broadcastAppends(core: Core): void {
   for (const [peer, progress] of core.state.progress) replicateTo(core, peer, progress)
 }
 
+/** Leader only, on each tick: sends the learners the entries that have waited for a whole interval. */
+export function sendDueLearnerBatch(core: Core): void {
+  const { learnerBatch, now } = core.state
+  if (learnerBatch === undefined || now < learnerBatch.dueAt) return
+  learnerBatch.dueAt = Number.POSITIVE_INFINITY
+  broadcastAppends(core)
+}
+
 /** Leader only: sends a peer its missing entries, as far as its window allows. */
 export function replicateTo(core: Core, peer: NodeId, progress: Progress): void {
   const { state, options } = core
-  while (progress.nextIndex <= state.log.lastIndex && maySend(progress, state.now, options)) {
+  const lastSendable = lastSendableIndex(core, peer, progress)
+  while (progress.nextIndex <= lastSendable && maySend(progress, state.now, options)) {
     if (progress.inflight.length === 0) progress.waitingSince = state.now
-    const last = Math.min(state.log.lastIndex, progress.nextIndex + options.appendEntries - 1)
+    const last = Math.min(lastSendable, progress.nextIndex + options.appendEntries - 1)
     const joined = sendAppend(core, peer, progress, last)
     sentRange(progress, last, joined)
   }

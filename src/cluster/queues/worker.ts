@@ -236,7 +236,13 @@ export class QueueWorker {
       // The result or the error is too large for this node's command size limit, which is lower than the default. That
       // must not change how the run ended.
       if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
-      await this.#engine.release(process, 'queues', { type: 'finish', queue, id, token, ...shortened(end, error.message) })
+      await this.#engine.release(process, 'queues', {
+        type: 'finish',
+        queue,
+        id,
+        token,
+        ...shortened(end, error.message),
+      })
     }
   }
 

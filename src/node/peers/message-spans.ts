@@ -1,4 +1,5 @@
 // A span for the round trip of each message to a peer. Only for instruments that ask for individual messages.
+import { NO_RESPONSE_LEASE_MS } from '../../core/messages.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -75,7 +76,7 @@ function requestKeyOf(message: Message): RequestKey | null {
     case 'appendEntries':
       return { type, from: message.prevLogIndex, to: message.prevLogIndex + message.entries.length }
     case 'heartbeat':
-      return at(type, message.sentMs)
+      return message.leaseMs === NO_RESPONSE_LEASE_MS ? null : at(type, message.sentMs)
     case 'proposeRequest':
     case 'readIndexRequest':
     case 'membershipRequest':

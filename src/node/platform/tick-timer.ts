@@ -28,13 +28,14 @@ export class TickTimer {
   }
 
   /**
-   * Schedules a tick at `deadline`. Moving the deadline later is free: the timer is re-armed only when the old one
-   * fires.
+   * Schedules a tick at `deadline`. Under load each message moves the deadline a little later, which leaves the timer
+   * alone. A larger step, as after a heartbeat, moves the timer, so that an idle follower isn't woken early.
    */
   arm(deadline: number): void {
     this.#deadline = deadline
-    if (deadline === Number.POSITIVE_INFINITY || this.#firesAt <= deadline) return
-    this.#schedule(deadline)
+    if (deadline === Number.POSITIVE_INFINITY) return
+    const isFarTooEarly = deadline - this.#firesAt > this.#lateMs && !this.#isPostponed
+    if (deadline < this.#firesAt || isFarTooEarly) this.#schedule(deadline)
   }
 
   cancel(): void {

@@ -216,7 +216,7 @@ export class Claim {
     // Don't remove the heartbeat file if the lock was lost, because a copy of this process on a cloned machine may now
     // be using it. A leftover file only delays the next owner by a few seconds.
     if (isOwnFile) await this.#removeFilesOf(this.#id).catch(() => undefined)
-    files.close()
+    await files.close()
     await marker.remove()
   }
 

@@ -6,14 +6,21 @@ import { syncDirectory } from './directory.js'
 /** The `statfs` type of tmpfs, an in-memory file system. */
 export const TMPFS = 0x01021994
 const RAMFS = 0x858458f6
+const NFS = 0x6969
+
+/** File systems that only one machine uses: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, overlayfs, tmpfs. */
+const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0x794c7630, TMPFS]
 
 /**
- * File systems whose kernel driver honours O_DSYNC: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, NFS, overlayfs, tmpfs. Others,
- * such as FUSE, 9p and SMB, leave it to a server that may ignore the flag.
+ * File systems whose kernel driver honours O_DSYNC. Others, such as FUSE, 9p and SMB, leave it to a server that may
+ * ignore the flag.
  */
-const SYNCED: ReadonlySet<number> = new Set([
-  ...[0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0x6969, 0x794c7630, TMPFS],
-])
+const SYNCED: ReadonlySet<number> = new Set([...LOCAL, NFS])
+
+/** Returns whether the directory is known to be on a file system that no other machine changes. */
+export async function isLocal(directory: string): Promise<boolean> {
+  return LOCAL.includes(await typeOf(directory))
+}
 
 /** Returns whether O_DSYNC makes writes durable in this directory. */
 export async function syncsWrites(directory: string): Promise<boolean> {

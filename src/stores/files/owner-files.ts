@@ -1,14 +1,16 @@
 // The files with which processes claim a directory: their names, and how a heartbeat file is read and rewritten. Each
-// operation reopens the file, because NFS and SMB fetch other machines' changes only on open. An owner that can't renew
+// operation reopens the file, because NFS and SMB fetch other machines' changes only on open; on a local disk, renewals
+// keep it open. An owner that can't renew
 // its heartbeat must not write, so renewal also works on a full disk and without a free descriptor.
 import { closeSync, fstatSync, futimesSync, openSync, readdirSync, readSync, writeSync } from 'node:fs'
-import { open, readdir, unlink } from 'node:fs/promises'
+import { type FileHandle, open, readdir, stat, unlink } from 'node:fs/promises'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from '../../codec/crc32.js'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
+import { isLocal } from './file-system.js'
 
 /** Name prefix of a heartbeat file, followed by the claim's id. */
 export const HEARTBEAT_PREFIX = 'owner-'
@@ -69,6 +71,8 @@ export class OwnerFiles {
    * `seems` is what reading the file returns instead.
    */
   #unwritten: { readonly seems: string; readonly text: string } | null = null
+  /** This process's heartbeat file, if it is on a local disk. */
+  #own: { readonly name: string; readonly file: FileHandle; readonly inode: bigint } | null = null
 
   constructor(directory: string) {
     this.#directory = directory
@@ -83,7 +87,12 @@ export class OwnerFiles {
 
   async create(name: string, text: string): Promise<void> {
     const file = await retryOnExhaustion(() => open(join(this.#directory, name), 'wx+', ALL_READ))
-    await this.#writeHeartbeat(file, text).finally(() => file.close())
+    try {
+      await this.#writeHeartbeat(file, text)
+      if (await isLocal(this.#directory)) this.#own = { name, file, inode: (await file.stat({ bigint: true })).ino }
+    } finally {
+      if (this.#own === null) await file.close()
+    }
     this.#keepSpare()
   }
 
@@ -97,13 +106,14 @@ export class OwnerFiles {
    * missing.
    */
   async renew(name: string, text: string, isOwn: (found: string) => boolean): Promise<boolean> {
-    const isRenewed = await this.#with(name, 'r+', async (file) => {
+    const rewrite = async (file: HeartbeatFile): Promise<boolean> => {
       const found = await contentOf(file)
       if (!isOwn(found === this.#unwritten?.seems ? this.#unwritten.text : found)) return false
       await this.#writeHeartbeat(file, text)
       return true
-    })
-    return isRenewed ?? false
+    }
+    const kept = await this.#keptFile(name)
+    return kept === null ? ((await this.#with(name, 'r+', rewrite)) ?? false) : await rewrite(kept)
   }
 
   /** Removes a file. A missing file is not an error. */
@@ -111,8 +121,33 @@ export class OwnerFiles {
     await unlink(join(this.#directory, name)).catch(nullIfMissing)
   }
 
-  /** Closes the spare descriptor. Idempotent. */
-  close(): void {
+  /** Closes the descriptors that are kept open. Idempotent. */
+  async close(): Promise<void> {
+    const own = this.#own
+    this.#own = null
+    this.#closeSpare()
+    await own?.file.close()
+  }
+
+  /** Returns the open heartbeat file, unless its name was removed or given to another file. */
+  async #keptFile(name: string): Promise<HeartbeatFile | null> {
+    if (this.#own?.name !== name) return null
+    const { file, inode } = this.#own
+    const found = await stat(join(this.#directory, name), { bigint: true }).catch(nullIfMissing)
+    if (found?.ino !== inode) return null
+    return {
+      stat: async () => ({ mtimeMs: Number(found.mtimeMs) }),
+      read: (...where) => file.read(...where),
+      write: (text, position) => file.write(text, position),
+      utimes: async (accessed, modified) => {
+        await file.utimes(accessed, modified)
+        found.mtimeMs = (await file.stat({ bigint: true })).mtimeMs
+      },
+      close: async () => {},
+    }
+  }
+
+  #closeSpare(): void {
     if (this.#spare !== null) closeSync(this.#spare)
     this.#spare = null
   }
@@ -159,7 +194,7 @@ export class OwnerFiles {
       } catch (error) {
         if (!lacksDescriptors(error) || this.#spare === null) throw error
       }
-      this.close()
+      this.#closeSpare()
       try {
         return workAtOnce()
       } finally {

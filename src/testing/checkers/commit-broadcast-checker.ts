@@ -1,8 +1,8 @@
-// Checks that a leader announces a new commit index to each fully caught-up peer, either immediately or within one
-// millisecond (H30). The next heartbeat would deliver a missed announcement, so no other check would detect this bug.
+// Checks that a leader announces a new commit index to each fully caught-up peer, either immediately or within five
+// milliseconds (H30). The next heartbeat would deliver a missed announcement, so no other check would detect this bug.
 import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
-const MAX_DELAY_MS = 1
+const MAX_DELAY_MS = 5
 
 export class CommitBroadcastChecker {
   /** For each peer, the highest commit index that it can learn from the messages this leader has sent in its term. */
