@@ -236,7 +236,7 @@ describe('thesis §6.4.1: the voter', () => {
   it('a voter refuses to grant a read lease to a leader from an earlier term, or for longer than 60 s', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 2 })
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
-    voter.receive('c', heartbeat({ term: 2, leaseMs: 60_001 }))
+    voter.receive('c', heartbeat({ term: 2, leaseMs: 60_000.5 }))
     expect(voter.take('heartbeatResponse').map(({ message }) => message)).toMatchObject([
       { leaseMs: 0 },
       { leaseMs: 0 },

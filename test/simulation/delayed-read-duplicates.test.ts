@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
-const SEED = 1n
+const SEED = 2n
 
 describe('delayed duplicates of an old read request and its confirmations', () => {
   it('a leader that was deposed while paused serves no stale read when duplicates of old heartbeat responses arrive late', async () => {

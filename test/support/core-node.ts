@@ -44,6 +44,7 @@ export interface NodeOptions {
   readonly seed: number
   readonly appendEntries: number
   readonly inflightMessages: number
+  readonly learnerBatchMs?: number | undefined
   readonly entryBytes?: number | undefined
   readonly stateVersion?: number | undefined
   readonly rules: Rules

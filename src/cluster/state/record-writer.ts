@@ -1,6 +1,6 @@
 // Writes the records of a snapshot into chunks, each as a length followed by MessagePack. Jobs are saved as lists of
 // scalars, up to a million of them, so such fields are written in place: through `msgpackCodec` they take four times
-// as long. The bytes are the same either way.
+// as long. The codec reads both alike.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { isBytes } from '../../values.js'
 

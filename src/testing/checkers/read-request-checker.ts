@@ -1,8 +1,9 @@
 // Checks that a leader doesn't count a ReadIndex request from an earlier term, or from a peer that lacks the member's
-// store (H19), toward its quorum. The read would almost always be correct anyway, so no other check would detect the bug.
+// store (H19), and serves it without a round only if the two are a quorum. The read would almost always be correct
+// anyway, so no other check would detect such a bug.
 import { findMember } from '../../core/configuration.js'
 import type { CoreEvent, CoreView, Output } from '../../core/index.js'
-import { isSoleVoter } from '../../core/quorum.js'
+import { hasQuorum, isSoleVoter } from '../../core/quorum.js'
 
 export class ReadRequestChecker {
   #output: Output | null = null
@@ -23,6 +24,8 @@ export class ReadRequestChecker {
     if (request.term !== state.currentTerm)
       return `a readIndexRequest of term ${request.term} counted in term ${state.currentTerm}`
     if (request.byLease || isSoleVoter(state.quorum, state.leaderId ?? from)) return null
+    if (!hasQuorum(state.quorum, new Set([state.leaderId ?? from, from])))
+      return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum (H62)`
     const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
     if (expected === undefined || expected === state.stores.get(from)) return null
     return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}' (H19)`

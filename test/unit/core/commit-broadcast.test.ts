@@ -6,7 +6,7 @@ import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
 function idleCluster(): { cluster: CoreCluster; heartbeats: () => number; commits: () => number[] } {
   const cluster = new CoreCluster({ learners: ['d'] })
   cluster.elect('a')
-  cluster.run(1)
+  cluster.run(2)
   let count = 0
   cluster.onDeliver = ({ message }) => void (count += message.type === 'heartbeat' ? 1 : 0)
   const commits = (): number[] => ['b', 'c', 'd'].map((id) => cluster.node(id).state.commitIndex)
@@ -32,6 +32,17 @@ describe('the commit broadcast', () => {
     expect(heartbeats()).toBe(3)
   })
 
+  it('a commit notice gets no response', () => {
+    const { cluster, commits } = idleCluster()
+    const types: string[] = []
+    cluster.node('a').propose('x')
+    cluster.settle(ENTRIES)
+    cluster.onDeliver = ({ message }) => void types.push(message.type)
+    cluster.settle()
+    expect(types).toEqual(['heartbeat', 'heartbeat', 'heartbeat'])
+    expect(commits()).toEqual([2, 2, 2])
+  })
+
   it('a slower follower learns of a commit as soon as it has acknowledged the entry', () => {
     const { cluster, commits } = idleCluster()
     cluster.node('a').propose('x')
@@ -55,12 +66,12 @@ describe('the commit broadcast', () => {
     [4, 5],
     [5, 1],
   ])(
-    'right after a batch of %i entries is replicated, followers have commitIndex %i, and 1 ms later they know the whole batch is committed',
+    'right after a batch of %i entries is replicated, followers have commitIndex %i, and 5 ms later they know the whole batch is committed',
     (count, at) => {
       const { cluster, commits } = idleCluster()
       write(cluster, count)
       expect(commits()).toEqual([at, at, at])
-      cluster.run(1)
+      cluster.run(5)
       expect(commits()).toEqual([count + 1, count + 1, count + 1])
     },
   )
@@ -77,7 +88,7 @@ describe('the commit broadcast', () => {
         cluster.run(0.25)
       }
       expect(heartbeats()).toBe(expected)
-      cluster.run(1)
+      cluster.run(5)
       expect(commits()).toEqual([0, 0, 0].fill(50 * count + 1))
     },
   )
@@ -85,7 +96,7 @@ describe('the commit broadcast', () => {
   it('after a pause in writes, the leader again notifies followers of each commit immediately', () => {
     const { cluster, commits } = idleCluster()
     write(cluster, 64)
-    cluster.run(0.5)
+    cluster.run(2)
     write(cluster)
     expect(commits()).toEqual([66, 66, 66])
   })

@@ -1,7 +1,7 @@
 // The heartbeat files by which a directory's owner shows that it is alive, on a disk with free space and on a full one.
-import { open, readFile, utimes } from 'node:fs/promises'
+import { open, readFile, unlink, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { OwnerFiles, STATE_OWNER, STATE_STARTING } from '../../../src/stores/files/owner-files.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -18,6 +18,12 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
+function ownerFiles(): OwnerFiles {
+  const files = new OwnerFiles(directory)
+  onTestFinished(() => files.close())
+  return files
+}
+
 /** Makes every write fail with ENOSPC. Returns a function that undoes this. */
 async function fillDisk(): Promise<() => void> {
   const handle = await open(join(directory, 'any'), 'w')
@@ -31,7 +37,7 @@ test.each([false, true])(
   "a directory lock's owner can keep renewing its heartbeat file, and other readers see each renewal (disk full: %s)",
   async (isFull) => {
     const makeRoom = isFull ? await fillDisk() : () => undefined
-    const [own, other] = [new OwnerFiles(directory), new OwnerFiles(directory)]
+    const [own, other] = [ownerFiles(), ownerFiles()]
     await own.create(NAME, text(STATE_STARTING, 0))
     const seen = [await other.read(NAME)]
     expect(seen[0]).toContain(STATE_STARTING)
@@ -52,7 +58,7 @@ test.each([false, true])(
 test.each([1970, 1980, 2000, 2010, 2026, 2037])(
   "a directory lock's owner can renew its heartbeat file when the file's modification time is in the year %s",
   async (year) => {
-    const files = new OwnerFiles(directory)
+    const files = ownerFiles()
     await files.create(NAME, text(STATE_OWNER, 1))
     const time = new Date(Date.UTC(year, 0, 1))
     await utimes(join(directory, NAME), time, time)
@@ -61,7 +67,7 @@ test.each([1970, 1980, 2000, 2010, 2026, 2037])(
 )
 
 test("renewing a directory lock's heartbeat file fails, and writes nothing, if the file was changed by another process or deleted", async () => {
-  const files = new OwnerFiles(directory)
+  const files = ownerFiles()
   await files.create(NAME, text(STATE_OWNER, 7))
   expect(await files.renew(NAME, text(STATE_OWNER, 2), (found) => found === text(STATE_OWNER, 1))).toBe(false)
   expect(await files.read(NAME)).toBe(text(STATE_OWNER, 7))
@@ -69,4 +75,17 @@ test("renewing a directory lock's heartbeat file fails, and writes nothing, if t
   await files.remove(NAME)
   expect(await files.renew(NAME, text(STATE_OWNER, 8), () => true)).toBe(false)
   expect([await files.read(NAME), await files.names()]).toEqual([null, []])
+})
+
+test('a renewal notices that the heartbeat file was removed or replaced, although it is kept open', async () => {
+  const own = ownerFiles()
+  const path = join(directory, NAME)
+  const renew = (): Promise<boolean> => own.renew(NAME, text(STATE_OWNER, 0), (found) => found === text(STATE_OWNER, 0))
+  await own.create(NAME, text(STATE_OWNER, 0))
+  expect(await renew()).toBe(true)
+  await unlink(path)
+  expect(await renew()).toBe(false)
+  await writeFile(path, text(STATE_OWNER, 1))
+  expect(await renew()).toBe(false)
+  expect(await readFile(path, 'utf8')).toBe(text(STATE_OWNER, 1))
 })

@@ -221,7 +221,7 @@ export class Owner {
         return true
       },
       remove: (name) => step(() => void files.delete(name)),
-      close: () => undefined,
+      close: async () => undefined,
     }
   }
 }

@@ -11,5 +11,5 @@ test('OwnerFiles still works when it cannot open the null device to reserve a sp
   await files.create('any', 'a text')
   expect(await files.read('any')).toBe('a text')
   expect(await files.names()).toEqual(['any'])
-  files.close()
+  await files.close()
 })

@@ -79,6 +79,24 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([200, 300])
   })
 
+  test("TickTimer doesn't wake a follower whose deadline each heartbeat moves, and isn't moved by small steps", async () => {
+    const { clock, timer } = make()
+    let wakeUps = 0
+    const schedule = clock.schedule.bind(clock)
+    const spy = vi.spyOn(clock, 'schedule').mockImplementation((at, fire) =>
+      schedule(at, () => {
+        wakeUps += 1
+        fire()
+      }),
+    )
+    for (let beat = 0; beat < 10; beat++) {
+      timer.arm(clock.now() + 250)
+      timer.arm(clock.now() + 251)
+      await clock.run(100)
+    }
+    expect([wakeUps, spy.mock.calls.length]).toEqual([0, 10])
+  })
+
   test('when the Raft tick timer fires very late, it yields to the event loop once so that pending input is processed before the tick (H105)', async () => {
     const { clock, ticks, timer } = make()
     const order: string[] = []

@@ -45,7 +45,7 @@ describe('NodeObserver', () => {
     const observer = new NodeObserver('a', fixture.invariants, disk)
     observer.observe(coreState({ lastIndex: 3, terms: [1] }), null, null)
     observer.onSend('b', { ...answer, term: 2, index: 3 })
-    const output = { append: { entries: [entry(2, 2)] } } as unknown as Output
+    const output = { append: { entries: [entry(2, 2)] }, messages: [] } as unknown as Output
     observer.observe(coreState({ lastIndex: 2, terms: [1, 2] }), {} as CoreEvent, output)
     observer.onSend('b', { ...answer, term: 2, index: 1 })
     expect(fixture.invariants.violation).toBeNull()
@@ -78,7 +78,7 @@ describe('NodeObserver', () => {
       const observer = new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk)
       const voted = { currentTerm: 1, votedFor: 'a' }
       observer.observe({ ...coreState({ lastIndex: 1, terms: [1] }), ...voted }, null, null)
-      const output = { append: { entries: [byCore] } } as unknown as Output
+      const output = { append: { entries: [byCore] }, messages: [] } as unknown as Output
       const state = {
         ...coreState({ lastIndex: byCore.index, terms: [1] }),
         ...voted,
