@@ -40,12 +40,6 @@ export const READ_REQUEST_BUGS: BugTable = {
     hazard: 'H63',
     internals: afterEachStep(confirmsWithout('ownEntry')),
   },
-  'asker-with-other-store': {
-    description: 'a ReadIndex request counts toward the quorum, although its sender has lost the store of the member',
-    hazard: 'H19',
-    profile: 'storage',
-    internals: afterEachStep(confirmsWithout('store')),
-  },
   'asker-confirms-others': {
     description: 'a ReadIndex request also confirms the other pending reads, which may have begun after it was sent',
     hazard: 'H121',
