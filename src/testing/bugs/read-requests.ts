@@ -1,5 +1,6 @@
 // Seeded bugs in the rule that a follower's ReadIndex request counts toward the leader's quorum. Each removes one of
-// its guards. The simulator and the model checker inject the same functions.
+// its guards. The simulator and the model checker inject the same functions. Only the model checker reaches a request
+// from another store.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import type { CoreEvent } from '../../core/event.js'
