@@ -1,6 +1,5 @@
 // Encodes, stores and decodes map values. Readers get a frozen value, so that one reader can't change what the others
 // see.
-import { Buffer } from 'node:buffer'
 import { encodePlain, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
 import { RaftError } from '../../errors.js'
@@ -47,13 +46,16 @@ const NO_BYTES = new Uint8Array(0)
 const chunks = new SharedChunks()
 /** Shared scratch buffer; its contents are valid only until the next call. */
 const scratch = new Uint8Array(SHORT_BYTES)
-/** The same memory, for Node's native conversions. */
-const scratchBuffer = Buffer.from(scratch.buffer)
+/** Node's conversions are several times as fast. A browser lacks them. */
+const NodeBuffer = globalThis.process?.getBuiltinModule?.('node:buffer')?.Buffer
+const scratchBuffer = NodeBuffer?.from(scratch.buffer)
 
 /** Converts bytes to their stored form, without retaining a reference to `bytes`. */
 export function keptBytes(bytes: Uint8Array): KeptBytes {
   if (bytes.length > SHORT_BYTES) return new Uint8Array(bytes)
   if (bytes.length === 0) return ''
+  // Spreading the bytes would go through their iterator, which takes ten times as long.
+  if (scratchBuffer === undefined) return Reflect.apply(String.fromCharCode, undefined, bytes) as string
   scratch.set(bytes)
   return scratchBuffer.toString('latin1', 0, bytes.length)
 }
@@ -61,14 +63,15 @@ export function keptBytes(bytes: Uint8Array): KeptBytes {
 /** Returns the bytes without copying. They are valid until the next call and must not be modified. */
 export function bytesOfKept(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
-  scratchBuffer.write(kept, 0, 'latin1')
+  if (scratchBuffer !== undefined) scratchBuffer.write(kept, 0, 'latin1')
+  else for (let at = 0; at < kept.length; at++) scratch[at] = kept.charCodeAt(at)
   return scratch.subarray(0, kept.length)
 }
 
 /** Returns the bytes for a snapshot's record. They stay valid, and must not be modified. */
 export function savedBytes(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
-  return kept === '' ? NO_BYTES : Buffer.from(kept, 'latin1')
+  return kept === '' ? NO_BYTES : (NodeBuffer?.from(kept, 'latin1') ?? copyOfKept(kept))
 }
 
 /**
