@@ -14,6 +14,8 @@ import { nodesBenchmark } from './questions/nodes.js'
 import type { BenchmarkName, OptionsOf } from './questions/options.js'
 import { proposeBenchmark } from './questions/propose.js'
 import { protectionBenchmark } from './questions/protection.js'
+import { queueBenchmark } from './questions/queue.js'
+import { queueKillsBenchmark } from './questions/queue-kills.js'
 import { readsBenchmark } from './questions/reads.js'
 import { type Report, writeJson } from './report/report.js'
 import { restartBenchmark } from './questions/restart.js'
@@ -23,6 +25,7 @@ import { snapshotBenchmark } from './questions/snapshot.js'
 import { snapshotMemoryBenchmark } from './questions/snapshot-memory.js'
 import { soakBenchmark } from './questions/soak.js'
 import { startBenchmark } from './questions/start.js'
+import { webBenchmark } from './questions/web.js'
 
 export type ProgramName = Exclude<BenchmarkName, 'targets' | 'render'>
 
@@ -49,6 +52,9 @@ const PROGRAMS: Programs = {
   'large-state': largeStateBenchmark,
   soak: soakBenchmark,
   'catch-up': catchUpBenchmark,
+  queue: queueBenchmark,
+  'queue-kills': queueKillsBenchmark,
+  web: webBenchmark,
 }
 
 /** Resolves with the report, which is also written to `options.json`. */

@@ -56,3 +56,43 @@ export async function closedLoop(options: {
   const measured = latencies.measured(performance.now() - began)
   return { ...measured, operations: latencies.count, stallMs, failed, failure }
 }
+
+/** A counted load fails if no call completes for this long, such as after a lost broadcast. */
+const STALL_MS = 30_000
+
+/**
+ * Makes exactly `count` calls. V8 optimizes a function after a number of calls, so only a load of equal count leaves a
+ * slow and a fast system equally warm. Rejects if a call does.
+ */
+export async function countedLoop(options: {
+  readonly callers: number
+  readonly count: number
+  readonly call: (position: { readonly caller: number; readonly turn: number }) => Promise<unknown>
+}): Promise<Measured> {
+  const latencies = new Latencies()
+  const began = performance.now()
+  let left = options.count
+  async function run(caller: number): Promise<void> {
+    for (let turn = 0; left > 0; turn += 1) {
+      left -= 1
+      const callBegan = performance.now()
+      await options.call({ caller, turn })
+      latencies.record(callBegan)
+    }
+  }
+  let watchdog: NodeJS.Timeout | undefined
+  const stalled = new Promise((_, reject) => {
+    let completed = 0
+    watchdog = setInterval(() => {
+      if (latencies.count === completed) reject(new Error(`no call has completed for ${STALL_MS} ms`))
+      completed = latencies.count
+    }, STALL_MS)
+  })
+  try {
+    await Promise.race([stalled, Promise.all(Array.from({ length: options.callers }, (_, caller) => run(caller)))])
+  } finally {
+    left = 0
+    clearInterval(watchdog)
+  }
+  return latencies.measured(performance.now() - began)
+}

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 
 /** Linux counts in hundredths of a second, whatever the kernel's own tick is. */
-const TICK_US = 10_000
+export const TICK_US = 10_000
 
 /** Cumulative resource usage of a set of processes. A field is null if the kernel doesn't provide it. */
 export interface ProcessUsage {

@@ -54,3 +54,6 @@ export function summarize(rounds: readonly Measured[]): Summary {
     rounds,
   }
 }
+
+/** Returns the time on the monotonic clock that all processes of a machine share. */
+export const machineMs = (): number => Number(process.hrtime.bigint()) / 1e6

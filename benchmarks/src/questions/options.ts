@@ -11,6 +11,18 @@ const COMMON = { directory: 'data/bench', idleSeconds: 20 }
 /** The targets assume a cluster that has been warmed up for this long. */
 const WARM = { warmUpSeconds: 25 }
 const ROUNDS = { rounds: 5, seconds: 2, ...WARM }
+const CHECKOUTS = { checkouts: [] as readonly string[] }
+/** For the benchmarks that start every system afresh in each round. */
+const APPLICATIONS = { ...COMMON, ...CHECKOUTS, packages: '' }
+const QUEUE_SYSTEMS = ['queue1', 'queue3', 'bullmq1', 'bullmq3', 'redis', 'everysec', 'postgres'] as const
+const QUEUE_ROWS = ['adds', 'jobs', 'start', 'memory', 'idle'] as const
+const KILLED_SYSTEMS = ['queue3', 'bullmq3', 'redis', 'everysec', 'postgres'] as const
+const KILL_ROWS = ['worker', 'gone', 'leader'] as const
+const WEB_SYSTEMS = ['helios', 'everysec', 'redis'] as const
+const WEB_ROWS = ['sessions', 'limits', 'broadcasts'] as const
+
+/** Types a default as any selection of its words. */
+const someOf = <Word extends string>(words: readonly Word[]): readonly Word[] => words
 
 /** The question that each benchmark answers, and its defaults. */
 export const BENCHMARKS = {
@@ -146,6 +158,31 @@ export const BENCHMARKS = {
       commandBytes: 256,
     },
   },
+  queue: {
+    question: 'how do queues compare with BullMQ on Redis and on PostgreSQL, cold and warm?',
+    defaults: {
+      ...APPLICATIONS,
+      rounds: 3,
+      queueSystems: someOf(QUEUE_SYSTEMS),
+      queueRows: someOf(QUEUE_ROWS),
+      loneCalls: 3_000,
+      jobs: 20_000,
+    },
+  },
+  'queue-kills': {
+    question: 'what does a queue lose or repeat after `kill -9`, and how long does it pause?',
+    defaults: { ...APPLICATIONS, queueKills: 10, killedSystems: someOf(KILLED_SYSTEMS), killRows: someOf(KILL_ROWS) },
+  },
+  web: {
+    question: 'how do sessions, rate limits and Socket.IO compare with the usual packages on Redis, cold and warm?',
+    defaults: {
+      ...APPLICATIONS,
+      rounds: 3,
+      webSystems: someOf(WEB_SYSTEMS),
+      webRows: someOf(WEB_ROWS),
+      requests: 50_000,
+    },
+  },
   render: {
     question: 'writes the results into the documentation, with charts',
     defaults: { directory: 'data/bench', page: 'docs/internals/measurements.md' },
@@ -213,6 +250,18 @@ const FLAGS: { readonly [field: string]: Flag } = {
     help: 'writes while a follower joins, MiB/s',
     range: { least: 0.1, most: 1_000, isWhole: false },
   },
+  queueSystems: { flag: 'systems', help: 'what stores the jobs', words: QUEUE_SYSTEMS },
+  queueRows: { flag: 'rows', help: 'what is reported', words: QUEUE_ROWS },
+  loneCalls: { flag: 'lone', help: 'calls of a single caller that warm up each system', range: count(1, 1e6) },
+  jobs: { flag: 'jobs', help: 'jobs of 64 callers in the warm-up, and again when warm', range: count(1, 1e6) },
+  queueKills: { flag: 'kills', help: 'kills of each system', range: count(1, 1_000) },
+  killedSystems: { flag: 'systems', help: 'what stores the jobs', words: KILLED_SYSTEMS },
+  killRows: { flag: 'rows', help: 'what is killed', words: KILL_ROWS },
+  webSystems: { flag: 'systems', help: 'what stores sessions and limits', words: WEB_SYSTEMS },
+  webRows: { flag: 'rows', help: 'what is measured', words: WEB_ROWS },
+  requests: { flag: 'requests', help: 'requests that warm up each system', range: count(1, 1e7) },
+  checkouts: { flag: 'checkouts', help: 'folders of other built checkouts, which take turns with this one' },
+  packages: { flag: 'packages', help: 'where BullMQ and the clients are installed (default DIRECTORY/packages)' },
   long: { flag: 'long', help: 'also what takes many minutes' },
   strict: { flag: 'strict', help: 'end with 1 when a floor is missed' },
   only: { flag: 'only', help: 'targets of these benchmarks alone, by their names below, with commas' },

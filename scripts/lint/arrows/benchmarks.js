@@ -2,6 +2,15 @@
 // `store` and `peers`. None of them imports another one.
 import { NODE_ONLY } from './builtins.js'
 
+const WEB_PACKAGES = [
+  'express',
+  'express-rate-limit',
+  'express-session',
+  'socket.io',
+  'socket.io-adapter',
+  'socket.io-client',
+]
+
 /** A folder that may import these folders below it; only some need the library itself. */
 function folder(name, folders, packages = []) {
   return { zone: name, values: folders, types: [], packages, builtins: NODE_ONLY }
@@ -11,8 +20,9 @@ export const benchmarks = [
   folder('base', []),
   folder('report', []),
   folder('measure', ['base', 'report']),
-  folder('cluster', ['measure'], ['helios-raft', 'level']),
-  folder('questions', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
+  folder('cluster', ['base', 'measure'], ['helios-raft', 'level']),
+  folder('applications', ['base', 'measure', 'cluster'], ['helios-raft', 'bullmq', ...WEB_PACKAGES]),
+  folder('questions', ['base', 'report', 'measure', 'cluster', 'applications'], ['helios-raft']),
   folder('store', ['base', 'report', 'measure'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),
   folder('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),

@@ -1,0 +1,44 @@
+// The ledger of the benchmark that kills queues: a line for each event of a job, and the figures that follow from them.
+import { machineMs, median } from '../measure/samples.js'
+
+export type JobEvent = 'added' | 'rejected' | 'began' | 'ended'
+
+/** The time from a kill until the next one is prepared. `downMs` is null if the process was not restarted. */
+export interface Outage {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly downMs: number | null
+}
+
+export const ledgerLine = (event: JobEvent, job: string): string => `${event} ${job} ${Math.round(machineMs())}\n`
+
+export function ledgerFigures(ledger: string, outages: readonly Outage[]): Readonly<Record<string, string | number>> {
+  const lines = ledger.split('\n').map((line) => line.split(' '))
+  const timesOf = (wanted: JobEvent): ReadonlyMap<string, readonly number[]> => {
+    const times = new Map<string, readonly number[]>()
+    for (const [event, job = '', atMs] of lines)
+      if (event === wanted) times.set(job, [...(times.get(job) ?? []), Number(atMs)])
+    return times
+  }
+  const [added, ended, runs] = [timesOf('added'), timesOf('ended'), [...timesOf('began').values()]]
+  const beginnings = runs.flat().sort((one, other) => one - other)
+  const pausesMs = outages.map(({ fromMs, toMs }) => {
+    const marks = [fromMs, ...beginnings.filter((atMs) => atMs > fromMs && atMs < toMs), toMs]
+    return Math.max(...marks.map((atMs, at) => atMs - (marks[at - 1] ?? atMs)))
+  })
+  const repeatsMs = runs.flatMap(([first = 0, second]) => (second === undefined ? [] : second - first))
+  return {
+    'kills; jobs added': `${outages.length}; ${added.size.toLocaleString('en')}`,
+    'until the process is back, s: median (most)': secondsText(outages.flatMap(({ downMs }) => downMs ?? [])),
+    'adds that rejected': timesOf('rejected').size,
+    'jobs lost': [...added.keys()].filter((job) => !ended.has(job)).length,
+    'jobs run twice': repeatsMs.length,
+    'until their second run, s: median (most)': secondsText(repeatsMs),
+    'no job begins, s: median (most)': secondsText(pausesMs),
+  }
+}
+
+function secondsText(timesMs: readonly number[]): string {
+  const seconds = (ms: number) => Number((ms / 1_000).toPrecision(3))
+  return timesMs.length === 0 ? '' : `${seconds(median(timesMs))} (${seconds(Math.max(...timesMs))})`
+}

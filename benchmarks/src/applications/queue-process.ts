@@ -1,0 +1,103 @@
+// The application of the queue benchmark: it adds and runs jobs of 200 bytes. The other members of a cluster run this
+// program too, but are only opened.
+import { setTimeout as wait } from 'node:timers/promises'
+import type { Cluster } from 'helios-raft/cluster'
+import { openMember, reachSteadyState } from '../cluster/member.js'
+import { serveCalls } from '../cluster/serve-calls.js'
+import { countedLoop } from '../measure/load.js'
+import { Latencies, type Measured } from '../measure/samples.js'
+import { type JobQueue, openQueue } from './queues.js'
+import type { Connection } from './systems.js'
+
+/** Request and reply of each call. */
+export interface QueueCalls {
+  /** Opens the queue. In a cluster of three this process is a follower, which is the common case. */
+  readonly open: [request: Connection, reply: null]
+  /** Only opens a member of the cluster. */
+  readonly join: [request: Connection, reply: null]
+  readonly reachSteadyState: [request: Connection, reply: null]
+  readonly add: [request: { readonly callers: number; readonly count: number }, reply: Measured]
+  /** Runs all `count` jobs that wait, and replies with their number per second. */
+  readonly drain: [request: { readonly count: number }, reply: number]
+  /** Adds one job after another, and measures the time from `add` to its start. */
+  readonly addAndRun: [request: { readonly count: number; readonly pauseMs: number }, reply: Measured]
+  /** Adds jobs in bulk, then collects the garbage. */
+  readonly fill: [request: { readonly count: number }, reply: null]
+  /** Starts a worker that is never stopped. */
+  readonly work: [request: object, reply: null]
+}
+
+const CONCURRENCY = 50
+const BULK = 500
+const DATA = { text: 'x'.repeat(190) }
+
+let queue: JobQueue
+let cluster: Cluster | undefined
+
+/** Called before each load, because a busy machine may have caused an election. */
+async function follow(): Promise<void> {
+  if (cluster?.node.isLeader === true && cluster.node.status().peers.length > 0) await cluster.node.transferLeadership()
+}
+
+async function drain({ count }: QueueCalls['drain'][0]): Promise<number> {
+  let [started, beganMs] = [0, 0]
+  let stop = async (): Promise<void> => {}
+  await new Promise<void>((resolve) => {
+    stop = queue.work(async () => {
+      // Timing begins with the first job, so that the worker's connecting doesn't count.
+      if (started === 0) beganMs = performance.now()
+      started += 1
+      if (started === count) resolve()
+    }, CONCURRENCY)
+  })
+  const perSecond = (count * 1_000) / (performance.now() - beganMs)
+  await stop()
+  const left = await queue.unfinished()
+  if (left > 0) throw new Error(`${left} of ${count} jobs are unfinished after the worker has stopped`)
+  return perSecond
+}
+
+async function addAndRun({ count, pauseMs }: QueueCalls['addAndRun'][0]): Promise<Measured> {
+  const [latencies, beganMs] = [new Latencies(), performance.now()]
+  let onStart = (): void => {}
+  const stop = queue.work(async () => onStart(), CONCURRENCY)
+  const call = async (): Promise<void> => {
+    if (pauseMs > 0) await wait(pauseMs)
+    const addedMs = performance.now()
+    const started = new Promise<void>((resolve) => {
+      onStart = () => resolve(latencies.record(addedMs))
+    })
+    await Promise.all([queue.add(DATA), started])
+  }
+  await countedLoop({ callers: 1, count, call })
+  await stop()
+  return latencies.measured(performance.now() - beganMs)
+}
+
+const calls: { readonly [C in keyof QueueCalls]: (request: QueueCalls[C][0]) => Promise<unknown> } = {
+  async open(connection) {
+    ;({ queue, cluster } = await openQueue(connection, console.error))
+    await follow()
+    await queue.unfinished()
+  },
+  async join({ checkout, store }) {
+    if ('cluster' in store) await openMember(checkout, store.cluster)
+  },
+  async reachSteadyState({ checkout }) {
+    if (cluster !== undefined) await reachSteadyState(cluster, checkout)
+  },
+  add: (load) => follow().then(() => countedLoop({ ...load, call: () => queue.add(DATA) })),
+  drain: (load) => follow().then(() => drain(load)),
+  addAndRun: (load) => follow().then(() => addAndRun(load)),
+  async fill({ count }) {
+    for (let left = count; left > 0; left -= BULK)
+      await queue.addMany(Array.from({ length: Math.min(left, BULK) }, () => DATA))
+    globalThis.gc?.()
+  },
+  async work() {
+    queue.work(async () => {}, CONCURRENCY)
+    await queue.add(DATA)
+  },
+}
+
+serveCalls(calls)

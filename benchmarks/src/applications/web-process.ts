@@ -1,0 +1,90 @@
+// One of the three processes of the web benchmark: Express with a session and two rate limits, and Socket.IO. Only the
+// stores and the adapter differ between the systems.
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
+import express from 'express'
+import { type Store as LimitStore, rateLimit } from 'express-rate-limit'
+import session from 'express-session'
+import type { Cluster } from 'helios-raft/cluster'
+import { Server, type ServerOptions } from 'socket.io'
+import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
+import { importFrom } from '../cluster/checkouts.js'
+import { openMember, reachSteadyState } from '../cluster/member.js'
+import { serveCalls } from '../cluster/serve-calls.js'
+import { type Connection, importPackage } from './systems.js'
+import { FLOOD_LIMIT } from './web-loads.js'
+
+/** Request and reply of each call. */
+export interface WebCalls {
+  readonly listen: [request: Connection, port: number]
+  readonly reachSteadyState: [request: Connection, reply: null]
+}
+
+interface Stores {
+  readonly sessions: session.Store
+  readonly limits: (name: string) => LimitStore
+  readonly adapter: ServerOptions['adapter']
+}
+
+/** Longer than a run, so that no limit is reset during it. */
+const WINDOW_MS = 3_600_000
+
+let cluster: Cluster | undefined
+
+async function storesOf({ checkout, packages, store }: Connection): Promise<Stores> {
+  if ('redis' in store) return redisStores(store.redis, packages)
+  if (!('cluster' in store)) throw new Error('the web application runs on this library or on Redis')
+  const { rateLimitStore, sessionStore, socketIoAdapter } = await importFrom(checkout, './cluster')
+  const member = await openMember(checkout, store.cluster)
+  cluster = member
+  return {
+    sessions: sessionStore(member, { Store: session.Store }),
+    limits: (name) => rateLimitStore(member, name),
+    adapter: socketIoAdapter(member, ClusterAdapterWithHeartbeat),
+  }
+}
+
+/** These packages are installed only for a run, so they have no types here. */
+async function redisStores(socket: object, packages: string | undefined): Promise<Stores> {
+  const names = ['redis', 'connect-redis', 'rate-limit-redis', '@socket.io/redis-adapter']
+  const [redis, ofSessions, ofLimits, ofSockets] = await Promise.all(names.map((name) => importPackage(packages, name)))
+  const connect = () => redis.createClient({ socket }).connect()
+  const [client, publisher, subscriber] = await Promise.all([connect(), connect(), connect()])
+  const sendCommand = (...words: readonly string[]) => client.sendCommand(words)
+  return {
+    sessions: new ofSessions.RedisStore({ client }),
+    limits: (name) => new ofLimits.RedisStore({ prefix: `${name}:`, sendCommand }),
+    adapter: ofSockets.createAdapter(publisher, subscriber),
+  }
+}
+
+async function listen(connection: Connection): Promise<number> {
+  const { sessions, limits, adapter } = await storesOf(connection)
+  const app = express()
+  const settings = { secret: 'a benchmark', resave: false, saveUninitialized: false, cookie: { maxAge: 86_400_000 } }
+  app.all('/basket', session({ ...settings, store: sessions }), (request, response) => {
+    const basket = request.session as { profile?: string; pieces?: number }
+    if (request.method === 'POST') {
+      basket.profile ??= 'x'.repeat(200)
+      basket.pieces = (basket.pieces ?? 0) + 1
+    }
+    response.end(String(basket.pieces))
+  })
+  for (const [name, limit] of Object.entries({ within: 1_000_000, flood: FLOOD_LIMIT })) {
+    const keyGenerator = (request: express.Request) => String(request.headers['user'])
+    const limiter = rateLimit({ windowMs: WINDOW_MS, limit, keyGenerator, store: limits(name) })
+    app.get(`/${name}`, limiter, (_, response) => void response.end('ok'))
+  }
+  const http = app.listen(0, '127.0.0.1')
+  const io = new Server(http, { adapter })
+  io.on('connection', (socket) => socket.on('say', (...values: unknown[]) => io.emit('said', ...values)))
+  await once(http, 'listening')
+  return (http.address() as AddressInfo).port
+}
+
+serveCalls({
+  listen,
+  async reachSteadyState({ checkout }: Connection) {
+    if (cluster !== undefined) await reachSteadyState(cluster, checkout)
+  },
+})

@@ -1,0 +1,42 @@
+// Loads the library from this checkout or from another built one, so that two versions can take turns in one run with
+// the same load.
+import { existsSync, readFileSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { UsageError } from '../base/command-line.js'
+
+export const THIS_CHECKOUT: string = resolve(fileURLToPath(new URL('../../..', import.meta.url)))
+
+/** One of this library's systems, as built in one checkout. */
+export interface Build {
+  /** The system's name, followed by `@FOLDER` for another checkout. */
+  readonly name: string
+  readonly checkout: string
+}
+
+interface Entries {
+  readonly '.': typeof import('helios-raft')
+  readonly './bullmq': typeof import('helios-raft/bullmq')
+  readonly './cluster': typeof import('helios-raft/cluster')
+  readonly './tcp': typeof import('helios-raft/tcp')
+}
+
+/** Returns the system in this checkout, then in each of the others. @throws UsageError if one of them isn't built */
+export function buildsOf(system: string, others: readonly string[]): readonly Build[] {
+  const folders = [...new Set(others.map((other) => resolve(other)))].filter((folder) => folder !== THIS_CHECKOUT)
+  const areDistinct = new Set(folders.map((folder) => basename(folder))).size === folders.length
+  const builds = folders.map((checkout) => {
+    if (!existsSync(join(checkout, 'dist', 'index.js')))
+      throw new UsageError(`--checkouts has '${checkout}', which has no dist/index.js: run \`npm run build\` there`)
+    return { name: `${system}@${areDistinct ? basename(checkout) : checkout}`, checkout }
+  })
+  return [{ name: system, checkout: THIS_CHECKOUT }, ...builds]
+}
+
+export function importFrom<Entry extends keyof Entries>(checkout: string, entry: Entry): Promise<Entries[Entry]> {
+  const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as {
+    exports: Record<Entry, { default: string }>
+  }
+  // eslint-disable-next-line helios/layers -- it is helios-raft, of this checkout or of one that --checkouts names
+  return import(pathToFileURL(join(checkout, exports[entry].default)).href)
+}

@@ -1,0 +1,40 @@
+// Opens a member of `helios-raft/cluster` in a measured process, and brings its cluster to the state of one that has
+// been busy for a long time.
+import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
+import { freePorts } from './free-ports.js'
+
+const OPEN_MS = 60_000
+const BURST = 64
+/** Twice as many concurrent calls as make a cluster request shared log entries. */
+const MOST_CALLS = 20_000
+
+/** Returns loopback addresses for up to three members, named `a`, `b` and `c`. */
+export async function memberAddresses(count: number): Promise<Record<string, string>> {
+  const ports = await freePorts(count)
+  return Object.fromEntries(ports.map((port, at) => ['abc'.charAt(at), `127.0.0.1:${port}`]))
+}
+
+/** Resolves when the member has caught up. */
+export async function openMember(checkout: string, options: ClusterOptions): Promise<Cluster> {
+  const { consoleLogger } = await importFrom(checkout, '.')
+  const { openCluster } = await importFrom(checkout, './cluster')
+  const cluster = await openCluster({ ...options, node: { logger: consoleLogger('error') } })
+  await cluster.sync({ timeoutMs: OPEN_MS })
+  return cluster
+}
+
+/**
+ * Makes concurrent writes until they share log entries. A cluster switches to that by itself, at a moment that would
+ * otherwise fall into some measurement, or after the last one.
+ * @throws Error if this checkout doesn't switch. Another one may be too old for it.
+ */
+export async function reachSteadyState(cluster: Cluster, checkout: string): Promise<void> {
+  const map = cluster.map('steady-state')
+  for (let calls = 0; calls < MOST_CALLS; calls += BURST) {
+    const before = cluster.node.status().commitIndex
+    await Promise.all(Array.from({ length: BURST }, () => map.set('key', calls)))
+    if (cluster.node.status().commitIndex - before < BURST / 2) return
+  }
+  if (checkout === THIS_CHECKOUT) throw new Error(`${MOST_CALLS} concurrent calls still took a log entry each`)
+}
