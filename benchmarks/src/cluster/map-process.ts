@@ -1,9 +1,9 @@
 // A process that calls `openCluster` and writes to a map, as an application would. It can close and reopen the cluster,
 // and so rejoin with a warm JIT. It exits when its parent does.
 import { setTimeout as wait } from 'node:timers/promises'
-import { consoleLogger } from 'helios-raft'
-import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
-import { closedLoop, type Load } from '../measure/load.js'
+import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
+import { closedLoop, countedLoop, type Load } from '../measure/load.js'
+import { openMember, reachSteadyState } from './member.js'
 import { serveCalls } from './serve-calls.js'
 
 /** Request and reply of each call. */
@@ -12,6 +12,9 @@ export interface MapCalls {
   readonly open: [request: Pick<ClusterOptions, 'id' | 'members' | 'join' | 'directory'>, reply: null]
   /** Makes this process the leader. */
   readonly lead: [request: object, reply: null]
+  readonly reachSteadyState: [request: object, reply: null]
+  /** Makes `count` writes, one at a time. */
+  readonly warmUp: [request: { readonly count: number; readonly commandBytes: number }, reply: unknown]
   readonly load: [request: Writes, reply: Written]
   readonly close: [request: object, reply: null]
 }
@@ -34,16 +37,20 @@ export interface Written {
 
 /** Kept small, so that a joining process has little state to fetch. */
 const KEYS = 100
-const OPEN_MS = 60_000
 const POLL_MS = 5
 
+const { checkout } = JSON.parse(process.argv[2] ?? '') as { checkout: string }
 let cluster: Cluster
 
-async function load({ callers, seconds, commandBytes }: Writes): Promise<Written> {
+function createWriter(commandBytes: number): () => Promise<unknown> {
   const [map, value] = [cluster.map('values'), 'v'.repeat(commandBytes)]
   let count = 0
+  return () => map.set(String(count++ % KEYS), value)
+}
+
+async function load({ callers, seconds, commandBytes }: Writes): Promise<Written> {
   const before = process.cpuUsage()
-  const measured = await closedLoop({ callers, seconds, call: () => map.set(String(count++ % KEYS), value) })
+  const measured = await closedLoop({ callers, seconds, call: createWriter(commandBytes) })
   const [endedAt, { commitIndex }] = [performance.now(), cluster.node.status()]
   // Wait for slow members, because catching them up is part of the cost of these writes.
   while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
@@ -61,12 +68,13 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
 
 const calls: { readonly [C in keyof MapCalls]: (request: MapCalls[C][0]) => Promise<unknown> } = {
   async open(options) {
-    cluster = await openCluster({ ...options, node: { logger: consoleLogger('error') } })
-    await cluster.sync({ timeoutMs: OPEN_MS })
+    cluster = await openMember(checkout, options)
   },
   async lead() {
     if (!cluster.node.isLeader) await cluster.node.transferLeadership(cluster.node.id)
   },
+  reachSteadyState: () => reachSteadyState(cluster, checkout),
+  warmUp: ({ count, commandBytes }) => countedLoop({ callers: 1, count, call: createWriter(commandBytes) }),
   load,
   close: () => cluster.close({ leave: true }),
 }

@@ -1,63 +1,80 @@
 // Measures the cost of diskless learners: the same three `helios-raft/cluster` voters get the same load while the
 // number of learners varies. All processes share one machine's CPUs, so the leader's CPU time per write is more
 // meaningful than throughput.
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { type Build, buildsOf } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
 import type { MapCalls, Written } from '../cluster/map-process.js'
-import { orderForRound, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { memberAddresses } from '../cluster/member.js'
+import { inSandbox, type Sandbox } from '../cluster/sandbox.js'
+import { Loads, medianRatio, orderForRound, type Progress, type Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
-import { freePorts } from '../cluster/free-ports.js'
 import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../cluster/map-process.js', import.meta.url)
-const VOTERS = ['a', 'b', 'c']
 
+type Options = OptionsOf<'learners'>
 type Process = Child<MapCalls>
 type Measurement = Written & { readonly callers: number }
 
-export async function learnersBenchmark(options: OptionsOf<'learners'>, progress: Progress): Promise<Result> {
-  const { rounds, seconds, warmUpSeconds, learners: counts, proposers, commandBytes } = options
-  mkdirSync(options.directory, { recursive: true })
-  const directory = mkdtempSync(join(options.directory, 'learners-'))
-  const start = (): Process => new Child({}, PROGRAM)
-  const [leader, others] = [start(), Array.from({ length: Math.max(...counts) }, start)]
-  const voters = [leader, start(), start()]
-  const loads = new Loads('Processes without a vote', ['proposers', 'without a vote'])
-  const all: Measurement[] = []
-  try {
-    const setCount = createScaler(others, await bootstrapVoters(voters, directory))
-    await setCount(others.length)
-    await leader.request('lead', {})
-    await leader.request('load', { callers: Math.max(...proposers), seconds: warmUpSeconds, commandBytes })
-    for (let round = 1; round <= rounds; round += 1) {
-      progress(`round ${round} of ${rounds}`)
-      for (const count of orderForRound(counts, round)) {
-        await setCount(count)
-        await leader.request('lead', {})
-        for (const callers of proposers) {
-          const written = await leader.request('load', { callers, seconds, commandBytes })
-          if (written.learners !== count) throw new Error(`${written.learners} members had no vote, not ${count}`)
-          loads.add([callers, count], written.load)
-          all.push({ ...written, callers })
-        }
-      }
-    }
-  } finally {
-    await Promise.all([...voters, ...others].map((process) => process.kill()))
-    rmSync(directory, { recursive: true, force: true })
-  }
-  const note = `One machine, three voters with disks, writes of ${commandBytes} B into a map; medians of ${rounds} rounds.`
-  return { notes: [note], tables: [loads.table(), ratiosOf(all, options)] }
+/** The cluster of one checkout, and what was measured on it. */
+interface Subject {
+  readonly name: string
+  readonly leader: Process
+  readonly setLearners: (count: number) => Promise<void>
+  readonly measurements: Measurement[]
 }
 
-/** Bootstraps a cluster of the voters, and resolves with their addresses. */
-async function bootstrapVoters(voters: readonly Process[], directory: string): Promise<readonly string[]> {
-  const ports = await freePorts(VOTERS.length)
-  const members = Object.fromEntries(VOTERS.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
-  await Promise.all(voters.map((voter, at) => voter.request('open', { id: VOTERS[at], members, directory })))
-  return Object.values(members)
+export function learnersBenchmark(options: Options, progress: Progress): Promise<Result> {
+  const { rounds, seconds, learners: counts, proposers, commandBytes } = options
+  const builds = buildsOf('helios', options.checkouts)
+  const loads = new Loads('Processes without a vote', ['system', 'proposers', 'without a vote'])
+  return inSandbox(options.directory, async (sandbox) => {
+    const subjects: Subject[] = []
+    for (const build of builds) {
+      progress(`warming up ${build.name}`)
+      subjects.push(await startWarm(build, sandbox, options))
+    }
+    for (let round = 1; round <= rounds; round += 1) {
+      progress(`round ${round} of ${rounds}`)
+      for (const { name, leader, setLearners, measurements } of orderForRound(subjects, round)) {
+        for (const count of orderForRound(counts, round)) {
+          await setLearners(count)
+          await leader.request('lead', {})
+          for (const callers of proposers) {
+            const written = await leader.request('load', { callers, seconds, commandBytes })
+            if (written.learners !== count) throw new Error(`${written.learners} members had no vote, not ${count}`)
+            loads.add([name, callers, count], written.load)
+            measurements.push({ ...written, callers })
+          }
+        }
+        // Idle learners would take processor time from the next checkout.
+        if (subjects.length > 1) await setLearners(0)
+      }
+    }
+    const note = `One machine, three voters with disks, writes of ${commandBytes} B into a map; medians of ${rounds} rounds.`
+    return { notes: [note], tables: [loads.table(), ratiosOf(subjects, options)] }
+  })
+}
+
+/** Starts a cluster and warms up all its processes. It has no learners afterwards. */
+async function startWarm({ name, checkout }: Build, sandbox: Sandbox, options: Options): Promise<Subject> {
+  const { loneCalls, warmUpSeconds: seconds, learners: counts, proposers, commandBytes } = options
+  const start = (): Process => sandbox.add(new Child({ checkout }, PROGRAM))
+  const [leader, members] = [start(), await memberAddresses(3)]
+  const directory = join(sandbox.directory, encodeURIComponent(name))
+  await Promise.all(
+    Object.keys(members).map((id, at) => (at === 0 ? leader : start()).request('open', { id, members, directory })),
+  )
+  await leader.request('reachSteadyState', {})
+  const setLearners = createScaler(Array.from({ length: Math.max(...counts) }, start), Object.values(members))
+  await setLearners(Math.max(...counts))
+  await leader.request('lead', {})
+  await leader.request('warmUp', { count: loneCalls, commandBytes })
+  await leader.request('load', { callers: Math.max(...proposers), seconds, commandBytes })
+  await setLearners(0)
+  return { name, leader, setLearners, measurements: [] }
 }
 
 /**
@@ -73,18 +90,20 @@ function createScaler(processes: readonly Process[], addresses: readonly string[
   }
 }
 
-function ratiosOf(all: readonly Measurement[], { learners: counts, proposers }: OptionsOf<'learners'>): Table {
-  const rows = proposers.flatMap((callers) => {
-    const of = (count: number | undefined) => all.filter((one) => one.callers === callers && one.learners === count)
+function ratiosOf(subjects: readonly Subject[], { learners: counts, proposers }: Options): Table {
+  const rowsOf = ({ name, measurements }: Subject, callers: number) => {
+    const of = (count: number | undefined) =>
+      measurements.filter((one) => one.callers === callers && one.learners === count)
     const rates = (count: number | undefined) => of(count).map(({ load }) => load.perSecond)
     const costs = (count: number | undefined) => of(count).map(({ load, cpuUs }) => cpuUs / load.operations)
     return counts.map((count) => [
-      ...[callers, count, medianRatio(rates(count), rates(counts[0]))],
+      ...[name, callers, count, medianRatio(rates(count), rates(counts[0]))],
       ...[median(costs(count)), medianRatio(costs(count), costs(counts[0]))],
       median(of(count).map(({ lagMs }) => lagMs)),
     ])
-  })
+  }
+  const rows = subjects.flatMap((subject) => proposers.flatMap((callers) => rowsOf(subject, callers)))
   const cost = ["leader's processor µs a write", 'ratio of that', 'ms until all have all']
-  const columns = ['proposers', 'without a vote', 'ratio of writes/s', ...cost]
+  const columns = ['system', 'proposers', 'without a vote', 'ratio of writes/s', ...cost]
   return { title: `Against ${counts[0]} without a vote`, columns, rows }
 }

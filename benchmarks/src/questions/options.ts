@@ -75,8 +75,10 @@ export const BENCHMARKS = {
     question: 'what do processes of helios-raft/cluster without a vote cost three voters?',
     defaults: {
       ...COMMON,
+      ...CHECKOUTS,
       rounds: 5,
       seconds: 1,
+      loneCalls: 3_000,
       warmUpSeconds: 15,
       learners: [0, 6, 20],
       proposers: [1, 64],
