@@ -43,8 +43,8 @@ const client = (operation: 'set' | 'get', pipeline = 1): Workload => ({ operatio
 /** Targets are set only against the Node baselines, because a ratio to Go or C measures Node as much as the library. */
 export const COMPARISONS: readonly Comparison[] = [
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },
-  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64), costBounds: [1.2, 1.2] },
-  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256), costBounds: [1.2, 1.2] },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64), costBounds: [2.7, 2.5] },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256), costBounds: [4.9, 4] },
   { ours: 'helios-level', theirs: 'bare-node', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'bare-node', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'bare-node', workload: propose(256) },

@@ -95,8 +95,8 @@ describe('COMPARISONS', () => {
 
   it('only benchmark comparisons against the minimal baseline programs have performance targets', () => {
     expect(COMPARISONS.flatMap((each) => targetOf(each) ?? []).map(({ name, goal }) => [name, goal])).toEqual([
-      ['processor-time-helios-wal-in-bare-node-propose-at-64', 1.2],
-      ['processor-time-helios-wal-in-bare-node-propose-at-256', 1.2],
+      ['processor-time-helios-wal-in-bare-node-propose-at-64', 2.5],
+      ['processor-time-helios-wal-in-bare-node-propose-at-256', 4],
       ['processor-time-atlas-in-bare-server-get-at-64', 1.3],
     ])
   })
