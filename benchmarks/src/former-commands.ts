@@ -19,6 +19,18 @@ const COMMANDS = {
   queue: (given) => ['queue', ...rounds(given)],
   'queue-kills': (given) => ['queue-kills', ...flag('kills', given)],
   'without-redis': (given) => ['web', ...rounds(given)],
+  'cluster-map': (given) => ['map-reads', ...flag('keys', given)],
+  'map-writes': (given, env) => [
+    'map-writes',
+    ...flag('checkouts', given.length === 0 ? [] : [given.join(',')]),
+    ...rounds([env['ROUNDS']]),
+    ...flag('isolated', [env['LONE_WRITES']]),
+    ...flag('seconds', [env['LOAD_SECONDS']]),
+  ],
+  'flight-recorder': (given) => ['instrumentation', '--rows', 'recorder', ...rounds(given)],
+  metrics: () => ['instrumentation', '--rows', 'metrics'],
+  traces: () => ['instrumentation', '--rows', 'traces', '--rounds', '25'],
+  tuning: (given) => ['tuning', ...flag('rows', given)],
 } satisfies Readonly<Record<string, Translate>>
 
 export function translate(script: keyof typeof COMMANDS, args: readonly string[], env: NodeJS.ProcessEnv): string[] {

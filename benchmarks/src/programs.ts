@@ -3,12 +3,15 @@ import { catchUpBenchmark } from './questions/catch-up.js'
 import { coreBenchmark } from './questions/core.js'
 import { costBenchmark } from './questions/cost.js'
 import { failoverBenchmark } from './questions/failover.js'
+import { instrumentationBenchmark } from './questions/instrumentation.js'
 import { largeStateBenchmark } from './questions/large-state.js'
 import { latencyBenchmark } from './questions/latency.js'
 import { learnersBenchmark } from './questions/learners.js'
 import { libraryTarget, type TargetName } from './report/library-targets.js'
 import { locksBenchmark } from './questions/locks.js'
 import { machineConditions } from './measure/machine.js'
+import { mapReadsBenchmark } from './questions/map-reads.js'
+import { mapWritesBenchmark } from './questions/map-writes.js'
 import { memoryBenchmark } from './questions/memory.js'
 import { nodesBenchmark } from './questions/nodes.js'
 import type { BenchmarkName, OptionsOf } from './questions/options.js'
@@ -25,6 +28,7 @@ import { snapshotBenchmark } from './questions/snapshot.js'
 import { snapshotMemoryBenchmark } from './questions/snapshot-memory.js'
 import { soakBenchmark } from './questions/soak.js'
 import { startBenchmark } from './questions/start.js'
+import { tuningBenchmark } from './questions/tuning.js'
 import { webBenchmark } from './questions/web.js'
 
 export type ProgramName = Exclude<BenchmarkName, 'targets' | 'render'>
@@ -55,6 +59,10 @@ const PROGRAMS: Programs = {
   queue: queueBenchmark,
   'queue-kills': queueKillsBenchmark,
   web: webBenchmark,
+  'map-reads': mapReadsBenchmark,
+  'map-writes': mapWritesBenchmark,
+  instrumentation: instrumentationBenchmark,
+  tuning: tuningBenchmark,
 }
 
 /** Resolves with the report, which is also written to `options.json`. */

@@ -40,7 +40,7 @@ export interface System extends Definition, Build {
   readonly packages: string | undefined
 }
 
-export type Store = ServerStore | { readonly cluster: ClusterOptions }
+type Store = ServerStore | { readonly cluster: ClusterOptions }
 
 /** What an application's process needs to connect to its system. */
 export interface Connection extends Pick<System, 'checkout' | 'packages'> {

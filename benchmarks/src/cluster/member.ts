@@ -7,7 +7,7 @@ import { freePorts } from './free-ports.js'
 const OPEN_MS = 60_000
 const BURST = 64
 /** Twice as many concurrent calls as make a cluster request shared log entries. */
-const MOST_CALLS = 20_000
+const CALLS = 20_000
 
 /** Returns loopback addresses for up to three members, named `a`, `b` and `c`. */
 export async function memberAddresses(count: number): Promise<Record<string, string>> {
@@ -25,16 +25,18 @@ export async function openMember(checkout: string, options: ClusterOptions): Pro
 }
 
 /**
- * Makes concurrent writes until they share log entries. A cluster switches to that by itself, at a moment that would
- * otherwise fall into some measurement, or after the last one.
+ * Makes enough concurrent writes for them to share log entries. A cluster switches to that by itself, at a moment that
+ * would otherwise fall into some measurement, or after the last one. Every checkout makes all of them, to be equally warm.
  * @throws Error if this checkout doesn't switch. Another one may be too old for it.
  */
 export async function reachSteadyState(cluster: Cluster, checkout: string): Promise<void> {
   const map = cluster.map('steady-state')
-  for (let calls = 0; calls < MOST_CALLS; calls += BURST) {
+  let entries = BURST
+  for (let calls = 0; calls < CALLS; calls += BURST) {
     const before = cluster.node.status().commitIndex
     await Promise.all(Array.from({ length: BURST }, () => map.set('key', calls)))
-    if (cluster.node.status().commitIndex - before < BURST / 2) return
+    entries = cluster.node.status().commitIndex - before
   }
-  if (checkout === THIS_CHECKOUT) throw new Error(`${MOST_CALLS} concurrent calls still took a log entry each`)
+  if (checkout === THIS_CHECKOUT && entries > BURST / 2)
+    throw new Error(`after ${CALLS} concurrent calls, ${BURST} of them still took ${entries} log entries`)
 }

@@ -63,3 +63,9 @@ export function parseStat(text: string): number {
 export function parseIo(text: string): number {
   return [...text.matchAll(/^sysc[rw]: (\d+)$/gm)].reduce((total, [, count]) => total + Number(count), 0)
 }
+
+/** Returns the CPU time that this process has used so far, in µs, on any platform. */
+export function ownCpuUs(): number {
+  const { user, system } = process.cpuUsage()
+  return user + system
+}

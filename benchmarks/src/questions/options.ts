@@ -20,6 +20,9 @@ const KILLED_SYSTEMS = ['queue3', 'bullmq3', 'redis', 'everysec', 'postgres'] as
 const KILL_ROWS = ['worker', 'gone', 'leader'] as const
 const WEB_SYSTEMS = ['helios', 'everysec', 'redis'] as const
 const WEB_ROWS = ['sessions', 'limits', 'broadcasts'] as const
+const LAYERS = ['alone', 'map', 'node'] as const
+const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
+const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
 /** Types a default as any selection of its words. */
 const someOf = <Word extends string>(words: readonly Word[]): readonly Word[] => words
@@ -185,6 +188,31 @@ export const BENCHMARKS = {
       requests: 50_000,
     },
   },
+  'map-reads': {
+    question: 'what does a replicated map cost next to a plain Map, in reads and in memory?',
+    defaults: { ...COMMON, rounds: 15, keys: 100_000 },
+  },
+  'map-writes': {
+    question: 'what does a write cost through a map and through a bare node, and how soon do followers have it?',
+    defaults: {
+      ...COMMON,
+      ...CHECKOUTS,
+      rounds: 5,
+      seconds: 2,
+      layers: someOf(LAYERS),
+      loneCalls: 4_000,
+      proposers: [1, 64, 256],
+      isolatedWrites: 60,
+    },
+  },
+  instrumentation: {
+    question: 'what do metrics, traces and the flight recorder cost?',
+    defaults: { ...COMMON, rounds: 7, instruments: someOf(INSTRUMENTS), proposals: 4_096 },
+  },
+  tuning: {
+    question: 'what do timeouts, batching and snapshots change?',
+    defaults: { ...COMMON, tunings: someOf(TUNINGS), seconds: 2, entries: [10_000, 100_000, 1_000_000] },
+  },
   render: {
     question: 'writes the results into the documentation, with charts',
     defaults: { directory: 'data/bench', page: 'docs/internals/measurements.md' },
@@ -262,6 +290,10 @@ const FLAGS: { readonly [field: string]: Flag } = {
   webSystems: { flag: 'systems', help: 'what stores sessions and limits', words: WEB_SYSTEMS },
   webRows: { flag: 'rows', help: 'what is measured', words: WEB_ROWS },
   requests: { flag: 'requests', help: 'requests that warm up each system', range: count(1, 1e7) },
+  layers: { flag: 'rows', help: 'one process with a map, three of them, or three bare nodes', words: LAYERS },
+  isolatedWrites: { flag: 'isolated', help: 'writes to an idle cluster, whose lag is measured', range: count(1, 1e5) },
+  instruments: { flag: 'rows', help: 'what is measured', words: INSTRUMENTS },
+  tunings: { flag: 'rows', help: 'what is measured', words: TUNINGS },
   checkouts: { flag: 'checkouts', help: 'folders of other built checkouts, which take turns with this one' },
   packages: { flag: 'packages', help: 'where BullMQ and the clients are installed (default DIRECTORY/packages)' },
   long: { flag: 'long', help: 'also what takes many minutes' },

@@ -73,10 +73,10 @@ async function measure(system: System, sandbox: Sandbox, { webRows, requests }: 
   }
   // An empty load waits for the clients' process, so that the servers' idle time meanwhile isn't counted.
   await clients.request('run', { load: 'session', callers: 1, count: 0 })
-  for (const name of new Set(webRows)) {
+  for (const [at, name] of [...new Set(webRows)].entries()) {
     const [first] = GROUPS[name]
     await record('cold', first)
-    await applications[0]?.child.request('reachSteadyState', applications[0].connection)
+    if (at === 0) await applications[0]?.child.request('reachSteadyState', applications[0].connection)
     await clients.request('run', { ...first, count: requests })
     for (const row of GROUPS[name]) await record('warm', row)
   }

@@ -22,7 +22,11 @@ export const benchmarks = [
   folder('measure', ['base', 'report']),
   folder('cluster', ['base', 'measure'], ['helios-raft', 'level']),
   folder('applications', ['base', 'measure', 'cluster'], ['helios-raft', 'bullmq', ...WEB_PACKAGES]),
-  folder('questions', ['base', 'report', 'measure', 'cluster', 'applications'], ['helios-raft']),
+  folder(
+    'questions',
+    ['base', 'report', 'measure', 'cluster', 'applications'],
+    ['helios-raft', '@opentelemetry/sdk-trace-node', 'prom-client'],
+  ),
   folder('store', ['base', 'report', 'measure'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),
   folder('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),

@@ -1,0 +1,149 @@
+// Measures the CPU time that metrics, traces and the flight recorder add to a proposal. Three nodes with stores in
+// memory run in this process, and get commands of 100 bytes.
+import { join } from 'node:path'
+import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
+import type { Instrumentation, RaftNode } from 'helios-raft'
+import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
+import { prometheusInstrumentation } from 'helios-raft/prometheus'
+import { flightRecorder } from 'helios-raft/testing'
+import { Registry } from 'prom-client'
+import { COMMAND, withLocalNodes } from '../cluster/local-nodes.js'
+import { inSandbox } from '../cluster/sandbox.js'
+import { countedLoop } from '../measure/load.js'
+import { ownCpuUs } from '../measure/processes.js'
+import type { Progress, Result } from '../measure/rounds.js'
+import { median } from '../measure/samples.js'
+import { inTurns, type Ratio, turnTables } from '../measure/turns.js'
+import type { Cell, Table } from '../report/report.js'
+import type { OptionsOf } from './options.js'
+
+const IDS = ['a', 'b', 'c']
+/** Long timeouts keep the leader stable on a busy machine. */
+const STABLE = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 500 }
+const OBSERVATIONS = 500_000
+const WARM_UP_ROUNDS = 3
+/** Loads that aren't repeated in pairs are up to this many times as long. */
+const LONG = 25
+const COLUMNS = ['callers', 'with', 'processor µs a proposal', 'µs of the instrumentation', 'percent']
+
+type Options = OptionsOf<'instrumentation'>
+type Leader = RaftNode<string, number>
+
+export async function instrumentationBenchmark(options: Options, progress: Progress): Promise<Result> {
+  const tables: Table[] = []
+  for (const name of new Set(options.instruments))
+    tables.push(...(await { metrics, traces, recorder }[name](options, progress)))
+  return { notes: ['Three nodes in one process, with stores in memory; processor time is that of all three.'], tables }
+}
+
+async function cpuUsPerProposal(leader: Leader, load: { callers: number; count: number }): Promise<number> {
+  const before = ownCpuUs()
+  await countedLoop({ ...load, call: () => leader.propose(COMMAND) })
+  return (ownCpuUs() - before) / load.count
+}
+
+/** The cost of metrics is below the noise between two runs, so this counts their calls and times one in isolation. */
+function metrics({ proposals }: Options): Promise<readonly Table[]> {
+  const real = prometheusInstrumentation({ register: new Registry() })
+  const timeOneCall = (): number => {
+    const before = ownCpuUs()
+    for (let at = 0; at < OBSERVATIONS; at += 1)
+      real.observe?.('raft_proposal_stage_seconds', 0.003, { node: 'a', stage: 'commit' })
+    return (ownCpuUs() - before) / OBSERVATIONS
+  }
+  timeOneCall()
+  const callUs = timeOneCall()
+  let calls = 0
+  const counting: Instrumentation = {
+    ...real,
+    count(...args) {
+      calls += 1
+      real.count?.(...args)
+    },
+    observe(...args) {
+      calls += 1
+      real.observe?.(...args)
+    },
+  }
+  return withLocalNodes(
+    IDS,
+    () => ({ ...STABLE, instrumentation: [counting] }),
+    async (leader) => {
+      const rows: Cell[][] = []
+      for (const callers of [1, 16, 256]) {
+        const count = proposals * Math.min(callers, LONG)
+        calls = 0
+        const allUs = await cpuUsPerProposal(leader, { callers, count })
+        const metricsUs = (calls / count) * callUs
+        rows.push([callers, 'metrics', allUs, metricsUs, (100 * metricsUs) / allUs])
+      }
+      return [{ title: 'Metrics, from the number of their calls', columns: COLUMNS, rows }]
+    },
+  )
+}
+
+/** One cluster switches its instrumentation, because two identical clusters differ by more than it costs. */
+function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]> {
+  const tracing = (share: number) => {
+    const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share) })
+    return openTelemetryInstrumentation({ tracer: new NodeTracerProvider({ sampler }).getTracer('benchmark') })
+  }
+  const unrecorded = { end() {} }
+  const nothing: Instrumentation = { name: 'nothing' }
+  const variants = {
+    nothing,
+    metrics: prometheusInstrumentation({ register: new Registry() }),
+    'no trace': tracing(0),
+    'a trace in 100': tracing(0.01),
+    'all traces': tracing(1),
+  }
+  let current = nothing
+  const switched: Instrumentation = {
+    name: 'switched',
+    count: (...args) => current.count?.(...args),
+    observe: (...args) => current.observe?.(...args),
+    span: (...args) => current.span?.(...args) ?? unrecorded,
+  }
+  return withLocalNodes(
+    IDS,
+    () => ({ ...STABLE, instrumentation: [switched] }),
+    async (leader) => {
+      const rows: Cell[][] = []
+      for (const callers of [16, 256]) {
+        for (const [name, variant] of Object.entries(variants)) {
+          const pairs: { withoutUs: number; moreUs: number }[] = []
+          for (let round = -WARM_UP_ROUNDS; round < rounds; round += 1) {
+            current = nothing
+            const withoutUs = await cpuUsPerProposal(leader, { callers, count })
+            current = variant
+            const moreUs = (await cpuUsPerProposal(leader, { callers, count })) - withoutUs
+            if (round >= 0) pairs.push({ withoutUs, moreUs })
+          }
+          const [withoutUs, moreUs] = [
+            median(pairs.map((pair) => pair.withoutUs)),
+            median(pairs.map((pair) => pair.moreUs)),
+          ]
+          rows.push([callers, name, withoutUs, moreUs, (100 * moreUs) / withoutUs])
+        }
+      }
+      return [{ title: 'On top of a proposal without instrumentation; spans are not exported', columns: COLUMNS, rows }]
+    },
+  )
+}
+
+async function recorder({ proposals, rounds, directory }: Options, progress: Progress): Promise<readonly Table[]> {
+  const variants = [{ name: 'none' }, { name: 'memory' }, { name: 'file' }]
+  const turns = await inTurns(variants, { rounds, progress }, ({ name }) =>
+    inSandbox(directory, (sandbox) => {
+      const recorderOf = (id: string) => flightRecorder(name === 'file' ? { file: join(sandbox.directory, id) } : {})
+      const optionsOf = (id: string) => ({ ...STABLE, instrumentation: name === 'none' ? [] : [recorderOf(id)] })
+      return withLocalNodes(IDS, optionsOf, async (leader) => {
+        const [count, beganMs] = [proposals * LONG, performance.now()]
+        const cpuUs = await cpuUsPerProposal(leader, { callers: 256, count })
+        return { 'proposals/s': (count * 1_000) / (performance.now() - beganMs), 'processor µs a proposal': cpuUs }
+      })
+    }),
+  )
+  const ratios = variants.slice(1).map(({ name }): Ratio => [name, 'none'])
+  return turnTables('The flight recorder, 256 callers', turns, ratios)
+}

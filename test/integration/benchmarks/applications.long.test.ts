@@ -1,0 +1,73 @@
+// Runs the benchmarks of `helios-raft/cluster` with small counts, on real processes. No figure is judged.
+import { execFile } from 'node:child_process'
+import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { beforeAll, describe, expect, it } from 'vitest'
+import type { Report, Table } from '../../../benchmarks/src/report/report.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+const TIMEOUT_MS = 300_000
+
+function node(...args: readonly string[]): Promise<unknown> {
+  return promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: TIMEOUT_MS })
+}
+
+/** Resolves with the tables, after checking that the run left only its result behind. */
+async function bench(name: string, flags: string, ...more: readonly string[]): Promise<readonly Table[]> {
+  const directory = tempDirectory('helios-bench-')
+  await node('benchmarks/main.mjs', name, '--idle', '0', '--directory', directory, ...flags.split(' '), ...more)
+  expect(readdirSync(directory)).toEqual([`${name}.json`])
+  return (JSON.parse(readFileSync(join(directory, `${name}.json`), 'utf8')) as Report).tables
+}
+
+/** Returns the labels of the rows in which every cell begins with a positive number. */
+function measuredRows(table: Table | undefined): readonly unknown[] {
+  const rows = table?.rows.filter(([, ...cells]) => cells.every((cell) => Number.parseFloat(String(cell)) > 0))
+  return rows?.map(([label]) => label) ?? []
+}
+
+describe.runIf(process.platform === 'linux')('the benchmarks of applications', { timeout: TIMEOUT_MS }, () => {
+  // The test commands build the examples, but not the benchmarks.
+  beforeAll(() => node('node_modules/typescript-native/bin/tsc', '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
+
+  it('the queue benchmark reports cold and warm rows, and the ratio to another checkout', async () => {
+    const other = join(tempDirectory('helios-checkout-'), 'other')
+    symlinkSync(ROOT, other)
+    const [, ratios] = await bench('queue', '--systems queue1 --rows jobs --lone 10 --jobs 100 --checkouts', other)
+    expect(ratios?.columns).toEqual(['', 'queue1 / queue1@other'])
+    expect(measuredRows(ratios)).toEqual([
+      'cold: jobs/s',
+      'cold: processor µs a job',
+      'warm: jobs/s',
+      'warm: processor µs a job',
+    ])
+  })
+
+  it('the web benchmark reports sessions cold, warm, without saves and with three clients', async () => {
+    const [figures] = await bench('web', '--systems helios --rows sessions --requests 200')
+    const rows = ['cold session', 'warm session', 'warm session without saves', 'warm session, 3 clients']
+    expect(measuredRows(figures)).toEqual(expect.arrayContaining(rows.map((row) => `${row}: processor µs a request`)))
+  })
+
+  it("the benchmark of non-voters reports the leader's processor time with and without them", async () => {
+    const flags = '--learners 0,1 --proposers 64 --rounds 3 --seconds 0.1 --warm-up 0 --lone 5'
+    const [, ratios] = await bench('learners', flags)
+    expect(ratios?.rows.map((row) => row.slice(0, 3))).toEqual([
+      ['helios', 64, 0],
+      ['helios', 64, 1],
+    ])
+    for (const row of ratios?.rows ?? []) expect(row[4]).toBeGreaterThan(0)
+  })
+
+  it('a benchmark refuses a checkout that is not built', async () => {
+    await expect(
+      bench('queue', '--systems queue1 --checkouts', tempDirectory('helios-checkout-')),
+    ).rejects.toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('run `npm run build` there'),
+    })
+  })
+})
