@@ -56,15 +56,12 @@ export class UsageMonitor {
   }
 
   usage(): ClusterUsage {
-    const all = this.#read().map(({ name, ratio = 0, bytes, maxBytes, items, maxItems }): [BudgetName, Usage] => [
-      name,
-      {
-        ratio: Math.max(ratio, ratioOf(bytes, maxBytes), ratioOf(items, maxItems)),
-        ...{ bytes, maxBytes, items, maxItems },
-        evicted: this.#totals.get(`${name} evicted`) ?? 0,
-        refused: this.#totals.get(`${name} refused`) ?? 0,
-      },
-    ])
+    const all = this.#read().map((reading): [BudgetName, Usage] => {
+      const { name, bytes, maxBytes, items, maxItems } = reading
+      const evicted = this.#totals.get(`${name} evicted`) ?? 0
+      const refused = this.#totals.get(`${name} refused`) ?? 0
+      return [name, { ratio: highestRatioOf(reading), bytes, maxBytes, items, maxItems, evicted, refused }]
+    })
     return Object.fromEntries(all) as ClusterUsage
   }
 
@@ -108,8 +105,10 @@ export class UsageMonitor {
 
   #checkRatios(): void {
     const { node, logger } = this.#engine
-    for (const [name, { ratio, bytes, maxBytes, items, maxItems }] of Object.entries(this.usage())) {
-      const budget = name as BudgetName
+    for (const reading of this.#read()) {
+      const ratio = highestRatioOf(reading)
+      if (ratio < WARNING_RATIO && this.#nearlyFull.size === 0) continue
+      const { name: budget, bytes, maxBytes, items, maxItems } = reading
       const fields = { node: node.id, budget, percent: Math.floor(ratio * 100) }
       if (ratio >= WARNING_RATIO && !this.#nearlyFull.has(budget)) {
         this.#nearlyFull.add(budget)
@@ -121,6 +120,10 @@ export class UsageMonitor {
         logger.info(fields, 'A budget of the cluster is below 70% again')
     }
   }
+}
+
+function highestRatioOf({ ratio = 0, bytes, maxBytes, items, maxItems }: Reading): number {
+  return Math.max(ratio, ratioOf(bytes, maxBytes), ratioOf(items, maxItems))
 }
 
 function ratioOf(used: number, limit: number | null): number {

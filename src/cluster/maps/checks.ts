@@ -4,29 +4,30 @@ import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js
 import { currentOptions } from '../deprecated.js'
 import type { StateLimits } from '../state/budgets.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
+import type { SetCommand } from '../state/maps/commands.js'
 import { MAP_LIMITS } from '../state/maps/limits.js'
 import { bytesOfValue } from '../state/stored-value.js'
 import type { MapLimit, MapCommand } from '../state/maps/maps.js'
 import type { SetOptions } from '../types.js'
 
 type MapKey = Pick<MapCommand, 'map' | 'key'>
+type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
+
+/** The default for the options of `set`, which needs no checks. */
+export const NO_OPTIONS: SetOptions = Object.freeze({})
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
 export function setCommandOf(target: MapKey, given: unknown, givenOptions: SetOptions): MapCommand {
-  const options = currentOptions('set', givenOptions)
-  checkSetOptions(options)
+  const options = givenOptions === NO_OPTIONS ? givenOptions : currentOptions('set', givenOptions)
+  if (options !== NO_OPTIONS) checkSetOptions(options)
   const { ttlMs, ephemeral, ifVersion } = options
   const value = bytesOfValue(target.map, given)
   checkValueBytes(value)
-  return {
-    type: 'set',
-    map: target.map,
-    key: target.key,
-    value,
-    ...(ttlMs !== undefined && { ttlMs: Math.ceil(ttlMs) }),
-    ...(ephemeral && { whileAlive: true }),
-    ...(ifVersion !== undefined && { ifVersion }),
-  }
+  const command: Mutable<SetCommand> = { type: 'set', map: target.map, key: target.key, value }
+  if (ttlMs !== undefined) command.ttlMs = Math.ceil(ttlMs)
+  if (ephemeral) command.whileAlive = true
+  if (ifVersion !== undefined) command.ifVersion = ifVersion
+  return command
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */

@@ -2,6 +2,7 @@
 // jobs.
 import type { Timer } from '../../interfaces/clock.js'
 import { LogThrottle } from '../../node/platform/logger.js'
+import { isThenable } from '../../node/platform/promises.js'
 import type { Engine } from '../engine/engine.js'
 import type { Job } from '../state/queues/job.js'
 import type { RunJob } from './types.js'
@@ -31,19 +32,27 @@ export class BlockingDetector {
    * culprit; otherwise all running jobs are named.
    */
   around(queue: string, work: RunJob<unknown, unknown>): RunJob<unknown, unknown> {
-    return async (job) => {
+    return (job) => {
       const name = { queue, id: job.id }
       this.#check(this.#running)
-      this.#running.add(name)
-      this.#scheduleCheck()
+      let result: unknown
       try {
-        const running = work(job)
-        this.#check([name])
-        return await running
+        result = work(job)
       } finally {
-        this.#running.delete(name)
         this.#check([name])
       }
+      return isThenable(result) ? this.#whileRunning(name, result) : result
+    }
+  }
+
+  async #whileRunning(name: JobName, running: PromiseLike<unknown>): Promise<unknown> {
+    this.#running.add(name)
+    this.#scheduleCheck()
+    try {
+      return await running
+    } finally {
+      this.#running.delete(name)
+      this.#check([name])
     }
   }
 

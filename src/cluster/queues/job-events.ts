@@ -166,6 +166,7 @@ export class JobEvents {
       for (const each of awaiting) each.end = isCancelled ? null : job
       this.#engine.liveness.waiters.changed(awaiting)
     }
+    if (this.#watchers.size === 0) return
     for (const watcher of this.#watchers.get(job.queue) ?? []) {
       watcher.bytes += sizeOf(job)
       watcher.isBehind ||= watcher.unread.length >= UNREAD_CHANGES || watcher.bytes > UNREAD_BYTES

@@ -30,7 +30,18 @@ export class UncloneableValue {
   }
 }
 
+const RUN = Symbol('run')
+
 export class JobRun {
+  /** An own property, so that `{ ...job }` copies it. All jobs share the getter, or V8 would make each a hash table. */
+  static readonly #SIGNAL: PropertyDescriptor = {
+    enumerable: true,
+    configurable: true,
+    get(this: { readonly [RUN]: JobRun }): AbortSignal {
+      return this[RUN].#signal()
+    },
+  }
+
   readonly job: Job
   readonly #run: Run
   readonly #engine: Engine
@@ -53,7 +64,7 @@ export class JobRun {
   }
 
   /** Runs the job function and resolves with the outcome. Call this only while the lease is valid. Never rejects. */
-  async perform(work: RunJob<unknown, unknown>): Promise<RunEnd> {
+  perform(work: RunJob<unknown, unknown>): Promise<RunEnd> {
     const { liveness, clock } = this.#engine
     const forget = liveness.lease.hold((reason) =>
       this.abort(reason, { how: liveness.isClosed ? 'returned' : 'stalled' }),
@@ -62,15 +73,16 @@ export class JobRun {
       this.#until = clock.now() + this.job.timeoutMs
       this.#timer = clock.schedule(this.#until, () => this.#timeOut())
     }
-    const end = await new Promise<RunEnd>((resolve) => {
-      this.#settle = resolve
-      void this.#call(work).then(resolve)
+    return new Promise<RunEnd>((resolve) => {
+      this.#settle = (end) => {
+        this.#settle = null
+        forget()
+        this.#timer?.cancel()
+        this.#progressTimer?.cancel()
+        resolve(end)
+      }
+      void this.#call(work)
     })
-    this.#settle = null
-    forget()
-    this.#timer?.cancel()
-    this.#progressTimer?.cancel()
-    return end
   }
 
   abort(reason: RaftError, end: RunEnd): void {
@@ -87,35 +99,23 @@ export class JobRun {
     this.#settle?.({ how: 'returned' })
   }
 
-  async #call(work: RunJob<unknown, unknown>): Promise<RunEnd> {
-    let result: unknown
+  async #call(work: RunJob<unknown, unknown>): Promise<void> {
+    let end: RunEnd
     try {
-      result = await work(this.#runningJob())
+      const result = await work(this.#runningJob())
+      end = this.#aborted?.end ?? doneWith(result)
     } catch (error) {
-      return this.#aborted?.end ?? failureOf(error)
+      end = this.#aborted?.end ?? failureOf(error)
     }
-    if (this.#aborted !== null) return this.#aborted.end
-    try {
-      return result === undefined ? DONE : { how: 'done', result: storableBytesOf('what the job returned', result) }
-    } catch (error) {
-      // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
-      return { how: 'done', result: RESULT_NOT_STORED, error: failureOf(error).error ?? '' }
-    }
+    this.#settle?.(end)
   }
 
   #runningJob(): RunningJob<unknown> {
     const { id, data, failures } = this.job
-    const signal = (): AbortSignal => this.#signal()
-    return {
-      id,
-      data: valueOf(data),
-      attempt: failures + 1,
-      token: this.#run.token,
-      progress: (value) => this.#progress(value),
-      get signal() {
-        return signal()
-      },
-    }
+    const progress = (value: unknown): void => this.#progress(value)
+    const job = { id, data: valueOf(data), attempt: failures + 1, token: this.#run.token, progress }
+    Object.defineProperty(job, RUN, { value: this })
+    return Object.defineProperty(job, 'signal', JobRun.#SIGNAL) as RunningJob<unknown>
   }
 
   #signal(): AbortSignal {
@@ -156,6 +156,15 @@ export class JobRun {
     this.#engine
       .proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress })
       .catch((error: unknown) => void (isRaftError(error, 'RAFT_TOO_LARGE') && this.#onBadProgress(error.message)))
+  }
+}
+
+function doneWith(result: unknown): RunEnd {
+  try {
+    return result === undefined ? DONE : { how: 'done', result: storableBytesOf('what the job returned', result) }
+  } catch (error) {
+    // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
+    return { how: 'done', result: RESULT_NOT_STORED, error: failureOf(error).error ?? '' }
   }
 }
 

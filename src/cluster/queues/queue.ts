@@ -34,7 +34,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     options: Public.AddOptions = NO_OPTIONS,
     ...more: readonly unknown[]
   ): Promise<Public.AddedJob<Result>> {
-    const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options, ...more))) as Added
+    const { id, number, isNew } = (await this.#propose(addCommandOf(this.name, data, options, more[0]))) as Added
     return this.#queues.addedOf({ queue: this.name, id, number }, isNew) as Public.AddedJob<Result>
   }
 

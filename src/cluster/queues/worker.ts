@@ -6,7 +6,7 @@ import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
-import type { QueueAnswer, CapacityCommand, RunEnd } from '../state/queues/commands.js'
+import type { QueueAnswer, QueueCommand, CapacityCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { cut } from './job-error.js'
@@ -185,30 +185,43 @@ export class QueueWorker {
     this.#busy += 1
     // Yield, so that the job doesn't start inside `apply`.
     await Promise.resolve()
-    const end = await this.#perform(job, run)
+    const isReady = run.isPending !== true && this.#engine.liveness.lease.isValid
+    const end = await (isReady ? this.#perform(job, run) : this.#performWhenReady(job, run))
     this.#runs.set(run.token, null)
     this.#busy -= 1
     if (this.#stopped !== null) waiters.changed(this)
     if (end.how === 'failed') this.#logFailure(job, end)
     if (end.how === 'done' && end.error !== undefined) this.#logDropped(job, RESULT_DROPPED, end.error)
-    await this.#finish(job, run, end)
+    try {
+      await this.#engine.proposeUntilApplied(run.process, 'queues', finishOf(job, run, end))
+    } catch (error) {
+      await this.#finishShortened(job, run, { end, error })
+    }
     this.#runs.delete(run.token)
     if (this.#stopped !== null) waiters.changed(this)
   }
 
-  async #perform(job: Job, run: Run): Promise<RunEnd> {
+  #isWanted({ queue, id }: Job, { token }: Run): boolean {
     const { liveness, state } = this.#engine
-    const isWanted = (): boolean => {
-      const now = state.parts.queues.table(job.queue)?.jobs.get(job.id)?.run
-      return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !liveness.isClosed
-    }
+    const now = state.parts.queues.table(queue)?.jobs.get(id)?.run
+    return now?.token === token && now.recall === null && !this.#stopping.signal.aborted && !liveness.isClosed
+  }
+
+  async #performWhenReady(job: Job, run: Run): Promise<RunEnd> {
+    const { liveness } = this.#engine
+    const isWanted = (): boolean => this.#isWanted(job, run)
     if (run.isPending && isWanted()) await this.#confirmStart(job, run)
     // Don't start without a valid lease, because the cluster may declare this process dead.
     while (!liveness.lease.isValid && isWanted()) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
       await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
     }
-    if (!isWanted()) return { how: 'returned' }
+    return await this.#perform(job, run)
+  }
+
+  /** Call this only while the lease is valid. */
+  #perform(job: Job, run: Run): RunEnd | Promise<RunEnd> {
+    if (!this.#isWanted(job, run)) return { how: 'returned' }
     const jobRun = new JobRun(this.#engine, job, run, (reason) =>
       this.#logDropped(job, "A job's progress could not be stored", reason),
     )
@@ -227,23 +240,14 @@ export class QueueWorker {
     await this.#engine.liveness.waiters.settled(sent, { signal: this.#stopping.signal })
   }
 
-  async #finish(job: Job, { process, token }: Run, end: RunEnd): Promise<void> {
-    const { queue, id } = job
-    try {
-      await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
-    } catch (error) {
-      if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
-      // The result or the error is too large for this node's command size limit, which is lower than the default. That
-      // must not change how the run ended.
-      if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
-      await this.#engine.release(process, 'queues', {
-        type: 'finish',
-        queue,
-        id,
-        token,
-        ...shortened(end, error.message),
-      })
-    }
+  /**
+   * Handles a result or an error that is too large for this node's command size limit, which is lower than the default.
+   * That must not change how the run ended.
+   */
+  async #finishShortened(job: Job, run: Run, { end, error }: { end: RunEnd; error: unknown }): Promise<void> {
+    if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+    if (end.how === 'done') this.#logDropped(job, RESULT_DROPPED, error.message)
+    await this.#engine.release(run.process, 'queues', finishOf(job, run, shortened(end, error.message)))
   }
 
   #logDropped({ queue, id }: Job, text: string, reason: string): void {
@@ -258,6 +262,11 @@ export class QueueWorker {
     if (this.#throttle.allows(`${text} ${error}`))
       this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
   }
+}
+
+function finishOf({ queue, id }: Job, { token }: Run, end: RunEnd): QueueCommand {
+  const isPlain = end.how === 'done' && end.result === undefined
+  return isPlain ? { type: 'finish', queue, id, token, how: 'done' } : { type: 'finish', queue, id, token, ...end }
 }
 
 /** Returns the end of a run without its result, and with only the start of its error. */

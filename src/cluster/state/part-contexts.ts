@@ -39,6 +39,13 @@ export class PartContexts {
     this.#timed = this.all.filter(({ part }) => part.takeDue !== undefined)
   }
 
+  /** Whether the contexts are set to this entry already. Only from version 4 can an entry have several commands. */
+  continues({ index, timestamp, version }: ApplyContext, limits: StateLimits): boolean {
+    const last = this.all[0]?.context
+    if (last?.index !== index || last.version < FOURTH_VERSION) return false
+    return last.timestamp === timestamp && last.version === version && last.limits === limits
+  }
+
   /** Sets all contexts to the entry of the next command. */
   begin({ index, term, timestamp, version = 1 }: ApplyContext, limits: StateLimits): void {
     for (const { context } of this.all) {

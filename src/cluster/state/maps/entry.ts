@@ -1,7 +1,7 @@
 // A key of a replicated map with its value. Entries are immutable, so snapshots and watchers can hold on to them. The
 // replicated form is the bytes; the value is decoded from them on demand.
 import { portableCrc32 } from '../../../codec/portable-crc32.js'
-import { hashOf } from '../fingerprint.js'
+import { finishHash, HASH_SEED, withNumber, withText } from '../fingerprint.js'
 import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 
@@ -76,9 +76,9 @@ export class MapEntry implements EntryFields {
     this.endsAt = endsAt
     this.owner = owner
     this.kind = kind
-    const fields = [map.name, key, version, endsAt, owner, portableCrc32(bytes)]
-    if (kind !== undefined) fields.push(kind)
-    this.hash = hashOf(fields) | 0
+    const named = withNumber(withText(withText(HASH_SEED, map.name), key), version)
+    const hash = withNumber(withNumber(withNumber(named, endsAt), owner), portableCrc32(bytes))
+    this.hash = finishHash(kind === undefined ? hash : withText(hash, kind))
     this.#bytes = keptBytes(bytes)
   }
 

@@ -43,7 +43,7 @@ export class Eviction {
 
   /** Evicts done jobs until the state fits in memory, or they have made up for the bytes that were just added. */
   makeSpace(addedBytes: number, context: PartContext): void {
-    if (context.version < FOURTH_VERSION) return
+    if (context.version < FOURTH_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
     const victims: Victim[] = []
     for (let left = addedBytes; left > 0 && !context.fitsInMemory(0); ) {
       const victim = this.#overBudget(context)
@@ -77,11 +77,11 @@ export class Eviction {
   }
 
   #report(victims: readonly Victim[]): void {
-    const only = victims[0]
-    if (only === undefined) return
-    // With a full budget, each job that is done evicts one.
-    if (victims.length === 1 && only[1] !== null)
-      return this.#queueEvent('pressure', { budget: only[1], action: 'evicted', count: 1, owner: only[0].queue })
+    if (victims[0] === undefined) return
+    const [{ queue: owner }, exceeded] = victims[0]
+    // With a full budget, each job that is done evicts one, and most often from the same queue.
+    if (exceeded !== null && victims.every((victim) => victim[0].queue === owner && victim[1] === exceeded))
+      return this.#queueEvent('pressure', { budget: exceeded, action: 'evicted', count: victims.length, owner })
     const counts = new Map<string, { readonly owner: string; readonly budget: BudgetName | null; count: number }>()
     for (const [{ queue, state }, budget] of victims) {
       if (budget === null && state === 'done') continue

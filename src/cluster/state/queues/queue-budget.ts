@@ -32,8 +32,8 @@ export class QueueBudget {
 
   /** Adds an amount to a queue and to the total, or subtracts it. */
   count(table: QueueTable, kind: 'held' | 'done', amount: Amount, by: 1 | -1): void {
-    addTo(table[kind], amount, by)
-    addTo(this[kind], amount, by)
+    addTo(kind === 'held' ? table.held : table.done, amount, by)
+    addTo(kind === 'held' ? this.held : this.done, amount, by)
   }
 
   /**

@@ -82,6 +82,21 @@ export class QueueTable {
     return !this.isPaused && (this.atOnceInAll === 0 || this.counts.running < this.atOnceInAll)
   }
 
+  /** Names each field, because V8 looks a computed key up in a slow table once it has seen several. */
+  countStage(stage: JobStage, by: 1 | -1): void {
+    const { counts } = this
+    if (stage === 'running') counts.running += by
+    else if (stage === 'done') counts.done += by
+    else if (stage === 'waiting') counts.waiting += by
+    else counts[stage] += by
+  }
+
+  /** Returns the worker that would start a new job at once; undefined if the job may have to wait. */
+  workerFor({ state, group }: Job): Worker | undefined {
+    const isNext = state === 'waiting' && group === '' && this.readyQueue.next === undefined
+    return isNext && this.isOpen ? this.free.first : undefined
+  }
+
   /** Whether the table can be dropped. The concurrency limits aren't lost, because every worker supplies them again. */
   get isEmpty(): boolean {
     return this.jobs.size + this.workers.size + this.schedules.size === 0 && !this.isPaused

@@ -47,11 +47,15 @@ export class Workers {
   count({ id, run }: Job, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.worker)
     if (run === null || own === undefined) return
-    own.table.free.delete(own)
+    const { free } = own.table
+    const wasFree = own.jobs.size < own.room
     if (by === 1) own.jobs.add(id)
     else own.jobs.delete(id)
+    const isFree = own.jobs.size < own.room
+    const keepsPosition = wasFree && isFree && (run.token <= own.turn || free.size === 1)
+    if (wasFree && !keepsPosition) free.delete(own)
     own.turn = Math.max(own.turn, run.token)
-    if (own.jobs.size < own.room) own.table.free.add(own)
+    if (isFree && !keepsPosition) free.add(own)
   }
 
   /** Removes a stopped worker once its last job has ended. */
