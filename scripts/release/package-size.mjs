@@ -8,19 +8,19 @@ import { filesOf } from '../build/join-library.mjs'
 const PACKED_MAX = 3_980_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 812_000,
+  '.': 820_000,
   './core': 152_000,
-  './level': 141_000,
-  './wal': 150_000,
-  './files': 44_000,
+  './level': 144_000,
+  './wal': 152_000,
+  './files': 45_000,
   './tcp': 151_000,
   './prometheus': 32_000,
-  './cluster': 1_468_000,
+  './cluster': 1_480_000,
   './abstract-level': 170_000,
-  './bullmq': 470_000,
+  './bullmq': 475_000,
   './status-page': 100_000,
   './opentelemetry': 12_000,
-  './testing': 2_500_000,
+  './testing': 2_510_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */

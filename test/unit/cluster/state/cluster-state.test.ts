@@ -133,3 +133,17 @@ it('decodeRecords reads chunks of any size, and rejects a stream that ends insid
     expect(error).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringContaining('within a record') })
   }
 })
+
+it('removes expired keys once for each entry, however many commands it has', () => {
+  const state = new ClusterState()
+  const apply = (command: any, index: number, timestamp: number) =>
+    state.apply(command, { index, term: 1, timestamp, version: 4 })
+  apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }], 1, 1)
+  for (let at = 0; at < 2_500; at++)
+    apply(['maps', 1, { type: 'set', map: 'm', key: `k${at}`, value: bytes(1), ttlMs: 10 }], 2, 1)
+  const left = [3, 3, 3, 4, 4, 5].map((index) => {
+    apply(['tick'], index, 100)
+    return state.parts.maps.table('m')?.entries.size
+  })
+  expect(left).toEqual([1_500, 1_500, 1_500, 500, 500, 0])
+})
