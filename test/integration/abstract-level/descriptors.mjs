@@ -51,6 +51,10 @@ const result = { wasReopened: manifest() !== firstManifest }
 await opened.state.disk.close()
 const level = new Level(join(folder, 'db-0'), { maxFileSize: 4 << 20 })
 await level.compactRange('\x00', '\x7f')
+// LevelDB then moves tables out of level 1 in the background, until it holds less than 10 MiB. If that went on in the
+// state, it would change which tables are open, and could release a descriptor after `takeAll`.
+const levelOneMiB = () => Number(/^ +1 +\d+ +(\d+)/m.exec(level.getProperty('leveldb.stats'))?.[1] ?? 0)
+while (levelOneMiB() >= 10) await new Promise((resolve) => original(resolve, 1))
 await level.close()
 
 /** Returns what the read gave, and whether it waited. */
