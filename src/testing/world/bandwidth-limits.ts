@@ -32,13 +32,17 @@ export class BandwidthLimits {
 
   /** Queues a message on the link, and returns the extra delay in ms. */
   carry(from: NodeId, to: NodeId, message: Message): number {
-    const msPerByte = this.msPerByte(from, to)
-    if (msPerByte === 0 || messageLane(message) === 'control') return 0
-    const { nowMs } = this.#timeline
+    if (this.msPerByte(from, to) === 0 || messageLane(message) === 'control') return 0
+    return this.transmit(from, to, encodedSize(message)) - this.#timeline.nowMs
+  }
+
+  /** Queues bytes on the link, and returns the time at which they finish transmitting. */
+  transmit(from: NodeId, to: NodeId, sizeBytes: number): number {
     const link = `${from}>${to}`
-    const leftAtMs = Math.max(nowMs, this.#busyUntilMs.get(link) ?? 0) + encodedSize(message) * msPerByte
-    this.#busyUntilMs.set(link, leftAtMs)
-    return leftAtMs - nowMs
+    const startMs = Math.max(this.#timeline.nowMs, this.#busyUntilMs.get(link) ?? 0)
+    const endMs = startMs + sizeBytes * this.msPerByte(from, to)
+    this.#busyUntilMs.set(link, endMs)
+    return endMs
   }
 
   #rateOf(node: NodeId): number {

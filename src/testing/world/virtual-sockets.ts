@@ -127,6 +127,18 @@ export class SocketWorld {
     return arrivesMs
   }
 
+  /**
+   * @internal Returns the arrival time of a connection's next segment. The connections on a slow link share its
+   * bandwidth by taking turns, chunk by chunk. Anything smaller, such as a heartbeat, doesn't wait for a turn.
+   */
+  takeTurn(from: NodeId, to: NodeId, { dueMs, sizeBytes }: Segment): number {
+    const { lines } = this.options.network
+    if (sizeBytes < CHUNK_BYTES || lines.msPerByte(from, to) === 0) return dueMs
+    const arrivesMs = Math.max(dueMs, lines.transmit(from, to, sizeBytes))
+    this.#lastDueMs = Math.max(this.#lastDueMs, arrivesMs)
+    return arrivesMs
+  }
+
   #dial(socket: VirtualSocket, to: NodeId | null, afterMs: number): void {
     const { timeline, network, onFault } = this.options
     timeline.after(afterMs, () => {
@@ -282,7 +294,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     const dueMs = this.#world.arrivalMs(this.host.id, peer.host.id, { afterMs, sizeBytes })
     const segment = { dueMs, sizeBytes, arrive }
     this.#inFlight.push(segment)
-    if (this.#inFlight.length === 1) this.#deliverAt(dueMs, segment)
+    if (this.#inFlight.length === 1) this.#deliverAt(this.#world.takeTurn(this.host.id, peer.host.id, segment), segment)
   }
 
   /**
@@ -301,7 +313,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
       this.#inFlight.shift()
       this.#arrive(peer, first)
       const [next] = this.#inFlight
-      if (next !== undefined) this.#deliverAt(next.dueMs, next)
+      if (next !== undefined) this.#deliverAt(this.#world.takeTurn(this.host.id, peer.host.id, next), next)
     })
   }
 
