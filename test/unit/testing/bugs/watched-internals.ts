@@ -7,7 +7,7 @@ import type { Output } from '../../../../src/core/output.js'
 import { RULES, type Rules } from '../../../../src/core/rules.js'
 import type { CoreOptions, CoreView } from '../../../../src/core/state.js'
 import type { Internals, SteppedCore, WriterPosition } from '../../../../src/node/rules/internals.js'
-import { runSeed } from '../../../tools/src/sim/run-seed.js'
+import { runSeed, type SeedOptions } from '../../../tools/src/sim/run-seed.js'
 
 /**
  * Counts the times that the bug had an effect. The first one fails the node, which ends the run; nothing else about the
@@ -25,16 +25,22 @@ export class Reached {
 /** The seeds among the first sixteen whose runs are short and eventful. */
 const SHORT_SEEDS = [5, 4, 2, 11, 13]
 
-/** Returns whether a bug has an effect within the first `seedCount` seeds. The `likely` seeds are tried first. */
+interface Search {
+  /** Seeds to try first. */
+  readonly likely?: readonly number[] | undefined
+  readonly profile?: SeedOptions['profile']
+}
+
+/** Returns whether a bug has an effect within the first `seedCount` seeds. */
 export async function isReached(
   internals: Internals,
   seedCount: number,
-  likely: readonly number[] = [],
+  { likely = [], profile }: Search = {},
 ): Promise<boolean> {
   const seeds = Array.from({ length: seedCount }, (_, at) => at + 1)
   const reached = new Reached()
   for (const seed of new Set([...likely, ...SHORT_SEEDS, ...seeds])) {
-    await runSeed(BigInt(seed), { internals: watched(internals, reached) })
+    await runSeed(BigInt(seed), { profile, internals: watched(internals, reached) })
     if (reached.count > 0) return true
   }
   return false
