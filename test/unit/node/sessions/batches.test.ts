@@ -147,6 +147,20 @@ describe('a batch', () => {
     expect(await cluster.settled(Promise.all(reads))).toMatchObject([{ value: 3 }, { value: 3 }, { value: 3 }])
   })
 
+  it('applies no further command once the node has stopped (H109)', async () => {
+    await openOnFollower()
+    const machine = cluster.machine(follower.id)
+    machine.onApply = () => cluster.clock.jump(10)
+    const ended = Promise.allSettled(calls(200))
+    await cluster.runUntil(() => machine.total > 0)
+    await cluster.settled(follower.stop({ transferMs: 0 }))
+    const totalAtStop = machine.total
+    await cluster.settled(ended)
+    await cluster.clock.run(3_000)
+    expect(totalAtStop).toBeLessThan(200)
+    expect(machine.total).toBe(totalAtStop)
+  })
+
   it('waits for an asynchronous apply', async () => {
     await openOnFollower()
     cluster.machine(follower.id).onApply = async () => {}
