@@ -34,6 +34,8 @@ describe('reconfigure', () => {
     [{ electionTimeoutMs: null }, /electionTimeoutMs is null/],
     [{ heartbeatIntervalMs: 0 }, /heartbeatIntervalMs is 0/],
     [{ storageStallMs: '5' }, /storageStallMs is '5'/],
+    [{ learnerBatchMs: '5' }, /learnerBatchMs is '5'/],
+    [{ learnerBatchMs: null }, /learnerBatchMs is null/],
     [{ snapshot: null }, /snapshot is null/],
     [{ snapshot: { everyEntry: 3 } }, /unknown option of snapshot 'everyEntry'/],
     [{ snapshot: { everyEntries: 0 } }, /snapshot.everyEntries is 0/],
@@ -317,5 +319,28 @@ describe('changing timings', () => {
     held.logStore.release()
     await held.clock.run(10)
     await proposed
+  })
+})
+
+describe('changing learnerBatchMs', () => {
+  test('a new learnerBatchMs applies from the next write, and survives other changes', async () => {
+    const cluster = await new TestCluster({ options: { learnerBatchMs: 0 } }).start()
+    const { leader, clock } = cluster
+    const learner = cluster.followers[0]!
+    await cluster.settled(leader.demote(learner.id))
+    /** Returns how many of two writes, 5 ms apart, the learner lacks 5 ms after the second. */
+    const lag = async (): Promise<number> => {
+      await clock.run(100)
+      for (const value of [1, 2]) await Promise.all([leader.propose(bytes(value)), clock.run(5)])
+      return leader.status().lastIndex - learner.status().lastIndex
+    }
+    expect(await lag()).toBe(0)
+    leader.reconfigure({ learnerBatchMs: 20 })
+    expect(await lag()).toBe(1)
+    leader.reconfigure({ limits: { appendEntries: 100 }, learnerBatchMs: undefined })
+    expect(await lag()).toBe(1)
+    leader.reconfigure({ learnerBatchMs: 0 })
+    expect(await lag()).toBe(0)
+    await cluster.stop()
   })
 })
