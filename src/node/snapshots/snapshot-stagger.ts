@@ -37,7 +37,10 @@ export class SnapshotStagger {
     this.#seed = seed
   }
 
-  /** Returns the thresholds for the snapshot after the one at `snapshotIndex`. Called after each entry. The index counts each command of a batch. */
+  /**
+   * Returns the thresholds for the snapshot after the one at `snapshotIndex`. Called after each entry. The index counts
+   * each command of a batch.
+   */
   after(snapshotIndex: LogIndex): StaggeredPolicy {
     const { leaderId, quorum } = this.#runtime.state
     const given = this.#runtime.settings.snapshot
