@@ -10,7 +10,7 @@ const SLICE_MS = 8
 export function applyBatch(
   commands: readonly Uint8Array[],
   clock: Clock,
-  apply: (command: Uint8Array) => unknown,
+  apply: (command: Uint8Array, at: number) => unknown,
 ): unknown {
   const results: unknown[] = []
   let sliceEndsAt = clock.now() + SLICE_MS
@@ -26,7 +26,7 @@ export function applyBatch(
     for (let at = results.length; at < commands.length; at++) {
       if (at > 0 && clock.now() >= sliceEndsAt)
         return new Promise<void>((resolve) => clock.schedule(clock.now(), resolve)).then(onNextTurn)
-      const result = apply(commands[at] as Uint8Array)
+      const result = apply(commands[at] as Uint8Array, at)
       if (isThenable(result)) return Promise.resolve(result).then(onSettled)
       results.push(result)
     }

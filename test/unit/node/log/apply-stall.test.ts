@@ -1,6 +1,7 @@
 // Nodes whose state machine hangs: which node leads, what the node reports, and what happens to calls that an apply
 // waits for.
 import { afterEach, describe, expect, test } from 'vitest'
+import type { BatchingSession } from '../../../../src/node/sessions/session.js'
 import { bytes, errorOf, TestCluster, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 
 /** How long one apply may take: ten times the election timeout of test clusters. */
@@ -162,5 +163,31 @@ describe('a call made from inside apply', () => {
     await clock.run(2 * LIMIT_MS)
     release()
     expect(await cluster.settled(Promise.all([slow, other]))).toEqual([null, null])
+  })
+})
+
+describe('an entry with several commands', () => {
+  /** Proposes the values in one entry. Each takes a tenth of the limit on the leader, and `SLOW` hangs there. */
+  async function proposeBatch(values: readonly number[]): Promise<Promise<number>[]> {
+    const { leader, clock } = cluster
+    const session = (await cluster.settled(leader.openSession())) as BatchingSession<Uint8Array, number>
+    cluster.machine(leader.id).onApply = (value) =>
+      new Promise((resolve) => void (value !== SLOW && clock.schedule(clock.now() + LIMIT_MS / 10, resolve)))
+    return values.map((value) => session.proposeBatched(bytes(value), { timeoutMs: 60_000 }))
+  }
+
+  test('is no stall while each of its commands ends in time, however long they take together', async () => {
+    const { leader } = await begin()
+    const results = await cluster.settled(Promise.all(await proposeBatch(Array.from({ length: 20 }, () => 1))))
+    expect(new Set(cluster.machine(leader.id).calls.map(({ index }) => index)).size).toBe(1)
+    expect([results.at(-1), warnings, cluster.leader.id]).toEqual([20, [], leader.id])
+  })
+
+  test('is a stall if one of its commands hangs', async () => {
+    const { leader, clock } = await begin()
+    void Promise.allSettled(await proposeBatch([1, 1, SLOW, 1]))
+    await clock.run(LIMIT_MS + 700)
+    expect(warnings).toEqual([expect.stringMatching(/^Slow apply, still in progress/)])
+    expect(cluster.leader.id).not.toBe(leader.id)
   })
 })
