@@ -1,6 +1,6 @@
 // When followers learn of a commit (H30): immediately in an idle cluster, and without extra messages in a busy one.
 import { describe, expect, it } from 'vitest'
-import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
+import { between, CoreCluster, ofType, to } from '../../support/core-cluster.js'
 
 /** Creates an idle cluster led by a, well before its next heartbeat. Entry 1 is committed on all nodes. */
 function idleCluster(): { cluster: CoreCluster; heartbeats: () => number; commits: () => number[] } {
@@ -41,6 +41,43 @@ describe('the commit broadcast', () => {
     cluster.settle()
     expect(types).toEqual(['heartbeat', 'heartbeat', 'heartbeat'])
     expect(commits()).toEqual([2, 2, 2])
+  })
+
+  it('a follower that lacks the entry of a commit notice responds, so that the leader sends it again', () => {
+    const { cluster } = idleCluster()
+    const { durable } = cluster.node('d')
+    cluster.node('a').propose('x')
+    cluster.settle(ENTRIES)
+    cluster.crash('d')
+    cluster.node('d').durable = durable
+    cluster.restart('d')
+    cluster.deliver(to('d'))
+    expect(cluster.network.filter(to('a'))).toMatchObject([{ message: { type: 'heartbeatResponse', index: -1 } }])
+  })
+
+  it('a follower of a later term responds to a commit notice, so that its sender steps down', () => {
+    const { cluster } = idleCluster()
+    cluster.node('a').propose('x')
+    cluster.settle(ENTRIES)
+    const { message } = cluster.network.find(to('d'))!
+    cluster.node('d').receive('b', { ...message, term: 2 })
+    cluster.drop(to('b'))
+    cluster.settle()
+    expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm: 2 })
+  })
+
+  it('a commit notice that replaces the heartbeat of a read round in the same Output still gets a response', () => {
+    const { cluster } = idleCluster()
+    const leader = cluster.node('a')
+    leader.propose('x')
+    cluster.deliver()
+    const { message } = cluster.network.find(between('b', 'a'))!
+    const at = { now: leader.clock, wallTime: leader.wallTime }
+    const output = leader.core!.step({ type: 'read', ...at, id: 1, byLease: false })
+    leader.core!.step({ type: 'receive', ...at, from: 'b', message, budgetBytes: leader.budgetBytes }, output)
+    expect(output.messages.filter((envelope) => envelope.to === 'b')).toMatchObject([
+      { message: { type: 'heartbeat', leaderCommit: 2, round: leader.state.readRound, leaseMs: 0 } },
+    ])
   })
 
   it('a slower follower learns of a commit as soon as it has acknowledged the entry', () => {

@@ -1,6 +1,6 @@
 // Under load a leader sends learners their entries in batches, unless something waits for them.
 import { describe, expect, it } from 'vitest'
-import { CoreCluster } from '../../support/core-cluster.js'
+import { between, CoreCluster } from '../../support/core-cluster.js'
 
 /** Creates a cluster led by a, with the learners d and e, 1 ms after a write that every node has. */
 function busyCluster(learnerBatchMs = 10) {
@@ -46,6 +46,39 @@ describe('batches for learners', () => {
       cluster.run(0.5)
     }
     expect(appends).toEqual({ b: 100, c: 100, d: 10, e: 10 })
+  })
+
+  it('writes of the same instant are one batch', () => {
+    const { cluster, write, lags } = busyCluster()
+    cluster.run(20)
+    write()
+    write()
+    expect(lags()).toEqual([0, 0, 0, 0])
+  })
+
+  it("a batch that one learner's late response begins reaches the other learners too", () => {
+    const { cluster, lags } = busyCluster()
+    const writeUnansweredByD = (): void => {
+      cluster.node('a').propose('x')
+      cluster.settle((packet) => !between('d', 'a')(packet))
+    }
+    cluster.run(9)
+    writeUnansweredByD()
+    cluster.pass(1)
+    writeUnansweredByD()
+    cluster.pass(9)
+    cluster.settle()
+    expect(lags()).toEqual([0, 0, 0, 1])
+    cluster.run(0)
+    expect(lags()).toEqual([0, 0, 0, 0])
+  })
+
+  it("a learner that reconnects doesn't wait", () => {
+    const { cluster, write, lags } = busyCluster()
+    write()
+    cluster.node('a').peerStatus('d', 'up')
+    cluster.settle()
+    expect(lags()).toEqual([0, 0, 0, 1])
   })
 
   it('512 entries are sent without waiting', () => {

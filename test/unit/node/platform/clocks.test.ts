@@ -108,6 +108,18 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([1_000])
   })
 
+  test('TickTimer yields after a second pause too, if input moved its deadline after the first (H105)', async () => {
+    const { clock, ticks, timer } = make()
+    timer.arm(100)
+    clock.jump(1_000)
+    clock.schedule(clock.now(), () => timer.arm(1_250))
+    await clock.run(0)
+    clock.jump(1_000)
+    clock.schedule(clock.now(), () => ticks.push(-1))
+    await clock.run(0)
+    expect(ticks).toEqual([-1, 2_000])
+  })
+
   test('a TickTimer that is only slightly late does not yield', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
