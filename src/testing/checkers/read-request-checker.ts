@@ -9,10 +9,14 @@ export class ReadRequestChecker {
   #output: Output | null = null
   /** Number of messages in `#output` from earlier steps. */
   #messageCount = 0
+  #quorum: CoreView['quorum'] | null = null
 
   /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null, output: Output | null): string | null {
     const earlier = output === this.#output ? this.#messageCount : 0
+    // A step may serve the read, and then append a configuration.
+    const quorums = [this.#quorum ?? state.quorum, state.quorum]
+    this.#quorum = state.quorum
     this.#output = output
     this.#messageCount = output?.messages.length ?? 0
     if (output === null || event?.type !== 'receive' || event.message.type !== 'readIndexRequest') return null
@@ -23,8 +27,9 @@ export class ReadRequestChecker {
     if (!isServed) return null
     if (request.term !== state.currentTerm)
       return `a readIndexRequest of term ${request.term} counted in term ${state.currentTerm}`
-    if (request.byLease || isSoleVoter(state.quorum, state.leaderId ?? from)) return null
-    if (!hasQuorum(state.quorum, new Set([state.leaderId ?? from, from])))
+    const leader = state.leaderId ?? from
+    if (request.byLease || quorums.some((quorum) => isSoleVoter(quorum, leader))) return null
+    if (!quorums.some((quorum) => hasQuorum(quorum, new Set([leader, from]))))
       return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum (H62)`
     const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
     if (expected === undefined || expected === state.stores.get(from)) return null
