@@ -327,7 +327,8 @@ export interface Lock {
 /** An application state machine, running alongside the cluster's own. */
 export interface ClusterPart<Command, Result> {
   /**
-   * Resolves once the command is applied locally. It is applied only once, even across retries.
+   * Resolves once the command is applied locally. It is applied only once, even across retries. Don't change the
+   * command until then, because it is encoded later.
    * @throws RaftError RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED,
    *   RAFT_SESSION_EXPIRED. If its `outcome` is `unknown`, the command may still be applied
    */

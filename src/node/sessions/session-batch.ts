@@ -39,19 +39,18 @@ interface BatchOwner {
 /** Adds each call to the batch at the end of the session's queue, or begins a new one. */
 export class Batcher {
   readonly owner: BatchOwner
-  maxBytes: number
   #last: SessionBatch | null = null
 
   constructor(owner: BatchOwner) {
     this.owner = owner
-    this.maxBytes = owner.canShare ? MAX_BATCH_BYTES : 0
   }
 
   /** Call `checkCapacity` of the queue first, in the same turn. */
   add(sequence: number, command: Uint8Array, options: ResolvedCallOptions): Promise<unknown> {
-    const { queue } = this.owner
+    const { queue, canShare } = this.owner
     const last = this.#last
-    const joins = last?.accepts(sequence, command, Math.min(this.maxBytes, queue.commandBytes)) === true
+    const joins =
+      canShare && last?.accepts(sequence, command, Math.min(MAX_BATCH_BYTES, queue.sharedEntryBytes)) === true
     const batch = joins ? last : new SessionBatch(this, sequence)
     const call = new BatchedCall(batch, command, options)
     batch.add(call)
@@ -158,9 +157,7 @@ class SessionBatch implements SessionStepPlan {
   }
 
   split(): readonly SessionStep[] | null {
-    if (this.#sent === null || this.#sent.length === 1) return null
-    // The leader's limits are lower than this node's.
-    this.#batcher.maxBytes = Math.min(this.#batcher.maxBytes, this.sizeBytes / 2)
+    if ((this.#sent ?? this.#calls).length === 1) return null
     const steps = this.#calls.flatMap((call, at) => {
       if (call.isSettled) {
         this.owner.settle(this.sequence + at, 1)

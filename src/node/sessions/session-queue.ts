@@ -45,6 +45,8 @@ export class SessionQueue implements SessionStepOwner {
   #watchTimer: Timer | null = null
   /** Whether the next proposal is limited to a single step, for example because the last one was too large. */
   #oneByOne = false
+  /** Half the size of the smallest proposal that the leader of this term refused, because its limits are lower. */
+  #leaderLimit = { term: 0, bytes: BATCH_BYTES }
   /** Shortened resend timeout used while the session is closing, in ms; null until then. */
   #hurriedMs: number | null = null
 
@@ -59,8 +61,14 @@ export class SessionQueue implements SessionStepOwner {
     return this.#runtime.state.leaderId === null
   }
 
-  get commandBytes(): number {
-    return this.#runtime.settings.limits.commandBytes
+  /** The size up to which calls may share an entry. */
+  get sharedEntryBytes(): number {
+    return Math.min(this.#runtime.settings.limits.commandBytes, this.#proposalBytes)
+  }
+
+  get #proposalBytes(): number {
+    const { term, bytes } = this.#leaderLimit
+    return term === this.#runtime.state.currentTerm ? bytes : BATCH_BYTES
   }
 
   /**
@@ -193,11 +201,18 @@ export class SessionQueue implements SessionStepOwner {
     let count = 0
     let bytes = 0
     this.#waiting = this.#waiting.filter((step) => !step.isSettled)
+    const maxBytes = this.#proposalBytes
+    const [first] = this.#waiting
+    const parts = first !== undefined && first.plan.sizeBytes > maxBytes ? first.split() : null
+    if (parts) {
+      this.#waiting.shift()
+      this.#requeue(parts)
+    }
     for (const step of this.#waiting) {
       const { plan } = step
       count += plan.count
       bytes += plan.sizeBytes
-      const fits = count <= BATCH_COMMANDS && bytes <= BATCH_BYTES && plan.ifTerm === steps[0]?.plan.ifTerm
+      const fits = count <= BATCH_COMMANDS && bytes <= maxBytes && plan.ifTerm === steps[0]?.plan.ifTerm
       if (steps.length > 0 && (!fits || this.#oneByOne)) break
       steps.push(step)
     }
@@ -248,6 +263,10 @@ export class SessionQueue implements SessionStepOwner {
     }
     const isTooLarge = isRaftError(failure, 'RAFT_TOO_LARGE') && steps.length > 1
     const parts = isRaftError(failure, 'RAFT_TOO_LARGE') && !isTooLarge ? steps[0]?.split() : null
+    if (parts || isTooLarge) {
+      const bytes = steps.reduce((sum, { plan }) => sum + plan.sizeBytes, 0) / 2
+      this.#leaderLimit = { term: this.#runtime.state.currentTerm, bytes: Math.min(bytes, this.#proposalBytes) }
+    }
     if (parts) this.#requeue(parts)
     else if (isGivenUp || isTooLarge) {
       this.#oneByOne = isTooLarge

@@ -108,6 +108,20 @@ describe('a batch', () => {
     ])
   })
 
+  it('costs a burst few refusals if the leader has much lower limits, and is whole again under the next leader', async () => {
+    await openOnFollower()
+    const { leader } = cluster
+    leader.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
+    const burst = (count: number) => Promise.all(Array.from({ length: count }, () => padded(1, 300)))
+    expect(await cluster.settled(burst(1_000))).toEqual(Array.from({ length: 1_000 }, (_, at) => at + 1))
+    const requests = cluster.network.sent.filter(({ message }) => message.type === 'proposeRequest')
+    expect(requests.length).toBeLessThan(150)
+    await cluster.settled(leader.transferLeadership(cluster.followers.find((node) => node !== follower)!.id))
+    await cluster.settled(call(1))
+    await cluster.settled(burst(100))
+    expect(batchSizes().at(-1)).toBe(100)
+  })
+
   it("isn't formed if the resultCodec can't encode a list", async () => {
     await openOnFollower({ resultCodec: { encode: (total) => bytes(total), decode: (data) => data[0]! } })
     expect(await cluster.settled(Promise.all(calls(3)))).toEqual([1, 2, 3])
