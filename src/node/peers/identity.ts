@@ -53,6 +53,8 @@ const MAX_REMEMBERED_PEERS = 1_024
 
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
+  /** When this node adopted another cluster than the one that it had offered to create; null if it hasn't. */
+  offerWithdrawnAt: number | null = null
   readonly #runtime: NodeRuntime
   readonly #cloneGuard: CloneGuard
   readonly #run: Uint8Array
@@ -124,6 +126,7 @@ export class Identity {
    * identity, which must be durable before any message is acknowledged.
    */
   adopt(leader: NodeId, nonce: string): StoreIdentity {
+    if (differ(this.#offeredNonce, nonce)) this.offerWithdrawnAt = this.#runtime.clock.now()
     return this.#become({ clusterId: this.#hellos.get(leader)?.clusterId ?? '', nonce, bootstrapDigest: '' })
   }
 

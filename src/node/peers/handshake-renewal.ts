@@ -1,0 +1,45 @@
+// A node that offered to create a cluster, and then adopted an existing one, is still known by its offer on the
+// connections from that time. A peer whose configuration doesn't list this node's store takes it for the leader of a
+// second cluster, and would ignore it for as long as the connection lasts (H49). A new handshake corrects that.
+import { findMember } from '../../core/configuration.js'
+import type { Envelope } from '../../core/messages.js'
+import type { NodeId } from '../../core/types.js'
+import type { PeersRuntime } from '../runtime/runtime.js'
+import type { Identity } from './identity.js'
+
+export class HandshakeRenewal {
+  readonly #runtime: Pick<PeersRuntime, 'configuration' | 'options'>
+  readonly #identity: Pick<Identity, 'offerWithdrawnAt' | 'heardOf'>
+  readonly #inProgress = new Set<NodeId>()
+
+  constructor(
+    runtime: Pick<PeersRuntime, 'configuration' | 'options'>,
+    identity: Pick<Identity, 'offerWithdrawnAt' | 'heardOf'>,
+  ) {
+    this.#runtime = runtime
+    this.#identity = identity
+  }
+
+  /** Repeats the handshake with each peer that gets a heartbeat, if the last one had the offer. */
+  onSend(envelopes: readonly Envelope[]): void {
+    const withdrawnAt = this.#identity.offerWithdrawnAt
+    if (withdrawnAt === null) return
+    for (const { to, message } of envelopes) {
+      const helloAt = message.type === 'heartbeat' ? this.#identity.heardOf(to)?.at : undefined
+      if (helloAt !== undefined && helloAt <= withdrawnAt && !this.#inProgress.has(to)) void this.#renew(to)
+    }
+  }
+
+  async #renew(peer: NodeId): Promise<void> {
+    const { configuration, options } = this.#runtime
+    const address = findMember(configuration, peer)?.address
+    if (address === undefined) return
+    this.#inProgress.add(peer)
+    try {
+      await options.transport.whoIsAt?.(address)
+    } catch {
+      // The peer is unreachable, and the next heartbeat tries again.
+    }
+    this.#inProgress.delete(peer)
+  }
+}

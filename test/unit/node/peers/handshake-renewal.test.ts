@@ -1,0 +1,35 @@
+// A leader that once offered to create a cluster repeats the handshakes that had its offer.
+import { expect, it, vi } from 'vitest'
+import { HandshakeRenewal } from '../../../../src/node/peers/handshake-renewal.js'
+
+function leaderWith(offerWithdrawnAt: number | null) {
+  const helloAt: Record<string, number> = { early: 5, late: 20 }
+  const members = Object.keys(helloAt).map((id) => ({ id, address: `${id}:1`, suffrage: 'voter' }))
+  const whoIsAt = vi.fn(async (_: string) => 'early')
+  const runtime = { configuration: { members, votersOutgoing: [] }, options: { transport: { whoIsAt } } }
+  const identity = { offerWithdrawnAt, heardOf: (id: string) => ({ at: helloAt[id] }) }
+  const renewal = new HandshakeRenewal(runtime as never, identity as never)
+  const send = (type: string) => renewal.onSend(members.map(({ id }) => ({ to: id, message: { type } })) as never)
+  return { helloAt, whoIsAt, send }
+}
+
+it('repeats an earlier handshake, one at a time, until it has succeeded', async () => {
+  const { helloAt, whoIsAt, send } = leaderWith(10)
+  whoIsAt.mockRejectedValueOnce(new Error('nobody answers'))
+  send('heartbeat')
+  send('heartbeat')
+  expect(whoIsAt.mock.calls).toEqual([['early:1']])
+  await Promise.allSettled([whoIsAt.mock.results[0]!.value])
+  send('heartbeat')
+  helloAt['early'] = 30
+  await Promise.allSettled([whoIsAt.mock.results[1]!.value])
+  send('heartbeat')
+  expect(whoIsAt).toHaveBeenCalledTimes(2)
+})
+
+it('leaves the connections alone on a follower, and on a node that withdrew no offer', () => {
+  const [follower, leader] = [leaderWith(10), leaderWith(null)]
+  follower.send('heartbeatResponse')
+  leader.send('heartbeat')
+  expect([follower.whoIsAt.mock.calls, leader.whoIsAt.mock.calls]).toEqual([[], []])
+})
