@@ -12,16 +12,18 @@ import type {
 } from 'bullmq'
 import { LocalCluster } from '../cluster/local-cluster.js'
 import { checkName } from '../cluster/engine/check-name.js'
-import { type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/bullmq/commands.js'
-import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
+import { type AddedId, type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/bullmq/commands.js'
+import type { BullJob } from '../cluster/state/bullmq/job.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
-import { FOURTH_VERSION } from '../cluster/state/versions.js'
 import type { Cluster } from '../cluster/types.js'
+import { isRaftError } from '../errors.js'
 import { refuse, show } from '../option-checks.js'
+import { jobsToClean } from './cleaning.js'
 import { type BackendOptions, textsOf } from './connection.js'
 import { accepted, errorOf } from './errors.js'
 import { stageOf } from './getters.js'
 import { newJobOf, priorityOf, templateOf, textOf, clampInteger } from './job-json.js'
+import { addLargeFlow, canStage } from './large-flow.js'
 import { Link } from './link.js'
 import { Runs } from './runs.js'
 
@@ -42,7 +44,7 @@ const links = new WeakMap<object, Link>()
  *
  * The first use activates a newer version of the cluster's state, after which no release that lacks it can be a
  * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
- * RAFT_TOO_LARGE for a job or a flow that doesn't fit one command, RAFT_TIMEOUT after ten seconds without a majority,
+ * RAFT_TOO_LARGE for a job that doesn't fit one command or a flow of over 25,000 jobs, RAFT_TIMEOUT after ten seconds without a majority,
  * and RAFT_VERSION while a member is too old or if BullMQ is too new.
  * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't the result of `openCluster`, or options are passed
  * @example
@@ -118,13 +120,18 @@ class Backend extends Runs implements IQueueBackend {
     return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey, link: this.link }))
   }
 
-  /** Adds the whole flow atomically, in one log entry. */
+  /** Adds the whole flow atomically. */
   async addFlow(entries: readonly FlowEntry[]): Promise<[Error | null, string | number][]> {
     const jobs = entries.map(({ prefix, queueName, jobData, jobId, parentKeyOpts }) => {
       const queue = checkName('the name of the queue with its prefix', `${prefix}:${queueName}`)
       return newJobOf(queue, jobData, jobId, parentKeyOpts)
     })
-    return (await this.#add(jobs)).map((id) => {
+    const ids = await this.#add(jobs).catch(async (error: unknown) => {
+      if (!isRaftError(error, 'RAFT_TOO_LARGE') || !canStage(jobs)) throw error
+      const outcome = await addLargeFlow(this.link, this.qualifiedName, jobs)
+      return idsOf(jobs, accepted(outcome, { call: 'add', link: this.link }))
+    })
+    return ids.map((id) => {
       if (!isRefused(id)) return [null, id]
       const error = errorOf(id.refused, { call: 'addJob', link: this.link })
       return typeof error.code === 'number' ? [null, error.code] : [error, 0]
@@ -274,12 +281,9 @@ class Backend extends Runs implements IQueueBackend {
 
   async cleanJobsByState(state: string, until: number, limit = 0): Promise<string[]> {
     await this.link.sync()
-    const [{ table }, stage] = [this, stageOf(state)]
-    const jobs = stage === undefined ? [] : table.stages[stage].slice(0, table.stages[stage].size)
-    const cleansFinished = this.link.engine.state.versionInForce >= FOURTH_VERSION
-    const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
-    const old = jobs.filter((job) => dateOf(job) <= until && !job.run?.isLocked && !isSpared(job))
-    const ids = await this.#drop(limit > 0 ? old.slice(0, limit) : old)
+    const stage = stageOf(state)
+    const old = stage === undefined ? [] : await jobsToClean(this.link.engine, this.table, { stage, until, limit })
+    const ids = await this.#drop(old)
     await this.publishEvent({ event: 'cleaned', count: ids.length })
     return ids
   }
@@ -331,7 +335,7 @@ class Backend extends Runs implements IQueueBackend {
   }
 
   async #add(jobs: readonly NewJob[]): Promise<readonly (string | Refused)[]> {
-    return (await this.ask({ type: 'add', jobs })).map((id, at) => id ?? jobs[at]?.id ?? '')
+    return idsOf(jobs, await this.ask({ type: 'add', jobs }))
   }
 
   /**
@@ -349,6 +353,11 @@ class Backend extends Runs implements IQueueBackend {
   }
 }
 
+/** A result omits the ids that the jobs were given. */
+function idsOf(jobs: readonly NewJob[], added: readonly AddedId[]): readonly (string | Refused)[] {
+  return added.map((id, at) => id ?? jobs[at]?.id ?? '')
+}
+
 function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Generator<readonly Item[]> {
   let [batch, size] = [[] as Item[], 0]
   for (const item of items) {
@@ -360,12 +369,6 @@ function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number
     batch.push(item)
   }
   if (batch.length > 0) yield batch
-}
-
-/** Returns the timestamp from which `clean` measures the job's age. */
-function dateOf(job: BullJob): number {
-  if (hasEnded(job) || job.stage === 'waiting-children') return job.rank
-  return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)
 }
 
 function checkEndStage(stage: EndStage): EndStage {

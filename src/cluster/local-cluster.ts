@@ -3,7 +3,9 @@ import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
+import { applicationOfNode } from '../node/rules/application-status.js'
 import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
+import { applicationStatusOf } from './application-status.js'
 import { withDeprecatedHealth } from './deprecated.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import type { ClusterUsage } from './budgets/types.js'
@@ -73,6 +75,7 @@ export class LocalCluster implements Cluster {
     this.#budgets = ClusterBudgets.of(engine)
     this.#members = members
     this.#onClosed = onClosed
+    applicationOfNode.set(this.node, () => applicationStatusOf(engine))
   }
 
   /**

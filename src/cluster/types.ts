@@ -374,7 +374,8 @@ export interface ReplicatedMap<V> extends Iterable<[string, Frozen<V>]> {
   has(key: string): boolean
   /** Number of keys in the map. */
   readonly size: number
-  entryOf(key: string): { readonly value: Frozen<V>; readonly version: number } | undefined
+  /** `expiresAt` is set for a key with a TTL: a time on the replicated clock, in ms since the epoch. */
+  entryOf(key: string): { readonly value: Frozen<V>; readonly version: number; readonly expiresAt?: number } | undefined
   /** Resolves with the new version, or with null if the key's version did not match `ifVersion`. */
   set<Given = V>(key: string, value: Plain<V, Given>, options?: SetOptions): Promise<number | null>
   /** Deletes a key. Resolves with true if it existed and its version matched `ifVersion`. */

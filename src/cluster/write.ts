@@ -22,19 +22,27 @@ export async function write(
   collect: (writes: Writes) => void,
 ): Promise<readonly AddedJob<unknown>[] | null> {
   checkFunction('the argument of write', collect, '(writes) => { writes.map(name).set(…); writes.queue(name).add(…) }')
-  const { changes, jobs } = collected(collect)
+  const parts = collected(collect)
   try {
-    const answer = await queues.link.propose('writes', { type: 'write', changes, jobs })
-    if (answer.type === 'other') return null
-    if (answer.type === 'mapsFull') throw mapsFullError(answer.limit)
-    if (answer.type === 'queuesFull') throw queuesFullError(answer.limit, queues.link.engine.state)
-    return answer.jobs.map(([number, isNew], at) => {
-      const { queue, id = idOf(number) } = jobs[at] as AddCommand
-      return queues.addedOf({ queue, id, number }, isNew)
-    })
+    return await proposeWrite(queues, parts)
   } catch (error) {
     throw withCallContext('write', error)
   }
+}
+
+/** Resolves with the jobs, or with null if a key's version didn't match. */
+export async function proposeWrite(
+  queues: ClusterQueues,
+  { changes, jobs }: { readonly changes: readonly MapCommand[]; readonly jobs: readonly AddCommand[] },
+): Promise<readonly AddedJob<unknown>[] | null> {
+  const answer = await queues.link.propose('writes', { type: 'write', changes, jobs })
+  if (answer.type === 'other') return null
+  if (answer.type === 'mapsFull') throw mapsFullError(answer.limit)
+  if (answer.type === 'queuesFull') throw queuesFullError(answer.limit, queues.link.engine.state)
+  return answer.jobs.map(([number, isNew], at) => {
+    const { queue, id = idOf(number) } = jobs[at] as AddCommand
+    return queues.addedOf({ queue, id, number }, isNew)
+  })
 }
 
 function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[]; jobs: AddCommand[] } {

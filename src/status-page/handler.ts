@@ -1,6 +1,7 @@
 // Answers a request with the page, or with this node's status as JSON. All viewers share one query of the cluster, so many viewers
 // cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
+import type { ApplicationStatus } from '../node/rules/application-status.js'
 import { isError } from '../values.js'
 import type { StatusPoller } from './status-poller.js'
 import { overviewOf } from './overview.js'
@@ -41,6 +42,7 @@ interface HandlerOptions {
   readonly inquiry: StatusPoller | null
   readonly clock: Clock
   readonly queues: () => readonly StatusPageQueue[]
+  readonly application?: () => ApplicationStatus | undefined
 }
 
 export class PageHandler {
@@ -91,7 +93,7 @@ export class PageHandler {
   }
 
   async #make(): Promise<string> {
-    const { node, recorder, inquiry, clock, queues } = this.#options
+    const { node, recorder, inquiry, clock, queues, application } = this.#options
     const { configuration } = node.status()
     const others = configuration.members.filter(({ id }) => id !== node.id)
     const askedAt = clock.wallTime()
@@ -101,7 +103,8 @@ export class PageHandler {
     // Timestamp a remote leader's status with the start of the poll, because an unresponsive member may have delayed
     // the end of the poll.
     if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
-    return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime(), queues: queues() })
+    const moment = { now: clock.now(), wallTime: clock.wallTime(), queues: queues(), application: application?.() }
+    return documentOf(overview, recorder, moment)
   }
 }
 

@@ -1,6 +1,7 @@
 // helios-raft/status-page: a status page of the cluster, for any HTTP server.
 import type { Clock } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
+import { applicationOfNode } from '../node/rules/application-status.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { inBackground } from '../timers.js'
 import { currentQueue, type PageCluster, type PageQueue } from './deprecated.js'
@@ -11,7 +12,7 @@ import type { StatusPageQueue } from './view/queues.js'
 
 export type { MembersToAsk, Others, PageCluster, PageNode, PageQueue, PageRequest, PageResponse, StatusPageQueue }
 
-/** What `openCluster` returns. Pass it instead of its node, and the page also shows the queues. */
+/** What `openCluster` returns. Pass it instead of its node, and the page also shows roles, locks, queues and budgets. */
 export interface StatusPageCluster {
   /** The node of this process. */
   readonly node: PageNode
@@ -42,7 +43,7 @@ const recorders = new WeakMap<PageNode, Recorder>()
 /**
  * Creates a request handler that serves a status page, for node:http, Express and compatible servers, at any path. A GET request gets
  * the page, or this node's status if it asks for JSON. There is no authentication: anyone who can reach the page sees the ids, addresses
- * and metadata of the members.
+ * and metadata of the members and, for a cluster, the names of its roles, locks and queues, and the errors of failed jobs.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function statusPage(
@@ -65,6 +66,7 @@ export function statusPage(
     inquiry,
     clock: systemClock,
     queues: () => cluster?.queues().map(currentQueue) ?? [],
+    application: () => (cluster === null ? undefined : applicationOfNode.get(node)?.()),
   })
   return (request, response) => handler.handle(request, response)
 }

@@ -18,13 +18,15 @@ import { RateCounter, type Rule } from './rate-counter.js'
 export interface RateLimitStore {
   /**
    * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
+   * With `blockMs`, the first request over the limit makes the window end that long after it. `hits` is the count in this
+   * window, including this request and refused ones; without `blockMs` it also includes what other processes have reserved.
    * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_VERSION
    *   and RAFT_OVERLOADED (nearly all keys are blocked, and there is no space for another)
    */
   take(
     key: string,
-    rule: { readonly limit: number; readonly windowMs: number },
-  ): Promise<{ readonly allowed: boolean; readonly remaining: number; readonly leftMs: number }>
+    rule: { readonly limit: number; readonly windowMs: number; readonly blockMs?: number | undefined },
+  ): Promise<{ readonly allowed: boolean; readonly remaining: number; readonly leftMs: number; readonly hits: number }>
   /** Ends the window of `key` in all processes. */
   resetKey(key: string): Promise<void>
   /**
@@ -96,12 +98,13 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
       if (typeof key !== 'string') refuse(`the key of take is ${show(key)}: use a string`)
       checkGivenKeys(
         checkObject('the rule of take', rule, '{ limit, windowMs }'),
-        ['limit', 'windowMs'],
+        ['limit', 'windowMs', 'blockMs'],
         'option of take',
       )
       checkCount('limit', rule.limit, 0)
-      const { count, leftMs } = await counter.hit(keyOf(key), ruleOf(rule))
-      return { allowed: count <= rule.limit, remaining: Math.max(0, rule.limit - count), leftMs: Math.ceil(leftMs) }
+      const blockMs = rule.blockMs === undefined ? undefined : durationOf('blockMs', rule.blockMs)
+      const { count: hits, leftMs } = await counter.hit(keyOf(key), { ...ruleOf(rule), blockMs })
+      return { allowed: hits <= rule.limit, remaining: Math.max(0, rule.limit - hits), leftMs: Math.ceil(leftMs), hits }
     },
     resetKey: (key) => counter.reset(keyOf(key)),
     init(settings) {
@@ -179,8 +182,14 @@ function keyOf(given: unknown): string {
 }
 
 function ruleOf({ limit, windowMs }: { readonly windowMs: number; readonly limit?: unknown }): Rule {
-  if (!(typeof windowMs === 'number' && windowMs > 0 && windowMs <= MAX_SPAN_MS))
-    refuse(`the window of a rate limit is ${show(windowMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}`)
   const isKnown = typeof limit === 'number' && Number.isFinite(limit)
-  return { limit: isKnown ? limit : Number.POSITIVE_INFINITY, windowMs: Math.ceil(windowMs) }
+  return {
+    limit: isKnown ? limit : Number.POSITIVE_INFINITY,
+    windowMs: durationOf('the window of a rate limit', windowMs),
+  }
+}
+
+function durationOf(what: string, ms: number): number {
+  if (typeof ms === 'number' && ms > 0 && ms <= MAX_SPAN_MS) return Math.ceil(ms)
+  return refuse(`${what} is ${show(ms)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}`)
 }

@@ -16,13 +16,22 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
    * @defaultValue 250_000
    */
   readonly maxSessions?: number | undefined
+  /**
+   * How long the id of a destroyed session can't be saved again, in ms, so that a request which began before a logout
+   * doesn't undo it. Use 0 if your `genid` gives a new login the id of an earlier one.
+   * @defaultValue a day
+   */
+  readonly logoutMs?: number | undefined
 }
 
 /** The methods that the middlewares call. Errors go to `done`. The caller specifies the type of its sessions. */
 export interface SessionStore {
-  /** Loads a session. Passes null to `done` if the session doesn't exist or has expired. */
+  /**
+   * Loads a session. Passes null to `done` if the session doesn't exist or has expired, and an error if this process
+   * can't tell, because it lacks the session and can't reach the cluster.
+   */
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
-  /** Saves a session as JSON. It expires at its `cookie.expires`. */
+  /** Saves a session as JSON. It expires at its `cookie.expires`. Does nothing if it was destroyed: see `logoutMs`. */
   set(id: string, session: object, done?: (error: Error | null) => void): void
   /**
    * Updates the cookie and its expiry. Does nothing if the session no longer exists, has changed, or was renewed by a

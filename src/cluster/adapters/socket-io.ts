@@ -1,23 +1,24 @@
 // A Socket.IO adapter on top of a channel. Socket.IO is not a dependency: the caller passes in its base class, which
 // handles rooms, acknowledgements and `fetchSockets`. The subclass here only transports the messages between servers.
-import { isRaftError, textOf } from '../../errors.js'
 import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
+import { microtask } from '../../timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
 import type { Cluster } from '../types.js'
-import { type Packed, pack, unpack } from './socket-io-packets.js'
-import type { Channel, SocketIoAdapterOptions } from '../channels/types.js'
+import type { SocketIoAdapterOptions } from '../channels/types.js'
+import { Exchange, type ExchangeAdapter } from './socket-io-exchange.js'
 
 /** The subset of `ClusterAdapterWithHeartbeat` that this adapter uses. */
-interface BaseAdapter {
-  readonly uid: string
-  readonly nsp: { readonly name: string }
-  init(): void
-  close(): void
-  onMessage(message: unknown, offset: string): void
-  emit(event: string, ...values: unknown[]): boolean
+interface BaseAdapter extends ExchangeAdapter {
+  serverCount(): Promise<number>
+  fetchSockets(options: { readonly flags?: { readonly local?: boolean } }): Promise<unknown[]>
+  serverSideEmit(packet: unknown[]): Promise<unknown>
 }
 
-type BaseClass = new (namespace: object, options: object) => BaseAdapter
+interface Namespace {
+  readonly server: object
+}
+
+type BaseClass<More = unknown> = new (namespace: Namespace, options: object) => BaseAdapter & More
 
 /**
  * Creates an adapter that makes the Socket.IO servers of all processes act as one: broadcasts, rooms, acknowledgements, `fetchSockets` and
@@ -52,21 +53,42 @@ export function socketIoAdapter<Adapter>(
   }
   const channel = cluster.channel(options.channel ?? 'socket.io')
   const exchanges = new WeakMap<object, Exchange>()
+  const exchangeOf = (server: object): Exchange => {
+    if (!exchanges.has(server)) warnOfRecovery(server)
+    const exchange = exchanges.get(server) ?? new Exchange(cluster, channel, heartbeatTimeout)
+    exchanges.set(server, exchange)
+    return exchange
+  }
+  const ChannelAdapter = subclassOf(Base as BaseClass, cluster.node.id, exchangeOf)
+  // Socket.IO calls this with `new`, so it can't be an arrow function.
+  return function adapterOf(namespace) {
+    return new ChannelAdapter(namespace, { heartbeatInterval, heartbeatTimeout }) as Adapter
+  }
+}
 
-  class ChannelAdapter extends (Base as BaseClass) {
+function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: object) => Exchange): BaseClass {
+  return class ChannelAdapter extends waitingForServers(Base) {
     /** Includes the process id, so that a response can be routed back to the requester. */
-    override readonly uid: string = `${cluster.node.id}/${globalThis.crypto.randomUUID()}`
+    override readonly uid: string = `${processId}/${globalThis.crypto.randomUUID()}`
     readonly #exchange: Exchange
+    #hasBegun = false
 
-    constructor(namespace: { readonly server: object }) {
-      super(namespace, { heartbeatInterval, heartbeatTimeout })
-      if (!exchanges.has(namespace.server)) warnOfRecovery(namespace.server)
-      this.#exchange = exchanges.get(namespace.server) ?? new Exchange(cluster, channel)
-      exchanges.set(namespace.server, this.#exchange)
+    constructor(namespace: Namespace, options: object) {
+      super(namespace, options)
+      this.#exchange = exchangeOf(namespace.server)
       this.#exchange.add(this)
+      this.whenKnown = () => this.#exchange.whenKnown(this)
+      // Socket.IO calls `init` only from 4.8.2 on.
+      microtask(() => this.#hasBegun || this.init())
+    }
+
+    override init(): void {
+      this.#hasBegun = true
+      super.init()
     }
 
     override close(): void {
+      this.#hasBegun = true
       super.close()
       this.#exchange.remove(this)
     }
@@ -84,10 +106,37 @@ export function socketIoAdapter<Adapter>(
       this.#exchange.send(this, response, requester.split('/')[0])
     }
   }
+}
 
-  // Socket.IO calls this with `new`, so it can't be an arrow function.
-  return function adapterOf(namespace) {
-    return new ChannelAdapter(namespace) as Adapter
+/** Makes the questions to other servers wait for `whenKnown`. `fetchSockets` and acknowledgements call `serverCount`. */
+function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promise<void> | null }> {
+  return class extends Base {
+    whenKnown = (): Promise<void> | null => null
+    #isAskingLocally = false
+    /** The last `serverSideEmit` that waits. Later ones keep their order behind it. */
+    #lastEmit: Promise<unknown> | null = null
+
+    override async serverCount(): Promise<number> {
+      if (!this.#isAskingLocally) await this.whenKnown()
+      return super.serverCount()
+    }
+
+    override fetchSockets(options: Parameters<BaseAdapter['fetchSockets']>[0]): Promise<unknown[]> {
+      this.#isAskingLocally = options.flags?.local === true
+      const sockets = super.fetchSockets(options)
+      this.#isAskingLocally = false
+      return sockets
+    }
+
+    override serverSideEmit(packet: unknown[]): Promise<unknown> {
+      const turn = this.#lastEmit ?? (typeof packet.at(-1) === 'function' ? this.whenKnown() : null)
+      if (turn === null) return super.serverSideEmit(packet)
+      const emitted: Promise<unknown> = turn.then(() => {
+        if (this.#lastEmit === emitted) this.#lastEmit = null
+        return super.serverSideEmit(packet)
+      })
+      return (this.#lastEmit = emitted)
+    }
   }
 }
 
@@ -96,74 +145,4 @@ function warnOfRecovery({ _opts }: { readonly _opts?: { readonly connectionState
   const text =
     'socketIoAdapter does not support connectionStateRecovery: leave it out, and let a client that reconnects ask for what it missed'
   process.emitWarning(text, 'HeliosRaftWarning')
-}
-
-/**
- * One channel listener shared by all namespaces of a server, because clients can create any number of dynamic
- * namespaces.
- */
-class Exchange {
-  readonly #node: Cluster['node']
-  readonly #channel: Channel<unknown>
-  readonly #adapters = new Map<string, BaseAdapter>()
-  #listening: AbortController | null = null
-  /**
-   * Announces the adapters again after a configuration change: a process that has just started knew no peers at its
-   * first announcement.
-   */
-  readonly #greet = (): void => this.#adapters.forEach((adapter) => adapter.init())
-
-  constructor({ node }: Cluster, channel: Channel<unknown>) {
-    this.#node = node
-    this.#channel = channel
-  }
-
-  add(adapter: BaseAdapter): void {
-    // A second call of `io.adapter` replaces adapters without closing them.
-    this.#adapters.get(adapter.nsp.name)?.close()
-    this.#adapters.set(adapter.nsp.name, adapter)
-    if (this.#listening !== null) return
-    this.#listening = new AbortController()
-    this.#node.on('configuration', this.#greet)
-    // This rejects only when the node has stopped or failed, which the cluster already reports.
-    this.#listen(this.#listening.signal).catch(() => {})
-  }
-
-  remove(adapter: BaseAdapter): void {
-    if (this.#adapters.get(adapter.nsp.name) === adapter) this.#adapters.delete(adapter.nsp.name)
-    if (this.#adapters.size > 0) return
-    this.#listening?.abort()
-    this.#listening = null
-    this.#node.off('configuration', this.#greet)
-  }
-
-  send({ uid, nsp }: BaseAdapter, message: object, to?: string): void {
-    // JSON-encode the name too, because a dynamic namespace's name comes from a client.
-    guarded('was not sent', () => this.#channel.send([uid, JSON.stringify(nsp.name), pack(message)], { to }))
-  }
-
-  async #listen(signal: AbortSignal): Promise<void> {
-    for await (const { from, message, missed } of this.#channel.listen({ signal })) {
-      if (missed > 0) this.#adapters.forEach((each) => guarded('was lost', () => each.emit('missed', { from, missed })))
-      if (message !== undefined) guarded('was not handled', () => this.#handle(message as [string, string, Packed]))
-    }
-  }
-
-  #handle([uid, name, packed]: readonly [string, string, Packed]): void {
-    const adapter = this.#adapters.get(JSON.parse(name) as string)
-    if (adapter !== undefined && adapter.uid !== uid) adapter.onMessage(unpack(packed), '')
-  }
-}
-
-/**
- * Runs `act` and turns errors into warnings. Otherwise Socket.IO would swallow a send failure, and a throwing
- * application listener would end the receive loop (H100).
- */
-function guarded(what: string, act: () => void): void {
-  try {
-    act()
-  } catch (error) {
-    if (isRaftError(error, 'RAFT_STOPPED')) return
-    process.emitWarning(`A packet between Socket.IO servers ${what}: ${textOf(error)}`, 'HeliosRaftWarning')
-  }
 }

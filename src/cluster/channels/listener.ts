@@ -23,6 +23,10 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   readonly #onAbort = (): void => this.end(undefined)
   #unread = new Queue<Unread>()
   #unreadBytes = 0
+  /** Whether the reader was waiting, and has had no chance to run since, as during a loop of sends in its own process. */
+  #isBurst = false
+  /** What remains of the last such burst. It doesn't count toward the usual limit. */
+  #burstBytes = 0
   /** Number of messages dropped from the buffer since the last read, by sender. */
   readonly #dropped = new Map<string, number>()
   /** Loss notices to deliver before the next message. */
@@ -61,11 +65,14 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   }
 
   take(from: string, items: readonly Uint8Array[], missed: number): void {
+    this.#isBurst ||= this.#wakers.length > 0
     for (const [at, data] of (items.length === 0 ? [NOTHING] : items).entries()) {
       this.#unread.push({ from, data, missed: at === 0 ? missed : 0 })
       this.#unreadBytes += weightOf(data)
     }
-    while (this.#unreadBytes > CHANNEL_LIMITS.waitingBytes) this.#dropOldest()
+    const { burstBytes, waitingBytes } = CHANNEL_LIMITS
+    const maxBytes = this.#isBurst ? burstBytes : waitingBytes + this.#burstBytes
+    while (this.#unreadBytes > maxBytes) this.#dropOldest()
     this.#wake()
   }
 
@@ -97,6 +104,8 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   }
 
   #read(): Delivery<M> | null {
+    this.#burstBytes = this.#isBurst ? this.#unreadBytes : Math.min(this.#burstBytes, this.#unreadBytes)
+    this.#isBurst = false
     const oldest = this.#shift()
     if (oldest === undefined) return null
     const { from, data } = oldest

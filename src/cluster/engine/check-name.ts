@@ -2,7 +2,7 @@
 import { isWellFormed } from '../../codec/plain-value.js'
 import { refuse, show } from '../../option-checks.js'
 
-const MAX_NAME_LENGTH = 1_024
+export const MAX_NAME_LENGTH = 1_024
 
 /** @param what - the kind of thing being named. @throws RaftError RAFT_INVALID_OPTION */
 export function checkName(what: string, name: unknown): string {

@@ -3,6 +3,7 @@ import { encodePlain } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import {
+  checkBoolean,
   checkCount,
   checkFunction,
   checkGivenKeys,
@@ -102,10 +103,16 @@ export function intervalOf(rule: ScheduleRule): number | undefined {
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function checkWorkOptions(options: WorkOptions): void {
-  checkOptions(options, ['concurrency', 'globalConcurrency', 'groupConcurrency', 'closeMs'], 'work')
+  checkOptions(options, ['concurrency', 'globalConcurrency', 'groupConcurrency', 'ordered', 'closeMs'], 'work')
   for (const name of ['concurrency', 'globalConcurrency', 'groupConcurrency'] as const) {
     if (options[name] !== undefined) checkCount(name, options[name], 1)
   }
+  const { ordered = false, groupConcurrency = 1 } = options
+  checkBoolean('ordered', ordered)
+  if (ordered && groupConcurrency > 1)
+    refuse(
+      `groupConcurrency is ${groupConcurrency}, but an ordered group runs one job at a time: leave one of them out`,
+    )
   const { jobsOfProcess } = QUEUE_LIMITS
   if ((options.concurrency ?? 0) > jobsOfProcess) {
     refuse(

@@ -1,6 +1,7 @@
 // State shared by all queues of one process: the link to the cluster, the workers and the job event listeners.
 import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
+import { inCurrentContext } from '../engine/async-context.js'
 import type { Engine } from '../engine/engine.js'
 import { currentOptions, withDeprecatedSummary } from '../deprecated.js'
 import { BlockingDetector } from './blocking-detector.js'
@@ -83,9 +84,10 @@ export class ClusterQueues {
         worker: number,
         room: concurrency,
         atOnceInAll: options.globalConcurrency,
-        atOncePerGroup: options.groupConcurrency,
+        atOncePerGroup: options.ordered ? 1 : options.groupConcurrency,
+        isOrdered: options.ordered || undefined,
       },
-      work: threads?.run ?? this.#blocks.around(queue, run as RunJob<unknown, unknown>),
+      work: threads?.run ?? this.#blocks.around(queue, inCurrentContext(run as RunJob<unknown, unknown>)),
       threads,
       closeMs,
       onGone: () => void (engine.liveness.isClosed || this.#workers.delete(number)),

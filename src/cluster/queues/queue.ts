@@ -1,14 +1,17 @@
 // `cluster.queue(name)`. Reads are synchronous and served from the local node's state; writes go through the log.
 import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
+import { inCurrentContext } from '../engine/async-context.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { checkName } from '../engine/check-name.js'
 import type { Added, QueueAnswer, QueueCommand } from '../state/queues/commands.js'
 import type { Job } from '../state/queues/job.js'
 import { QueueTable } from '../state/queues/queue-table.js'
+import { addMany } from './add-many.js'
 import { addCommandOf, NO_OPTIONS, intervalOf, templateOf } from './checks.js'
 import type { ClusterQueues } from './cluster-queues.js'
 import { deleteFailed, retryFailed } from './failed-jobs.js'
 import { fullError } from './full-error.js'
+import { oldestOf, pageOf } from './listing.js'
 import { checkRule } from './schedule-rules.js'
 import type * as Public from './types.js'
 
@@ -38,6 +41,10 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return this.#queues.addedOf({ queue: this.name, id, number }, isNew) as Public.AddedJob<Result>
   }
 
+  addMany(jobs: Iterable<{ readonly data: unknown }>): Promise<readonly Public.AddedJob<Result>[]> {
+    return this.#inContext('addMany', addMany(this.#queues, this.name, jobs) as Promise<Public.AddedJob<Result>[]>)
+  }
+
   work(run: Public.RunJob<Data, Result> | URL, options: Public.WorkOptions = {}): Public.Worker {
     return this.#queues.work(this.name, run as Public.RunJob<unknown, unknown> | URL, options)
   }
@@ -47,16 +54,21 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return job && this.#infoOf(job)
   }
 
-  list(state: Public.JobState, limit: number = Number.MAX_SAFE_INTEGER): readonly Public.JobInfo<Data, Result>[] {
+  list(state: Public.JobState, options: Public.ListOptions): Public.JobPage<Data, Result>
+  list(state: Public.JobState, limit?: number): readonly Public.JobInfo<Data, Result>[]
+  list(
+    state: Public.JobState,
+    limit: number | Public.ListOptions = Number.MAX_SAFE_INTEGER,
+  ): Public.JobPage<Data, Result> | readonly Public.JobInfo<Data, Result>[] {
     const states = Object.keys(EMPTY.counts)
     if (!states.includes(state)) refuse(`list is given ${show(state)}: use ${oneOf(states)}`)
-    checkCount('the limit of list', limit, 0)
-    const found: Public.JobInfo<Data, Result>[] = []
-    for (const job of this.#table.jobs.values()) {
-      if (found.length === limit) break
-      if (job.state === state) found.push(this.#infoOf(job))
+    const { queues } = this.#queues.link.engine.state.parts
+    if (typeof limit === 'object' && limit !== null) {
+      const { jobs, next } = pageOf(queues.indexOf(this.#table, state), limit)
+      return { jobs: jobs.map((job) => this.#infoOf(job)), next }
     }
-    return found
+    checkCount('the limit of list', limit, 0)
+    return oldestOf(queues, { table: this.#table, state, limit }).map((job) => this.#infoOf(job))
   }
 
   async cancel(id: string): Promise<boolean> {
@@ -87,7 +99,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const template = templateOf(this.name, data, options)
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
     if (everyMs !== undefined || !('next' in rule)) return void (await declare())
-    const next = (after: Date) => rule.next(after)
+    const next = inCurrentContext((after: Date) => rule.next(after))
     checkRule(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.register({ queue: this.name, name }, next, declare)
   }

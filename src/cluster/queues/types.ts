@@ -16,14 +16,25 @@ export interface Queue<Data, Result> {
    *   RAFT_TOO_LARGE. RAFT_TIMEOUT: add it again with the same `id`
    */
   add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
+  /**
+   * Adds many jobs in order, each with the options of `add`. If one is invalid, none is added. They are stored in
+   * batches, so a later failure leaves the first ones in the queue, and its message says how many. If the jobs have ids,
+   * simply call it again.
+   * @throws RaftError, the same as `add`
+   */
+  addMany<Given = Data>(
+    jobs: Iterable<AddOptions & { readonly data: Plain<Data, Given> }>,
+  ): Promise<readonly AddedJob<Result>[]>
   /** Runs jobs in this process until `stop()`. A URL names a module whose default export runs them, in worker threads. */
   work(run: RunJob<Data, Result> | URL, options?: WorkOptions): Worker
   /** Returns the job from this process's local state, or undefined if it doesn't exist or has been evicted. */
   get(id: string): JobInfo<Data, Result> | undefined
   /**
-   * Returns the jobs in the given state, in the order in which their ids were added. Scans the queue's jobs until it
-   * has found `limit` of them.
+   * Returns one page of the jobs in the given state: delayed ones by due time, finished ones by their end, and the others
+   * by when they began to wait. Its cost doesn't depend on the size of the queue.
    */
+  list(state: JobState, options: ListOptions): JobPage<Data, Result>
+  /** Returns the jobs in the given state, oldest first. Without `limit` it decodes them all, so page a large queue. */
   list(state: JobState, limit?: number): readonly JobInfo<Data, Result>[]
   /** Number of jobs in each state, according to this process's local state. */
   readonly counts: Readonly<Record<JobState, number>>
@@ -103,6 +114,22 @@ export interface AddOptions extends JobOptions {
   readonly inMs?: number | undefined
 }
 
+/** Options of `Queue.list`. */
+export interface ListOptions {
+  /** Maximum number of jobs, up to 1,000. A page also ends after 1 MiB. @defaultValue 100 */
+  readonly limit?: number | undefined
+  /** `next` of the previous page, from any process. @defaultValue the first page */
+  readonly after?: string | null | undefined
+}
+
+/** One page of `Queue.list`. */
+export interface JobPage<Data, Result> {
+  /** The jobs of this page. */
+  readonly jobs: readonly JobInfo<Data, Result>[]
+  /** Pass it as `after` to get the next page; null on the last one. */
+  readonly next: string | null
+}
+
 /** The result of `Queue.add`. */
 export interface AddedJob<Result> {
   /** The id that was given, or a generated one. */
@@ -161,6 +188,12 @@ export interface WorkOptions {
   readonly atOnceInAll?: number | undefined
   /** Maximum concurrent jobs of one `group`, across all processes. @defaultValue no limit */
   readonly groupConcurrency?: number | undefined
+  /**
+   * Runs the jobs of each `group` one at a time and in order, also across retries: the group waits until its first job is
+   * done, has failed for good or is cancelled. The value of the most recently started worker applies.
+   * @defaultValue false
+   */
+  readonly ordered?: boolean | undefined
   /** @deprecated Use `groupConcurrency`. */
   readonly atOncePerGroup?: number | undefined
   /**

@@ -117,7 +117,7 @@ export class QueueWorker {
       if (!signal.aborted && !this.#engine.liveness.isClosed) reportError(logger, fields, text, error)
       return this.stop()
     }
-    await link.inEachIncarnation((incarnation) => this.#offer(incarnation), signal)
+    await link.inEachIncarnation((incarnation) => this.#offer(incarnation), signal, this.#plan.room.isOrdered)
   }
 
   async #offer(incarnation: Incarnation): Promise<void> {

@@ -24,6 +24,15 @@ const MULTIPLE_INSTANCES_HINT =
   "id: 'app-' + process.env.NODE_APP_INSTANCE, members: { 'app-0': '127.0.0.1:7100', 'app-1': '127.0.0.1:7101', 'app-2': '127.0.0.1:7102' }. " +
   'They may share the directory. Without members each would be a cluster of its own, and run every job'
 
+const SANDBOX_HINT =
+  "openCluster was called in a sandboxed BullMQ processor, with the settings of its worker's process. Let the processor import nothing " +
+  "that opens the cluster, and add further jobs in the worker's 'completed' listener, or let it join with an id of its own and without a directory"
+
+/** BullMQ starts a sandbox with one of these files, as a child process or as a worker thread. */
+function isBullmqSandbox(): boolean {
+  return /[\\/]bullmq[\\/]dist[\\/]\w+[\\/]classes[\\/]main(-worker)?\.js$/.test(process.argv[1] ?? '')
+}
+
 /** Waits for the previous process during one startup. */
 export class Predecessor {
   readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
@@ -83,6 +92,7 @@ export class Predecessor {
     if (folder !== undefined && openFolders.get(folder)?.() === true) throw alreadyOpenError(folder)
     const taken =
       owner === undefined ? 'The port of this process is taken' : `The directory '${folder}' is in use by ${owner}`
+    if (isBullmqSandbox()) throw new RaftError('RAFT_LOCKED', `${taken}. ${SANDBOX_HINT}.`)
     const seconds = `${aliveMs / 1_000} s`
     if (this.#until === null) {
       this.#until = performance.now() + aliveMs

@@ -68,6 +68,11 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return this.#locks.get(lock)?.holder ?? null
   }
 
+  /** Returns every held lock with its wait queue. */
+  all(): Iterable<{ readonly holder: Ticket; readonly waiting: ReadonlySet<Ticket> }> {
+    return this.#locks.values()
+  }
+
   /** Returns a ticket's token: 0 while it is waiting, null if there is no such ticket. */
   tokenOf(process: Incarnation, ticket: number): number | null {
     return this.#tickets.get(process)?.get(ticket)?.token ?? null

@@ -34,9 +34,19 @@ export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
   return Math.min(RATE_LIMITS.counters, Math.floor(rateLimitBytes / COUNTER_BYTES))
 }
 
+/** Reserves `want` request sequence numbers from the key's counter. */
+interface Draw {
+  readonly type: 'draw'
+  readonly want: number
+  /** Used only if this starts a new rate-limit window. */
+  readonly windowMs: number
+  readonly limit?: number
+  /** If this draw is the first to exceed `limit`, the window ends this long after it. Ignored before version 4. */
+  readonly blockMs?: number
+}
+
 export type RateCommand = { readonly name: string; readonly key: string } & (
-  | /** Reserves `want` request sequence numbers from the key's counter. `windowMs` is used only if this starts a new rate-limit window. */
-  { readonly type: 'draw'; readonly want: number; readonly windowMs: number; readonly limit?: number }
+  | Draw
   /** Subtracts one request from the key's counter, if `window` is still its current rate-limit window. */
   | { readonly type: 'refund'; readonly window: number }
   | { readonly type: 'reset' }
@@ -62,7 +72,7 @@ interface Drawn {
 
 /**
  * The rate-limit counter of one key. The same object is updated in place for the whole window, unless a snapshot
- * replaces the state.
+ * replaces the state or a block moves the window's end.
  */
 export interface Counter {
   readonly name: string
@@ -119,7 +129,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
 
   apply(command: RateCommand, _: unknown, context: PartContext): RateAnswer {
     const counter = this.#limiters.get(command.name)?.byKey.get(command.key)
-    if (command.type === 'draw') return this.#draw(command, counter, context)
+    if (command.type === 'draw') return this.#blockIfOver(command, this.#draw(command, counter, context), context)
     if (counter === undefined) return { type: 'noted' }
     if (command.type === 'reset') this.#remove(counter)
     else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1, counter.limit)
@@ -181,6 +191,18 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     this.#lastWindow = window
     this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit })
     return { type: 'drawn', window, first: 1, leftMs: windowMs, ...crowded }
+  }
+
+  #blockIfOver(draw: Draw & RateCommand, answer: RateAnswer, { version, timestamp }: PartContext): RateAnswer {
+    const { name, key, want, limit, blockMs } = draw
+    if (blockMs === undefined || limit === undefined || version < FOURTH_VERSION || answer.type !== 'drawn')
+      return answer
+    const counter = this.#limiters.get(name)?.byKey.get(key)
+    if (counter === undefined || answer.first > limit + 1 || answer.first + want <= limit + 1) return answer
+    // A new object, so that the other processes drop what they know of the window.
+    this.#remove(counter)
+    this.#add({ ...counter, endsAt: timestamp + blockMs })
+    return { ...answer, leftMs: blockMs }
   }
 
   /** Returns whether the limiter may add a counter. Above a lowered limit it evicts two, so that the counters shrink. */

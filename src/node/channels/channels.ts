@@ -14,7 +14,7 @@ import { turnScheduler } from '../platform/system-clock.js'
 import type { Component, NodeRuntime } from '../runtime/runtime.js'
 import { Arrivals } from './arrivals.js'
 import { CHANNEL_LIMITS } from './limits.js'
-import { Link } from './link.js'
+import { Link, type QueuedMessage } from './link.js'
 
 /**
  * A dummy read index request, sent to open a connection, since followers aren't normally connected to each other. The
@@ -70,8 +70,8 @@ export class Channels implements Component {
     const { id } = this.#runtime.options
     if (to === null || to === id) this.#deliver(name, id, [data], 0)
     const posted = { name, data, tick: this.#ticks }
-    if (to === null) for (const member of this.#members) this.#linkTo(member.id)?.post(posted)
-    else if (this.#isKnown(to)) this.#linkTo(to)?.post(posted)
+    if (to === null) for (const member of this.#members) this.#post(member.id, posted)
+    else if (this.#isKnown(to)) this.#post(to, posted)
     if (this.#links.size === 0) return
     this.#requestTurn()
     this.#scheduleTick()
@@ -150,6 +150,10 @@ export class Channels implements Component {
     return this.#peers.protocolOf(peer) !== null || this.#members.some(({ id }) => id === peer)
   }
 
+  #post(peer: NodeId, posted: QueuedMessage): void {
+    this.#linkTo(peer)?.post(posted, this.#peers.protocolOf(peer) !== null)
+  }
+
   /** Returns the link to `peer`, creating it if needed; null for this node itself. */
   #linkTo(peer: NodeId): Link | null {
     if (peer === this.#runtime.options.id) return null
@@ -202,7 +206,7 @@ export class Channels implements Component {
     this.#ticks += 1
     this.#probed.clear()
     for (const [peer, link] of this.#links) {
-      if (this.#isKnown(peer)) link.expire(this.#ticks - CHANNEL_LIMITS.waitingTicks)
+      if (this.#isKnown(peer)) link.expire(this.#ticks)
       else this.#links.delete(peer)
     }
     this.#turn()

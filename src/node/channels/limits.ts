@@ -13,12 +13,16 @@ interface ChannelLimits {
   readonly batchBytes: number
   /** Maximum backlog for one peer or one listener, measured by `weightOf`. */
   readonly waitingBytes: number
+  /** The same for a burst, while the peer is connected or the listener had read everything before it. */
+  readonly burstBytes: number
   readonly tickMs: number
   /**
    * How long a message may stay queued for a peer, in ticks of `tickMs`. Ticks are used because they don't advance
    * while this process is paused (H105).
    */
   readonly waitingTicks: number
+  /** The same while the peer keeps acknowledging messages. */
+  readonly burstTicks: number
 }
 
 export const CHANNEL_LIMITS: ChannelLimits = {
@@ -27,8 +31,10 @@ export const CHANNEL_LIMITS: ChannelLimits = {
   windowBytes: 1024 * 1024,
   batchBytes: 64 * 1024,
   waitingBytes: 16 * 1024 * 1024,
+  burstBytes: 128 * 1024 * 1024,
   tickMs: 100,
   waitingTicks: 30,
+  burstTicks: 300,
 }
 
 /**

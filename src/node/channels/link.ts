@@ -40,6 +40,10 @@ export class Link {
   #confirmedBytes = 0
   #askedAtBytes = 0
   #isAnswering = true
+  /** The tick at which the acknowledged bytes last grew. */
+  #progress = { bytes: 0, tick: Number.NEGATIVE_INFINITY }
+  /** Whether messages have expired since then. */
+  #isStalled = false
 
   constructor(name: Pick<ChannelBatch, 'boot' | 'link'>, transmit: (batch: ChannelBatch) => void) {
     this.#name = name
@@ -51,15 +55,25 @@ export class Link {
     return this.#waiting.size === 0 && this.#unconfirmed().length === 0
   }
 
-  post(posted: QueuedMessage): void {
+  /** @param isConnected - whether the peer can be expected to read a burst */
+  post(posted: QueuedMessage, isConnected = false): void {
     this.#waiting.push(posted)
     this.#waitingBytes += weightOf(posted.data)
-    while (this.#waitingBytes > CHANNEL_LIMITS.waitingBytes) this.#shift()
+    const maxBytes = isConnected && !this.#isStalled ? CHANNEL_LIMITS.burstBytes : CHANNEL_LIMITS.waitingBytes
+    while (this.#waitingBytes > maxBytes) this.#shift()
   }
 
-  /** Drops the messages posted before `tick`. */
+  /** Drops the messages that have waited too long at this tick. A peer that keeps reading gets more time. */
   expire(tick: number): void {
-    while ((this.#waiting.first?.tick ?? tick) < tick) this.#shift()
+    const { waitingTicks, burstTicks } = CHANNEL_LIMITS
+    if (this.#confirmedBytes > this.#progress.bytes) this.#progress = { bytes: this.#confirmedBytes, tick }
+    const isReading = tick - this.#progress.tick <= waitingTicks
+    const oldest = tick - (isReading ? burstTicks : waitingTicks)
+    if (isReading) this.#isStalled = false
+    while ((this.#waiting.first?.tick ?? oldest) < oldest) {
+      this.#shift()
+      this.#isStalled = !isReading
+    }
   }
 
   /** Sends queued messages, as far as the window allows. @param maxBytes - limit for the name and items of a batch */

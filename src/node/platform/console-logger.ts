@@ -21,14 +21,15 @@ export function consoleLogger(level: Level | 'silent' = 'info'): Logger {
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
 }
 
-/** Writes one line, regardless of the level, followed by the `stack` field on its own lines. */
+/** Writes one line, regardless of the level, followed by the `stack` field on indented lines. */
 export function writeLine(level: Level, all: object, message: string): void {
   const { stack, ...fields } = all as { readonly stack?: unknown }
   const time = new Date(systemClock.wallTime()).toISOString().slice(0, 19).replaceAll('-', '/').replace('T', ' ')
   const line = `${time} [${level.toUpperCase()}] raft: ${oneLine(message)}${fieldsText(fields)}`
   const write = (text: string) => (level === 'warn' || level === 'error' ? console.error(text) : console.log(text))
   write(line)
-  if (typeof stack === 'string') write(stack.split('\n').map(oneLine).join('\n'))
+  // Indented, because a stack begins with the error's message, whose lines could otherwise pass for log lines.
+  if (typeof stack === 'string') write(`  ${stack.split('\n').map(oneLine).join('\n  ')}`)
 }
 
 function fieldsText(fields: object): string {

@@ -1,12 +1,16 @@
 // The whole page, and the content security policy that allows only its own script and style.
 import { createHash } from 'node:crypto'
+import type { ApplicationStatus } from '../../node/rules/application-status.js'
 import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
+import { attention } from './attention.js'
+import { budgetsTable } from './budgets.js'
 import { events } from './events.js'
 import { figures } from './figures.js'
+import { holdersTables } from './holders.js'
 import { html, Markup } from './markup.js'
 import { logsTable, membersTable, metadataTable } from './members.js'
-import { type StatusPageQueue, queuesTable } from './queues.js'
+import { failuresTable, type StatusPageQueue, queuesTable } from './queues.js'
 import { SCRIPT } from './script.js'
 import { ALL_SHAPES } from './shapes.js'
 import { snapshotsTable, statesTable } from './snapshots.js'
@@ -36,9 +40,12 @@ interface Moment {
   /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: number
   readonly queues?: readonly StatusPageQueue[]
+  readonly application?: ApplicationStatus | undefined
 }
 
-export function documentOf(overview: Overview, recorder: Recorder, { now, wallTime, queues = [] }: Moment): string {
+export function documentOf(overview: Overview, recorder: Recorder, moment: Moment): string {
+  const { now, wallTime, queues = [], application } = moment
+  const isCurrent = overview.self.quorumOk
   const { id, clusterId } = overview.self
   const { tone, title } = verdictOf(overview)
   const time = `${new Date(wallTime).toISOString().slice(11, 19)} UTC`
@@ -49,10 +56,12 @@ export function documentOf(overview: Overview, recorder: Recorder, { now, wallTi
 <body>${ALL_SHAPES}
 <header><div><h1>Raft cluster</h1><p>${clusterId === '' ? 'As' : `Cluster ${clusterId}, as`} ${id} sees it</p></div>
 <div class="live"><p id="live" role="status">As of ${time}. Reload the page to update it.</p><button id="pause" type="button" hidden>Pause</button></div></header>
-<main data-page="${PAGE}" data-time="${time}" data-id="${id}">${verdict(overview)}
+<main data-page="${PAGE}" data-time="${time}" data-id="${id}">${verdict(overview)}${attention(overview, queues, application)}
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
-${snapshotsTable(overview)}${queuesTable(queues, overview.self.quorumOk)}${logsTable(overview)}${statesTable(overview)}
+${snapshotsTable(overview)}${holdersTables(overview, application)}
+${queuesTable(queues, application, isCurrent)}${failuresTable(application)}${budgetsTable(application)}
+${logsTable(overview)}${statesTable(overview)}
 ${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>

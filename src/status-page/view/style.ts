@@ -56,20 +56,22 @@ td .title{display:none}
 .down .standing,.silent .standing,.refused .standing,.cutOff .standing{color:var(--bad)}
 .missing{color:var(--soft)}.down .missing,.silent .missing{color:var(--bad);font-weight:650}.stuck{color:var(--warn)}
 .vote{max-width:11rem;overflow-wrap:break-word}.away{color:var(--soft)}
-progress{display:block;width:100%;max-width:24rem;accent-color:var(--good)}
+progress{display:block;width:100%;max-width:24rem;accent-color:var(--good)}.full progress{accent-color:var(--warn)}
+.attention{border-color:var(--warn);border-left-width:.375rem}.attention ul{padding-left:1.25rem;margin-top:.25rem}a{color:inherit}
 .events{list-style:none;margin-top:.5rem}
 .events li{display:grid;grid-template-columns:1rem 9.5rem 1fr;gap:.625rem;padding:.4375rem 0;border-top:1px solid var(--line)}
 .events .shape{margin-top:.25rem}
 .events span small,time small{display:inline;margin-left:.375rem}
 .facts{list-style:none;display:flex;flex-wrap:wrap;gap:.25rem 1.5rem}.facts small{display:inline;margin-right:.25rem}
 #metadata~table td{width:80%;grid-column:1/-1}time{white-space:nowrap}
+@media(min-width:52.01rem){.failure th{width:16%}.failure td:first-of-type{width:16%}.failure td:nth-of-type(2){white-space:nowrap}}
 .stale main{opacity:.7;filter:grayscale(1)}.stale #live{color:var(--bad);font-weight:650}
 @media(max-width:52rem){.figures{grid-template-columns:1fr 1fr}
 thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 table,tbody{display:block}
 tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:.625rem 1rem;padding:.875rem 0;border-top:1px solid var(--line)}
 th,td{display:block;border:0;padding:0}
-tbody th,td[colspan],.queue td:first-of-type,.work td{grid-column:1/-1}
+tbody th,td[colspan],.queue td:first-of-type,.work td,.failure td:last-of-type{grid-column:1/-1}.budget td:nth-of-type(2){grid-column:2/-1}
 tbody th small{display:inline;margin-left:.5rem}
 td .title{display:block;color:var(--soft);font-size:.8125rem}}
 @media(max-width:30rem){body{padding:1rem .75rem 2rem}section{padding:1rem}.figures{gap:.75rem}.figures>div{padding:.75rem .875rem}

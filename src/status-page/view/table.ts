@@ -1,4 +1,5 @@
 // A table of the page. On a phone each row is a card, so each cell carries its title.
+import { count } from './format.js'
 import { html, type Markup } from './markup.js'
 
 export type Cell = readonly [title: string, content: string | Markup, columns?: number]
@@ -10,6 +11,13 @@ export function table(id: string, title: string, columns: readonly string[], row
     (column) => html`<th role="columnheader" scope="col">${column}</th>`,
   )}</tr></thead>
 <tbody role="rowgroup">${rows}</tbody></table></section>`
+}
+
+/** Returns a last row that counts what the table leaves out, or none. */
+export function moreRow(more: number, [one, many]: readonly [string, string], columns: number): readonly Markup[] {
+  return more <= 0
+    ? []
+    : [tableRow('more', html`…`, [['', `and ${count(more)} more ${more === 1 ? one : many}`, columns]])]
 }
 
 /** @param kind - the CSS class of the row */

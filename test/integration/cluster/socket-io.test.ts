@@ -55,6 +55,43 @@ async function two() {
 }
 
 describe('socketIoAdapter', () => {
+  it('waits for the other servers in the first questions of a new namespace', async () => {
+    const { a, b } = await two()
+    for (const name of ['/one', '/two']) b.io.of(name).on('who', (answer: (id: string) => void) => answer('b'))
+    await clientAt(b.port, '/one')
+    expect(await a.io.of('/one').fetchSockets()).toHaveLength(1)
+    expect(await a.io.of('/two').serverSideEmitWithAck('who')).toEqual(['b'])
+    expect(await a.io.of('/only-here').fetchSockets()).toEqual([])
+  })
+
+  it("finds the other servers if Socket.IO doesn't call init, as before 4.8.2", async () => {
+    const { a, b } = await two()
+    await new Promise((resolve) => b.io.of('/old').on('connection', resolve) && void clientAt(b.port, '/old'))
+    const adapter = new (a.io.adapter() as any)({ name: '/old', server: a.io, sockets: new Map() })
+    onTestFinished(() => adapter.close())
+    expect(await adapter.serverCount()).toBe(2)
+  })
+
+  it('delivers a packet of several MB in its place among small ones', async () => {
+    const { a, b } = await two()
+    const lengths: number[] = []
+    b.client.on('news', ({ length }: string | Buffer) => lengths.push(length))
+    for (const value of ['a', 'é'.repeat(3_000_000), Buffer.alloc(2_000_000), 'bc']) a.io.emit('news', value)
+    await poll(() => lengths.length === 4)
+    expect(lengths).toEqual([1, 3_000_000, 2_000_000, 2])
+  })
+
+  it('loses nothing of a burst that exceeds the backlog of a stalled peer', async () => {
+    const { a, b } = await two()
+    const missed = vi.fn()
+    for (const { io } of [a, b]) io.of('/').adapter.on('missed', missed)
+    let count = 0
+    b.io.on('news', () => (count += 1))
+    for (let at = 0; at < 3_000; at++) a.io.serverSideEmit('news', 'x'.repeat(10_000))
+    await poll(() => count === 3_000 || missed.mock.calls.length > 0)
+    expect(missed).not.toHaveBeenCalled()
+  })
+
   it('socketIoAdapter delivers the same payload to clients of another process as to local clients', async () => {
     const { a, b } = await two()
     class Order {

@@ -239,13 +239,24 @@ describe('flow control per peer', () => {
     async (beyond, missed) => {
       const { stage: sim, b, news } = await three()
       const heard = receivedBy(b)
-      const size = 2 * batchBytes - weightOf(new Uint8Array(0))
-      const count = waitingBytes / (2 * batchBytes)
-      for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at), { to: 'b' })
-      await sim.run(90)
+      const size = 8 * batchBytes - weightOf(new Uint8Array(0))
+      const count = CHANNEL_LIMITS.burstBytes / (8 * batchBytes)
+      for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at % 256), { to: 'b' })
+      await sim.run(900)
       expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
     },
   )
+
+  it('a disconnected peer gets the smaller backlog', async () => {
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
+    setPeerStatus(sim, ['a', 'b'], 'closed')
+    const count = waitingBytes / (2 * batchBytes)
+    for (let at = 0; at <= count; at++) news.send(ofSize(2 * batchBytes - weightOf(new Uint8Array(0)), at), { to: 'b' })
+    setPeerStatus(sim, ['a', 'b'], 'up')
+    await sim.run(200)
+    expect([heard.length, heard[0]?.missed]).toEqual([count, 1])
+  })
 
   it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', async () => {
     const { stage: sim, b, news } = await three()

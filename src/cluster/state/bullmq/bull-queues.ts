@@ -6,7 +6,7 @@ import type { PartContext, Incarnation, StatePart } from '../part.js'
 import { add } from './adding.js'
 import { evictFinished } from './capacity.js'
 import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
-import { type Asked, type BullAnswer, type BullCommand, isRefused, type Outcome } from './commands.js'
+import { type Asked, type BullAnswer, type BullCommand, isRefused, type NewJob, type Outcome } from './commands.js'
 import { keyIn } from './deduplication.js'
 import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './dispatch.js'
 import { HEAP } from './heap.js'
@@ -21,13 +21,17 @@ import { BullTable } from './table.js'
 /** The commands that may create a queue. `add` does its own check, because it may name several. */
 const QUEUE_CREATING_COMMANDS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
 
+type TakeStaged = (keys: readonly string[]) => readonly NewJob[] | null
+
 export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   /** Callers must treat the store as read-only. */
   readonly store: Store = new Store()
   readonly #queueEvent: StateEmitter['queueEvent']
+  readonly #takeStaged: TakeStaged
   #loading = new BullTable('')
 
-  constructor(queueEvent: StateEmitter['queueEvent']) {
+  constructor(queueEvent: StateEmitter['queueEvent'], takeStaged: TakeStaged = () => null) {
+    this.#takeStaged = takeStaged
     this.#queueEvent = queueEvent
   }
 
@@ -110,6 +114,10 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
 
   #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: Incarnation): Outcome {
     const { store } = this
+    if (command.type === 'addStaged') {
+      const jobs = this.#takeStaged(command.keys)
+      return jobs === null ? { refused: 'noJob' } : add(store, jobs)
+    }
     const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
     if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type)) return { refused: 'queues' }
     const table = store.touch(command.queue)

@@ -123,6 +123,8 @@ export type Fields = readonly (readonly [name: string, value: string])[]
 export type BullRequest =
   /** Adds all the jobs, or none if they exceed a limit. Each job names its own queue. */
   | { readonly type: 'add'; readonly jobs: readonly NewJob[] }
+  /** Like `add`, for jobs that were uploaded under these keys: see `staged-jobs.ts`. From version 4. */
+  | { readonly type: 'addStaged'; readonly keys: readonly string[] }
   | ({ readonly type: 'open' } & ClientPlan)
   /**
    * Requests jobs. With `room` (the client's capacity), the client is assigned jobs whenever it has fewer than `room`
@@ -219,6 +221,7 @@ export type AddedId = string | null | Refused
  */
 export interface Outcomes {
   readonly add: readonly AddedId[]
+  readonly addStaged: readonly AddedId[]
   readonly recover: readonly string[]
   /** Indexes into `ids` of the jobs that were not removed. */
   readonly drop: readonly number[]

@@ -30,6 +30,10 @@ export const BULL_LIMITS = {
   jobsOfWorker: 10_000,
   /** Maximum number of jobs that one log entry promotes, retries, removes or evicts. Later entries handle the rest. */
   atOnce: 1_000,
+  /** Limits on a flow that doesn't fit one command. All its jobs are added while one entry is applied. */
+  flowJobs: 25_000,
+  flowBytes: 33_554_432,
+  stagedParts: 16_384,
   /** Maximum number of jobs that `removeOnComplete` or `removeOnFail` removes in one entry, from version 4. */
   trimmedAtOnce: 10_000,
   /** How long a scheduler's job waits each time that its queue is found full of failed jobs, in ms. */

@@ -11,6 +11,8 @@ export interface SetCommand {
   readonly value: Uint8Array
   /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number
+  /** Writes only if the key exists. Ignored before version 4. */
+  readonly ifExists?: true
   /** The key's time to live, in whole ms, measured on the replicated clock. */
   readonly ttlMs?: number
   /** The key is deleted when the process that set it ends. */

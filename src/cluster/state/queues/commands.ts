@@ -30,6 +30,8 @@ export interface CapacityCommand {
   /** Concurrency limits that apply to the whole queue from now on. Ignored if `room` is 0. */
   readonly atOnceInAll?: number | undefined
   readonly atOncePerGroup?: number | undefined
+  /** Whether a job that waits for a retry holds back its group. Ignored before version 4. */
+  readonly isOrdered?: true | undefined
 }
 
 /**

@@ -2,7 +2,7 @@
 import type { Job } from './job.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
-const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
+export const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
 
 export class JobIndex {
   readonly #queues = new Map<string, SortedBlocks<Job>>()
@@ -12,6 +12,10 @@ export class JobIndex {
   /** The earliest job of all queues. */
   get first(): Job | undefined {
     return this.#heads.first
+  }
+
+  of(queue: string): SortedBlocks<Job> {
+    return this.#queues.get(queue) ?? new SortedBlocks(byTime)
   }
 
   firstOf(queue: string): Job | undefined {

@@ -10,6 +10,7 @@ interface TableRecord {
   readonly isPaused: boolean
   readonly atOnceInAll: number
   readonly atOncePerGroup: number
+  readonly isOrdered?: true
 }
 
 interface WorkerRecord {
@@ -45,8 +46,9 @@ export type QueueRecord = { readonly lastNumber: number } | TableRecord | Worker
 /** Returns the records as of the call. Jobs are captured by reference, not copied. */
 export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Iterable<QueueRecord> {
   const captured = [...tables].map(({ name, isPaused, atOnceInAll, readyQueue, workers, schedules, jobs }) => {
+    const { atOncePerGroup, isOrdered } = readyQueue
     const first: QueueRecord[] = [
-      { table: name, isPaused, atOnceInAll, atOncePerGroup: readyQueue.atOncePerGroup },
+      { table: name, isPaused, atOnceInAll, atOncePerGroup, ...(isOrdered && { isOrdered }) },
       ...[...workers].map(({ process, worker, room, turn }) => ({ process, worker, room, turn })),
       ...schedules.values(),
     ]

@@ -2,6 +2,7 @@
 import type { Incarnation } from '../part.js'
 import type { JobTemplate } from './commands.js'
 import type { Job, JobStage } from './job.js'
+import { byTime } from './job-index.js'
 import { ReadyQueue } from './ready-queue.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
@@ -59,6 +60,8 @@ export class QueueTable {
   readonly jobs: Map<string, Job> = new Map()
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
   readonly readyQueue: ReadyQueue = new ReadyQueue()
+  /** All waiting jobs, longest-waiting first. Only for listing them. */
+  readonly waiting: SortedBlocks<Job> = new SortedBlocks(byTime)
   readonly workers: Set<Worker> = new Set()
   /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)

@@ -7,6 +7,8 @@ import { SortedBlocks } from './sorted-blocks.js'
 interface Group {
   readonly waiting: SortedBlocks<Job>
   running: number
+  /** The number of jobs that wait for a retry. */
+  retrying: number
 }
 
 const inOrder = (one: Job, other: Job): number => one.priority - other.priority || one.place - other.place
@@ -21,9 +23,10 @@ export class ReadyQueue {
   readonly #suspects = new SortedBlocks(inOrder)
   #runningSuspects = 0
   readonly #groups = new Map<string, Group>()
-  /** Groups with a running job. */
+  /** Groups with a job that is running or waits for a retry. */
   readonly #busy = new Set<Group>()
   #groupConcurrency = 0
+  #isOrdered = false
 
   /** The next job to start, or undefined if none can. */
   get next(): Job | undefined {
@@ -35,14 +38,21 @@ export class ReadyQueue {
     return this.#groupConcurrency
   }
 
-  set atOncePerGroup(limit: number) {
+  /** Whether a job that waits for a retry holds back its group. */
+  get isOrdered(): boolean {
+    return this.#isOrdered
+  }
+
+  configure(limit: number, isOrdered: boolean): void {
     for (const group of this.#busy) this.#dequeue(this.#headOf(group))
     this.#groupConcurrency = limit
+    this.#isOrdered = isOrdered
     for (const group of this.#busy) this.#enqueue(this.#headOf(group))
   }
 
-  /** Adds a waiting or running job to the counts, or removes it. */
+  /** Adds an unfinished job to the counts, or removes it. */
   count(job: Job, by: 1 | -1): void {
+    if (job.state === 'delayed' && (job.group === '' || job.failures === 0)) return
     if (job.state === 'running' && isSuspect(job)) this.#runningSuspects += by
     if (job.group !== '') this.#countInGroup(job, by)
     else if (job.state === 'running') return
@@ -51,19 +61,22 @@ export class ReadyQueue {
   }
 
   #countInGroup(job: Job, by: 1 | -1): void {
-    const group = this.#groups.get(job.group) ?? { waiting: new SortedBlocks(inOrder), running: 0 }
+    const group = this.#groups.get(job.group) ?? { waiting: new SortedBlocks(inOrder), running: 0, retrying: 0 }
     this.#dequeue(this.#headOf(group))
     if (job.state === 'running') group.running += by
+    else if (job.state === 'delayed') group.retrying += by
     else if (by === 1) group.waiting.add(job)
     else group.waiting.delete(job)
     this.#enqueue(this.#headOf(group))
-    if (group.running > 0) this.#busy.add(group)
+    const isBusy = group.running + group.retrying > 0
+    if (isBusy) this.#busy.add(group)
     else this.#busy.delete(group)
-    if (group.running > 0 || group.waiting.first !== undefined) this.#groups.set(job.group, group)
+    if (isBusy || group.waiting.first !== undefined) this.#groups.set(job.group, group)
     else this.#groups.delete(job.group)
   }
 
-  #headOf({ waiting, running }: Group): Job | undefined {
+  #headOf({ waiting, running, retrying }: Group): Job | undefined {
+    if (this.#isOrdered && retrying > 0) return undefined
     return this.#groupConcurrency === 0 || running < this.#groupConcurrency ? waiting.first : undefined
   }
 

@@ -98,3 +98,10 @@ describe('LogThrottle', () => {
     expect(throttle.allows('a')).toBe(true)
   })
 })
+
+test("consoleLogger indents a stack, so that an error's text can't forge a log line", () => {
+  const written = vi.spyOn(console, 'error').mockReturnValue()
+  consoleLogger().error({ stack: 'Error: no\n2026/01/01 00:00:00 [INFO] raft: forged\rtoo' }, 'A job has failed')
+  expect(written.mock.lastCall).toEqual(['  Error: no\n  2026/01/01 00:00:00 [INFO] raft: forged\\x0dtoo'])
+  written.mockRestore()
+})

@@ -1,0 +1,50 @@
+// Selects the jobs for `queue.clean` from the local state. It stops at the limit, and lets the event loop run in between.
+import type { Engine } from '../cluster/engine/engine.js'
+import type { Stage } from '../cluster/state/bullmq/commands.js'
+import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
+import type { BullTable } from '../cluster/state/bullmq/table.js'
+import { FOURTH_VERSION } from '../cluster/state/versions.js'
+import { TimeSlices } from '../node/platform/time-slices.js'
+
+const PAGE_JOBS = 512
+
+interface Request {
+  readonly stage: Stage
+  /** Only jobs up to this date are cleaned. */
+  readonly until: number
+  /** 0 for no limit. */
+  readonly limit: number
+}
+
+export async function jobsToClean(engine: Engine, table: BullTable, request: Request): Promise<readonly BullJob[]> {
+  const { stage, until, limit } = request
+  const cleansFinished = engine.state.versionInForce >= FOURTH_VERSION
+  const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
+  const [jobs, slices] = [table.stages[stage], new TimeSlices(engine.clock)]
+  const found: BullJob[] = []
+  const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
+  // Jobs that arrive meanwhile must not keep this loop going.
+  let left = jobs.size
+  for (let page = jobs.slice(0, PAGE_JOBS); page.length > 0; ) {
+    for (const job of page) {
+      if (left-- === 0 || (isSortedByDate(job) && job.rank > until)) return found
+      if (dateOf(job) <= until && !job.run?.isLocked && !isSpared(job) && found.push(job) >= most) return found
+      if (slices.isOver()) await slices.next()
+    }
+    // Positions shift while the event loop runs.
+    const { rank, place } = page.at(-1) as BullJob
+    const start = jobs.countOf((job) => job.rank < rank || (job.rank === rank && job.place <= place))
+    page = jobs.slice(start, start + PAGE_JOBS)
+  }
+  return found
+}
+
+function isSortedByDate(job: BullJob): boolean {
+  return hasEnded(job) || job.stage === 'waiting-children'
+}
+
+/** Returns the timestamp from which `clean` measures the job's age. */
+function dateOf(job: BullJob): number {
+  if (isSortedByDate(job)) return job.rank
+  return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)
+}

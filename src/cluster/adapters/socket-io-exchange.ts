@@ -1,0 +1,161 @@
+// One channel listener shared by all namespaces of a Socket.IO server, because clients can create any number of dynamic
+// namespaces. A message is `[uid, namespace as JSON, packet]`. With null as the namespace it is a notice for the exchange
+// itself, which older releases ignore.
+import { isRaftError, textOf } from '../../errors.js'
+import { monotonicNow } from '../../timers.js'
+import type { Channel } from '../channels/types.js'
+import type { Cluster } from '../types.js'
+import { type Greeting, ServerDiscovery } from './socket-io-discovery.js'
+import { type Packed, pack, unpack } from './socket-io-packets.js'
+import { bytesOfPacket, PacketJoiner, type Part } from './socket-io-parts.js'
+
+/** What the exchange needs of a namespace's adapter. */
+export interface ExchangeAdapter {
+  readonly uid: string
+  readonly nsp: { readonly name: string }
+  init(): void
+  close(): void
+  onMessage(message: unknown, offset: string): void
+  emit(event: string, ...values: unknown[]): boolean
+}
+
+type Notice =
+  /** The answer to the greeting of a namespace that this server doesn't have. */
+  readonly ['absent', namespace: string] | readonly ['closed'] | readonly ['part', Part]
+type Envelope = readonly [uid: string, namespace: string, body: Packed | Notice]
+
+const NO_NAMESPACE = 'null'
+/** How `socket.io-adapter` 2.5 begins its INITIAL_HEARTBEAT, as JSON. */
+const GREETING = '{"type":1,'
+const PART_BYTES: number = 256 * 1024
+const MIN_PART_BYTES = 512
+
+export class Exchange {
+  readonly #node: Cluster['node']
+  readonly #channel: Channel<unknown>
+  readonly #adapters = new Map<string, { readonly adapter: ExchangeAdapter; readonly greeting: Greeting }>()
+  readonly #discovery: ServerDiscovery
+  readonly #joiner = new PacketJoiner()
+  #listening: AbortController | null = null
+  /**
+   * Announces the adapters again after a configuration change: a process that has just started knew no peers at its
+   * first announcement.
+   */
+  readonly #greet = (): void => {
+    this.#joiner.drop((from) => !this.#discovery.isPresent(from))
+    for (const { adapter } of this.#adapters.values()) adapter.init()
+  }
+
+  constructor({ node }: Cluster, channel: Channel<unknown>, heartbeatTimeout: number) {
+    this.#node = node
+    this.#channel = channel
+    const members = (): readonly string[] => node.status().configuration.members.map(({ id }) => id)
+    this.#discovery = new ServerDiscovery(node.id, members, heartbeatTimeout)
+  }
+
+  add(adapter: ExchangeAdapter): void {
+    // A second call of `io.adapter` replaces adapters without closing them.
+    this.#adapters.get(adapter.nsp.name)?.adapter.close()
+    this.#adapters.set(adapter.nsp.name, { adapter, greeting: { sentAt: monotonicNow(), answered: new Set() } })
+    if (this.#listening !== null) return
+    this.#listening = new AbortController()
+    this.#node.on('configuration', this.#greet)
+    // This rejects only when the node has stopped or failed, which the cluster already reports.
+    this.#listen(this.#listening.signal).catch(() => {})
+  }
+
+  remove(adapter: ExchangeAdapter): void {
+    if (this.#adapters.get(adapter.nsp.name)?.adapter === adapter) this.#adapters.delete(adapter.nsp.name)
+    if (this.#adapters.size > 0 || this.#listening === null) return
+    guarded('was not sent', () => this.#notify(['closed']))
+    this.#listening.abort()
+    this.#listening = null
+    this.#node.off('configuration', this.#greet)
+  }
+
+  /** Resolves once the adapter knows the other servers; null if it does already. */
+  whenKnown({ nsp }: ExchangeAdapter): Promise<void> | null {
+    const greeting = this.#adapters.get(nsp.name)?.greeting
+    return greeting === undefined ? null : this.#discovery.whenComplete(greeting)
+  }
+
+  send({ uid, nsp }: ExchangeAdapter, message: object, to?: string): void {
+    guarded('was not sent', () => {
+      // JSON-encode the name too, because a dynamic namespace's name comes from a client.
+      const envelope: Envelope = [uid, JSON.stringify(nsp.name), pack(message)]
+      try {
+        this.#channel.send(envelope, { to })
+      } catch (error) {
+        if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
+        this.#sendInParts(bytesOfPacket(envelope), to)
+      }
+    })
+  }
+
+  #sendInParts(bytes: Uint8Array, to: string | undefined): void {
+    for (let [at, size] = [0, PART_BYTES]; at < bytes.length; ) {
+      try {
+        this.#notify(['part', [at, bytes.length, bytes.subarray(at, at + size)]], to)
+        at += size
+      } catch (error) {
+        // The node's limits may be lower than a part.
+        if (!isRaftError(error, 'RAFT_TOO_LARGE') || size <= MIN_PART_BYTES) throw error
+        size /= 2
+      }
+    }
+  }
+
+  #notify(notice: Notice, to?: string): void {
+    this.#channel.send(['', NO_NAMESPACE, notice], { to })
+  }
+
+  async #listen(signal: AbortSignal): Promise<void> {
+    for await (const { from, message, missed } of this.#channel.listen({ signal })) {
+      if (missed > 0) this.#onMissed(from, missed)
+      if (message !== undefined) guarded('was not handled', () => this.#handle(from, message as Envelope))
+    }
+  }
+
+  #onMissed(from: string, missed: number): void {
+    this.#joiner.drop((sender) => sender === from)
+    for (const { adapter } of this.#adapters.values())
+      guarded('was lost', () => adapter.emit('missed', { from, missed }))
+  }
+
+  #handle(from: string, [uid, name, body]: Envelope): void {
+    // A server that has just started has missed the greetings so far.
+    if (this.#discovery.heard(from))
+      for (const { adapter, greeting } of this.#adapters.values())
+        if (this.#discovery.awaits(greeting, from)) adapter.init()
+    if (name === NO_NAMESPACE) return this.#onNotice(from, body as Notice)
+    const own = this.#adapters.get(JSON.parse(name) as string)
+    if (own === undefined) return body[0].startsWith(GREETING) ? this.#notify(['absent', name], from) : undefined
+    if (own.adapter.uid === uid) return
+    own.adapter.onMessage(unpack(body as Packed), '')
+    this.#discovery.answered(own.greeting, from)
+  }
+
+  #onNotice(from: string, notice: Notice): void {
+    if (notice[0] === 'closed') this.#discovery.left(from)
+    else if (notice[0] === 'absent') {
+      const own = this.#adapters.get(JSON.parse(notice[1]) as string)
+      if (own !== undefined) this.#discovery.answered(own.greeting, from)
+    } else if (notice[0] === 'part') {
+      const whole = this.#joiner.add(from, notice[1])
+      if (whole !== undefined) this.#handle(from, whole as Envelope)
+    }
+  }
+}
+
+/**
+ * Runs `act` and turns errors into warnings. Otherwise Socket.IO would swallow a send failure, and a throwing
+ * application listener would end the receive loop (H100).
+ */
+function guarded(what: string, act: () => void): void {
+  try {
+    act()
+  } catch (error) {
+    if (isRaftError(error, 'RAFT_STOPPED')) return
+    process.emitWarning(`A packet between Socket.IO servers ${what}: ${textOf(error)}`, 'HeliosRaftWarning')
+  }
+}

@@ -1,0 +1,73 @@
+// The keys that were recently deleted from one map, by any process. Not replicated: a request can hold a session only if
+// this process's replica had it, and then this process also sees it go.
+import { LogThrottle } from '../../node/platform/logger.js'
+import type { Engine } from '../engine/engine.js'
+import type { MapTable } from '../state/maps/table.js'
+
+/** Keys are forgotten in bulk, because each new iterator of a Map skips over its deleted items again. */
+const MAX_KEYS = 110_000
+const KEPT_KEYS = 100_000
+/** Forgetting a deletion sooner than this is logged, because an ordinary request may still be running, in ms. */
+const LONG_REQUEST_MS = 600_000
+
+export class DeletedKeys {
+  readonly #engine: Engine
+  readonly #name: string
+  readonly #throttle: LogThrottle
+  /** When each key was deleted on this process's clock, oldest first. */
+  readonly #deletedAt = new Map<string, number>()
+  #parts: Engine['state']['parts']
+
+  constructor(engine: Engine, name: string) {
+    this.#engine = engine
+    this.#name = name
+    this.#throttle = new LogThrottle(engine.clock)
+    this.#parts = engine.state.parts
+    engine.state.events.on('changed', (map, key, version) => {
+      if (map === name && key !== null) this.#onChanged(key, version)
+    })
+    engine.state.events.on('restored', () => this.#onRestored())
+  }
+
+  /** Returns whether the key was deleted in the last `ms` and is still absent. A key that expired doesn't count. */
+  has(key: string, ms: number): boolean {
+    const deletedAt = this.#deletedAt.get(key)
+    if (deletedAt === undefined || this.#table?.entries.has(key) === true) return false
+    return this.#engine.clock.now() - deletedAt < ms
+  }
+
+  get #table(): MapTable | undefined {
+    return this.#parts.maps.table(this.#name)
+  }
+
+  #onChanged(key: string, version: number): void {
+    const table = this.#table
+    if (table === undefined || table.entries.has(key)) return
+    const change = version > table.history.base ? table.history.after(version - 1) : undefined
+    if (change?.type !== 'expire') this.#add(key)
+  }
+
+  /** A snapshot doesn't say why a key is gone, so it counts as deleted. */
+  #onRestored(): void {
+    const before = this.#table
+    this.#parts = this.#engine.state.parts
+    const now = this.#table?.entries
+    for (const key of before?.entries.keys() ?? []) if (now?.has(key) !== true) this.#add(key)
+  }
+
+  #add(key: string): void {
+    const { clock, logger, node } = this.#engine
+    this.#deletedAt.delete(key)
+    this.#deletedAt.set(key, clock.now())
+    if (this.#deletedAt.size <= MAX_KEYS) return
+    let newestForgottenAt = 0
+    for (const [oldest, deletedAt] of this.#deletedAt) {
+      if (this.#deletedAt.size <= KEPT_KEYS) break
+      this.#deletedAt.delete(oldest)
+      newestForgottenAt = deletedAt
+    }
+    if (clock.now() - newestForgottenAt >= LONG_REQUEST_MS || !this.#throttle.allows('forgotten')) return
+    const text = `Over ${KEPT_KEYS} sessions ended in ten minutes: a request that is still running could restore one of the first`
+    logger.warn({ node: node.id, map: this.#name }, text)
+  }
+}

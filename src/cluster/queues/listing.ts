@@ -1,0 +1,65 @@
+// Selects the jobs for `queue.list` from the local state, in time that depends on the answer rather than on the queue.
+import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { type Job, type JobStage, sizeOf } from '../state/queues/job.js'
+import type { QueueTable } from '../state/queues/queue-table.js'
+import type { Queues } from '../state/queues/queues.js'
+import type { SortedBlocks } from '../state/queues/sorted-blocks.js'
+import type { ListOptions } from './types.js'
+
+const DEFAULT_PAGE_JOBS = 100
+const MAX_PAGE_JOBS = 1_000
+/** A page ends early at this size, because its jobs are decoded in one turn of the event loop. */
+const MAX_PAGE_BYTES: number = 1024 * 1024
+/** Skipping this many jobs of other states takes about 2 ms. */
+const CHEAP_SKIPS = 20_000
+
+/**
+ * The cursor is the sort key of the page's last job, so it stays valid when that job is gone.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
+export function pageOf(index: SortedBlocks<Job>, options: ListOptions): { jobs: readonly Job[]; next: string | null } {
+  checkGivenKeys(options, ['limit', 'after'], 'option of list')
+  const { limit = DEFAULT_PAGE_JOBS, after } = options
+  checkCount('the limit of list', limit, 1)
+  if (limit > MAX_PAGE_JOBS) refuse(`the limit of list is ${limit}: use up to ${MAX_PAGE_JOBS}, and go on with next`)
+  const start = after === undefined || after === null ? 0 : positionAfter(index, after)
+  let bytes = 0
+  const jobs = index
+    .slice(start, start + limit)
+    .filter((job, at) => (bytes += sizeOf(job)) <= MAX_PAGE_BYTES || at === 0)
+  const last = jobs.at(-1)
+  return { jobs, next: last === undefined || start + jobs.length === index.size ? null : `${last.at}_${last.place}` }
+}
+
+function positionAfter(index: SortedBlocks<Job>, cursor: string): number {
+  if (typeof cursor !== 'string' || !/^\d+_\d+$/.test(cursor))
+    refuse(`after is ${show(cursor)}: use next of the previous page`)
+  const [at, place] = cursor.split('_').map(Number) as [number, number]
+  return index.countOf((job) => job.at < at || (job.at === at && job.place <= place))
+}
+
+/** Returns the jobs of a state that were added first. It reads the state's index if that is shorter than the queue's other jobs. */
+export function oldestOf(
+  queues: Queues,
+  { table, state, limit }: { readonly table: QueueTable; readonly state: JobStage; readonly limit: number },
+): readonly Job[] {
+  const count = table.counts[state]
+  const wanted = Math.min(limit, count)
+  if (wanted === 0) return []
+  if (table.jobs.size - count > Math.max(count, CHEAP_SKIPS)) return lowestNumbers(queues.indexOf(table, state), wanted)
+  const found: Job[] = []
+  for (const job of table.jobs.values()) if (job.state === state && found.push(job) === wanted) break
+  return found
+}
+
+function lowestNumbers(index: SortedBlocks<Job>, wanted: number): readonly Job[] {
+  const lowest = (jobs: Job[]): Job[] => jobs.sort((one, other) => one.number - other.number).slice(0, wanted)
+  let found: Job[] = []
+  let bound = Number.POSITIVE_INFINITY
+  index.forEach((job) => {
+    if (job.number >= bound || found.push(job) < 2 * wanted) return
+    found = lowest(found)
+    bound = (found.at(-1) as Job).number
+  })
+  return lowest(found)
+}

@@ -1,0 +1,28 @@
+// Divides a long loop into slices, between which the event loop runs.
+import type { Clock } from '../../interfaces/clock.js'
+import { turnScheduler } from './system-clock.js'
+
+const SLICE_MS = 8
+/** The clock is read once in this many iterations, because it costs more than most of them. */
+const ITERATIONS_PER_READ = 16
+
+/** Use it as `if (slices.isOver()) await slices.next()` in each iteration. */
+export class TimeSlices {
+  readonly #clock: Clock
+  #endsAt: number
+  #iterations = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+    this.#endsAt = clock.now() + SLICE_MS
+  }
+
+  isOver(): boolean {
+    return ++this.#iterations % ITERATIONS_PER_READ === 0 && this.#clock.now() >= this.#endsAt
+  }
+
+  async next(): Promise<void> {
+    await new Promise<void>((resolve) => turnScheduler(this.#clock)(resolve))
+    this.#endsAt = this.#clock.now() + SLICE_MS
+  }
+}

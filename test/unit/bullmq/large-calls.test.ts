@@ -1,0 +1,86 @@
+// Calls that are larger than one command or one turn of the event loop.
+import { FlowProducer } from 'bullmq'
+import { describe, expect, it, vi } from 'vitest'
+import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { a, b, factoryOf, OPTIONS, produceIn, queue, queueIn, sim, useCluster, work } from './bullmq-cluster.js'
+
+useCluster()
+
+const childrenOf = (length: number, data: unknown) =>
+  Array.from({ length }, () => ({ name: 'part', queueName: 'parts', data }))
+const addFlow = (children: ReturnType<typeof childrenOf>, process = a) =>
+  new FlowProducer(OPTIONS, factoryOf(process)).add({ name: 'whole', queueName: 'mails', children })
+const stagedIn = ({ state }: typeof a) => state.parts.maps.table('')?.entries.size ?? 0
+const jobsIn = ({ state }: typeof a) => state.parts.bullmq.store.held.jobs
+
+describe('a flow above limits.commandBytes', () => {
+  it('is added at once, and its parent runs after every child', async () => {
+    const counts = new Set<number>()
+    b.state.events.on('bullmq', () => counts.add(jobsIn(b)))
+    await sim.settled(addFlow(childrenOf(30, 'x'.repeat(100_000))))
+    await sim.run(200)
+    expect([[...counts].filter(Boolean), stagedIn(b)]).toEqual([[31], 0])
+    const seen: number[] = []
+    work(b, async ({ data }) => data.length, {}, 'parts')
+    work(b, async (job) => void seen.push(...Object.values<number>(await job.getChildrenValues())))
+    await sim.runUntil(() => seen.length > 0)
+    expect(seen).toEqual(Array(30).fill(100_000))
+  })
+
+  it('fits its parts to a lower limit', async () => {
+    a.node.reconfigure({ limits: { commandBytes: 20_000 } })
+    await sim.settled(addFlow(childrenOf(200, 1)))
+    expect(jobsIn(a)).toBe(201)
+  })
+
+  it('leaves nothing behind if its process dies during the upload', async () => {
+    const dying = sim.followers[0]!
+    const survivor = sim.leader
+    survivor.state.events.on('changed', () => stagedIn(survivor) === 2 && void sim.kill(dying))
+    addFlow(childrenOf(30, 'x'.repeat(100_000)), dying).catch(() => {})
+    await sim.runUntil(() => stagedIn(survivor) >= 2)
+    await sim.runUntil(() => stagedIn(survivor) === 0)
+    expect(jobsIn(survivor)).toBe(0)
+  })
+
+  it.each([
+    [childrenOf(40, 'x'.repeat(900_000)), 'may have 25000 jobs and 33554432 bytes'],
+    [childrenOf(1, 'x'.repeat(1_100_000)), 'commandBytes'],
+  ])('is refused beyond its limits (%#)', async (children, message) => {
+    await expect(sim.settled(addFlow(children))).rejects.toThrow(message)
+    expect([jobsIn(a), stagedIn(a)]).toEqual([0, 0])
+  })
+
+  it.each([[['missing']], [['garbage']], [['other value']]])('is refused by the state if its parts are %j', (keys) => {
+    const state = new ClusterState()
+    let index = 0
+    const apply = (command: any): any => state.apply(command, { index: ++index, term: 1, timestamp: 1, version: 4 })
+    apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])
+    for (const [key, value] of [
+      ['garbage', Uint8Array.of(0x95)],
+      ['other value', Uint8Array.of(0x91, 1)],
+    ])
+      apply(['maps', 1, { type: 'set', map: '', key, value }])
+    expect(apply(['bullmq', 1, { type: 'addStaged', queue: 'q', now: 1, keys }]).outcome).toEqual({ refused: 'noJob' })
+  })
+})
+
+describe('clean', () => {
+  const fill = (length: number, timestamp: number) =>
+    sim.settled(queue.addBulk(Array.from({ length }, () => ({ name: 'mail', data: 1, opts: { timestamp } }))))
+
+  it('reads only as many jobs as its limit needs', async () => {
+    produceIn(a)
+    await fill(3_000, 1)
+    const slice = vi.spyOn(a.state.parts.bullmq.store.tables.get('bull:mails')!.stages.wait, 'slice')
+    expect(await sim.settled(queue.clean(0, 2, 'wait'))).toEqual(['1', '2'])
+    expect(slice.mock.results.flatMap(({ value }) => value).length).toBeLessThan(1_000)
+  })
+
+  it('finds old jobs behind pages of new ones', async () => {
+    produceIn(a)
+    await fill(1_200, Date.now())
+    await fill(700, 1)
+    expect(await sim.settled(queueIn(b).clean(60_000, 0, 'wait'))).toHaveLength(700)
+  })
+})

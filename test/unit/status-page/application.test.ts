@@ -1,0 +1,67 @@
+// The roles, locks, queues and budgets on the page of a cluster.
+import { statusPage } from 'helios-raft/status-page'
+import { describe, expect, it } from 'vitest'
+import { add, produceIn, sim, useCluster, work } from '../bullmq/bullmq-cluster.js'
+import { requestPage } from './page-client.js'
+
+useCluster()
+const pageOf = ({ cluster } = sim.leader) => requestPage(statusPage(cluster))
+const HOSTILE = '<img src=x onerror=alert(1)>'
+
+describe('the status page of a cluster', () => {
+  it('shows who holds a role, for how long, and that its holder is missing', async () => {
+    const [holder, standby] = sim.followers
+    holder!.cluster.lead(HOSTILE, () => {})
+    await sim.run(200)
+    standby!.cluster.lead(HOSTILE, () => {})
+    await sim.run(120_000)
+    const { words, body } = await pageOf()
+    expect(words).toContain(`${HOSTILE} Held by ${holder!.id} For 2 min On standby 1`)
+    expect([body.includes('<img'), words.includes('In the application')]).toEqual([false, false])
+    sim.cutOff(holder!)
+    await sim.run(1_200)
+    expect((await pageOf()).words).toMatch(/1 role is held by a missing process.* Held by \w , silent/)
+  })
+
+  it('shows the contended locks first, and counts those that it leaves out', async () => {
+    const { cluster } = sim.leader
+    for (let at = 0; at < 25; at++) await sim.settled(cluster.lock(`lock ${at}`).tryAcquire())
+    cluster
+      .lock('lock 24')
+      .run(() => {})
+      .catch(() => {})
+    await sim.run(100)
+    expect((await pageOf()).words).toMatch(/Waiting lock 24 .*? Waiting 1 lock 0 .* lock 18 .* and 5 more locks/)
+  })
+
+  it('shows both kinds of queues with their oldest job and latest errors, but no data', async () => {
+    const mails = sim.leader.cluster.queue('own')
+    const worker = mails.work(() => Promise.reject(new Error(`no route ${HOSTILE}`)))
+    produceIn(sim.leader)
+    const bullWorker = work(sim.leader, () => Promise.reject(new Error('mailbox full')))
+    await sim.settled(mails.add('secret', { id: 'first', attempts: 1 }))
+    await sim.run(1_000)
+    await add('secret')
+    await sim.run(1_000)
+    await sim.settled(Promise.all([worker.stop(), bullWorker.close()]))
+    await sim.settled(mails.add('secret'))
+    await add('secret')
+    await sim.run(190_000)
+    const { words, body } = await pageOf()
+    expect(words).toContain('2 queues have waiting jobs and no worker 2 jobs have failed')
+    expect(words).toMatch(
+      /own Workers none .*? Waiting 1 oldest 3 min .* mails BullMQ Workers none .*? Waiting 1 oldest 3 min/,
+    )
+    expect(words).toContain(`Error mailbox full own Job first Failed 3 min ago Error no route ${HOSTILE}`)
+    expect([body.includes('secret'), body.includes('<img')]).toEqual([false, false])
+  })
+
+  it('shows a nearly full budget, and nothing of the application if it is given only the node', async () => {
+    const { state, cluster, node } = sim.leader
+    const limits = { ...state.limits, mapBytes: 10_000 }
+    Object.defineProperty(state, 'limits', { value: limits })
+    await sim.settled(cluster.map('settings').set('key', 'x'.repeat(9_000)))
+    expect((await pageOf()).words).toMatch(/The budget maps is 90% full.* maps Full 90% Used/)
+    expect((await requestPage(statusPage(node))).words).not.toContain('udget')
+  })
+})
