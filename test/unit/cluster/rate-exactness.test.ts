@@ -49,6 +49,16 @@ it.each([
   expect(await take(1)).toMatchObject({ allowed: true, hits: 1 })
 })
 
+it('reports the end of a block in the process whose allowed request was applied together with its start', async () => {
+  const rule = { limit: 1, windowMs: HOUR, blockMs: 10_000 }
+  const takeInAll = () => sim.settled(Promise.all(stores.map((store) => store.take('ada', rule))))
+  // Two stores of one process, whose draws share an entry.
+  stores = [1_000, 2_000].map((waitMs) => rateLimitStore(sim.leader.cluster, 'api', { waitMs }))
+  await takeInAll()
+  const refused = { allowed: false, leftMs: expect.closeTo(10_000, -3) }
+  expect(await takeInAll()).toMatchObject([refused, refused])
+})
+
 it('refuses a blockMs that is no duration', async () => {
   await expect(stores[0]!.take('ada', { limit: 1, windowMs: 1, blockMs: -1 })).rejects.toThrow('blockMs is -1')
 })
