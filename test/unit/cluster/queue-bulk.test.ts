@@ -159,6 +159,21 @@ describe('ordered groups', () => {
     await sim.runUntil(() => queue.counts.done === 1)
   })
 
+  it("don't let a job with a better priority run between the attempts of another", async () => {
+    const runs: string[] = []
+    await sim.settled(queue.add('begun', { group: 'ada' }))
+    queue.work(
+      ({ data }) => {
+        if (runs.push(data) === 1) throw new Error('not yet')
+      },
+      { ordered: true },
+    )
+    await sim.runUntil(() => queue.counts.delayed === 1)
+    await sim.settled(queue.addMany([1, -1].map((priority) => ({ data: `${priority}`, group: 'ada', priority }))))
+    await sim.runUntil(() => queue.counts.done === 3)
+    expect(runs.slice(0, 2)).toEqual(['begun', 'begun'])
+  })
+
   it('refuse a larger groupConcurrency', () => {
     expect(() => queue.work(() => {}, { ordered: true, groupConcurrency: 2 })).toThrow('one job at a time')
   })

@@ -9,6 +9,8 @@ interface Group {
   running: number
   /** The number of jobs that wait for a retry. */
   retrying: number
+  /** The waiting jobs that have run before. In an ordered queue they go first, whatever the others' priority. */
+  begun?: SortedBlocks<Job>
 }
 
 const inOrder = (one: Job, other: Job): number => one.priority - other.priority || one.place - other.place
@@ -23,7 +25,7 @@ export class ReadyQueue {
   readonly #suspects = new SortedBlocks(inOrder)
   #runningSuspects = 0
   readonly #groups = new Map<string, Group>()
-  /** Groups with a job that is running or waits for a retry. */
+  /** Groups whose next job depends on the settings, because one of their jobs is running or has run. */
   readonly #busy = new Set<Group>()
   #groupConcurrency = 0
   #isOrdered = false
@@ -61,23 +63,27 @@ export class ReadyQueue {
   }
 
   #countInGroup(job: Job, by: 1 | -1): void {
-    const group = this.#groups.get(job.group) ?? { waiting: new SortedBlocks(inOrder), running: 0, retrying: 0 }
+    const group: Group = this.#groups.get(job.group) ?? { waiting: new SortedBlocks(inOrder), running: 0, retrying: 0 }
     this.#dequeue(this.#headOf(group))
     if (job.state === 'running') group.running += by
     else if (job.state === 'delayed') group.retrying += by
-    else if (by === 1) group.waiting.add(job)
-    else group.waiting.delete(job)
+    else {
+      const change = by === 1 ? 'add' : 'delete'
+      group.waiting[change](job)
+      if (hasBegun(job)) (group.begun ??= new SortedBlocks(inOrder))[change](job)
+    }
     this.#enqueue(this.#headOf(group))
-    const isBusy = group.running + group.retrying > 0
+    const isBusy = group.running + group.retrying > 0 || group.begun?.first !== undefined
     if (isBusy) this.#busy.add(group)
     else this.#busy.delete(group)
     if (isBusy || group.waiting.first !== undefined) this.#groups.set(job.group, group)
     else this.#groups.delete(job.group)
   }
 
-  #headOf({ waiting, running, retrying }: Group): Job | undefined {
+  #headOf({ waiting, running, retrying, begun }: Group): Job | undefined {
     if (this.#isOrdered && retrying > 0) return undefined
-    return this.#groupConcurrency === 0 || running < this.#groupConcurrency ? waiting.first : undefined
+    if (this.#groupConcurrency !== 0 && running >= this.#groupConcurrency) return undefined
+    return (this.#isOrdered ? begun?.first : undefined) ?? waiting.first
   }
 
   #enqueue(job: Job | undefined): void {
@@ -91,6 +97,11 @@ export class ReadyQueue {
   #readySetOf(job: Job): SortedBlocks<Job> {
     return isSuspect(job) ? this.#suspects : this.#usual
   }
+}
+
+/** A retry in an ordered queue has its first place again, unlike a failed job that the application has retried. */
+function hasBegun({ stalls, failures, place, number }: Job): boolean {
+  return stalls > 0 || (failures > 0 && place === number)
 }
 
 function isSuspect({ stalls }: Job): boolean {
