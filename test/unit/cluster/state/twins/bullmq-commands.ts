@@ -1,4 +1,5 @@
 // Random BullMQ commands. Most name a job, run or scheduler that exists, so that they have an effect.
+import { msgpackCodec } from '../../../../../src/codec/msgpack.js'
 import {
   type BullCommand,
   type BullRequest,
@@ -6,7 +7,9 @@ import {
   ON_FAILURE,
 } from '../../../../../src/cluster/state/bullmq/commands.js'
 import type { BullTable } from '../../../../../src/cluster/state/bullmq/table.js'
+import type { ClusterCommand } from '../../../../../src/cluster/state/cluster-state.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
+import { STAGING_MAP } from '../../../../../src/cluster/state/staged-jobs.js'
 import type { Draw } from './draw.js'
 
 interface Target {
@@ -25,6 +28,19 @@ export function bullmqCommand(draw: Draw, process: Incarnation): BullCommand {
   const target = { queue, now, table, client: draw.among(own)?.client }
   const kind = draw.of(add, add, add, fetch, endRun, endRun, endRun, endRun, endRun, ofJob, ofJob, ofQueue)
   return { ...kind(draw, target), queue, now }
+}
+
+/** Uploads a flow as one part, or adds the one that is there. It replaces no job, because the ledger can't see its jobs. */
+export function stagedFlowCommand(draw: Draw, process: Incarnation): ClusterCommand {
+  const [queue, key, now] = ['p', 'flow', Math.floor(draw.time)]
+  if (draw.state.parts.maps.table(STAGING_MAP)?.entries.has(key) && draw.chance(0.8)) {
+    const keys = draw.of([key], [key], [key], [key, 'missing'])
+    return ['bullmq', process, { type: 'addStaged', queue, now, keys }]
+  }
+  const target = { queue, now, table: undefined, client: undefined }
+  const jobs = draw.list(2, () => ({ ...newJob(draw, target), data: 'x', deduplication: undefined }))
+  const value = new Uint8Array(msgpackCodec.encode(jobs))
+  return ['maps', process, { type: 'set', map: STAGING_MAP, key, value, whileAlive: true, ttlMs: 900 }]
 }
 
 function add(draw: Draw, target: Target): BullRequest {

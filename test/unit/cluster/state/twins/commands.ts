@@ -8,7 +8,7 @@ import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
 import type { AddCommand, QueueCommand, RunEnd } from '../../../../../src/cluster/state/queues/commands.js'
 import { drawTinyLimits } from '../../../../tools/src/data-profile/tiny-limits.js'
-import { bullmqCommand } from './bullmq-commands.js'
+import { bullmqCommand, stagedFlowCommand } from './bullmq-commands.js'
 import type { Draw } from './draw.js'
 
 type Maker = (draw: Draw, process: Incarnation, index: number) => ClusterCommand
@@ -42,6 +42,7 @@ const MAKERS = [
   bullmq,
   bullmq,
   bullmq,
+  stagedFlowCommand,
   queues,
   queues,
   queues,
@@ -88,13 +89,16 @@ function visitorCommand(draw: Draw): CommandOf<'maps'> {
       map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
     return { type: 'mark', map, keys: draw.list(4, key), kind }
   }
-  const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) })
+  const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) }, { ifExists: true })
   return { type: 'set', map, key: key(), value: draw.bytes(), budget, ...options }
 }
 
 function rateCommand(draw: Draw): CommandOf<'rates'> {
   const [name, key] = [draw.name('w', 'w', 'x', 'y', 'z'), draw.name(...'abcdefgh')]
-  const rule = { windowMs: draw.of(1, 60, 5_000), ...draw.of({}, { limit: 2 }, { limit: 20 }) }
+  const rule = {
+    windowMs: draw.of(1, 60, 5_000),
+    ...draw.of({}, { limit: 2 }, { limit: 20 }, { limit: 2, blockMs: draw.of(1, 900) }),
+  }
   if (draw.chance(0.8)) return { type: 'draw', name, key, want: draw.of(0, 1, 1, 3, 9), ...rule }
   const { window = 0 } = draw.state.parts.rates.get(name, key) ?? {}
   return draw.of({ type: 'refund', name, key, window }, { type: 'reset', name, key })
@@ -126,7 +130,7 @@ function queueCommand(draw: Draw): QueueCommand {
     }
   }
   const { name = 's', question = 0 } = draw.among(table?.schedules.values()) ?? {}
-  const limits = { atOnceInAll: draw.maybe(2), atOncePerGroup: draw.maybe(draw.of(1, 2)) }
+  const limits = { atOnceInAll: draw.maybe(2), atOncePerGroup: draw.maybe(draw.of(1, 2)), isOrdered: draw.maybe(true) }
   const room = { type: 'room', queue, worker: queue.charCodeAt(0), room: draw.of(0, 1, 3, 9), ...limits } as const
   return draw.of<QueueCommand>(
     ...[room, room, room],
