@@ -3,6 +3,7 @@
 // itself, which older releases ignore.
 import { isRaftError, textOf } from '../../errors.js'
 import { monotonicNow } from '../../timers.js'
+import { oneLine } from '../../values.js'
 import type { Channel } from '../channels/types.js'
 import type { Cluster } from '../types.js'
 import { type Greeting, ServerDiscovery } from './socket-io-discovery.js'
@@ -156,6 +157,6 @@ function guarded(what: string, act: () => void): void {
     act()
   } catch (error) {
     if (isRaftError(error, 'RAFT_STOPPED')) return
-    process.emitWarning(`A packet between Socket.IO servers ${what}: ${textOf(error)}`, 'HeliosRaftWarning')
+    process.emitWarning(`A packet between Socket.IO servers ${what}: ${oneLine(textOf(error))}`, 'HeliosRaftWarning')
   }
 }

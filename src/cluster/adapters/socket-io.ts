@@ -131,10 +131,12 @@ function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promis
     override serverSideEmit(packet: unknown[]): Promise<unknown> {
       const turn = this.#lastEmit ?? (typeof packet.at(-1) === 'function' ? this.whenKnown() : null)
       if (turn === null) return super.serverSideEmit(packet)
-      const emitted: Promise<unknown> = turn.then(() => {
+      const emit = (): Promise<unknown> => {
         if (this.#lastEmit === emitted) this.#lastEmit = null
         return super.serverSideEmit(packet)
-      })
+      }
+      // An earlier one rejects if its acknowledgement callback throws, which only its own caller must see.
+      const emitted: Promise<unknown> = turn.then(emit, emit)
       return (this.#lastEmit = emitted)
     }
   }
