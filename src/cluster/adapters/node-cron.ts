@@ -4,6 +4,7 @@
 // older releases can see it.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
+import { oneLine } from '../../values.js'
 import {
   type ClaimContext,
   type Decision,
@@ -295,5 +296,5 @@ function warnOfLost({ name, date, reason }: LostRun): void {
 }
 
 function warn({ name, dueAt }: Omit<Run, 'key'>, what: string): void {
-  process.emitWarning(`The run of '${name}' at ${new Date(dueAt).toISOString()} ${what}`, 'HeliosRaftWarning')
+  process.emitWarning(oneLine(`The run of '${name}' at ${new Date(dueAt).toISOString()} ${what}`), 'HeliosRaftWarning')
 }
