@@ -11,6 +11,7 @@ import type {
   RetryOptions,
 } from 'bullmq'
 import { LocalCluster } from '../cluster/local-cluster.js'
+import { withCallContext } from '../cluster/engine/call-errors.js'
 import { checkName } from '../cluster/engine/check-name.js'
 import { type AddedId, type EndStage, isRefused, type NewJob, type Refused } from '../cluster/state/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/bullmq/job.js'
@@ -112,7 +113,12 @@ class Backend extends Runs implements IQueueBackend {
     const sizeOf = ({ queue, name, data, opts }: NewJob): number =>
       JOB_SIZE + queue.length + name.length + data.length + 2 * opts.length
     for (const batch of batchesOf(jobs, sizeOf)) {
-      for (const id of await this.#add(batch)) {
+      const added = await this.#add(batch).catch((error: unknown) => {
+        throw ids.length === 0
+          ? error
+          : withCallContext(`addBulk, after the first ${ids.length} of ${jobs.length} jobs,`, error)
+      })
+      for (const id of added) {
         if (!isRefused(id)) onJobAdded?.(ids.length, id)
         ids.push(id)
       }

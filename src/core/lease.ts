@@ -14,12 +14,6 @@ const LEASE_DEMAND_MS = 10_000
 /** Maximum lease promise of a voter, in ms. After a leader crash, the cluster may be leaderless for this long. */
 const MAX_LEASE_MS = 60_000
 
-/**
- * The `leaseMs` of a heartbeat that only announces a commit. It exceeds the longest lease, so a follower of an older
- * release grants none, and responds as to any heartbeat.
- */
-export const NO_RESPONSE_LEASE_MS = 60_001
-
 /** Returns the lease duration that a heartbeat should request, in ms; 0 for none. */
 export function requestedLeaseMs({ state, options }: Core): number {
   const isWanted = state.now < state.leaseWantedUntil && !state.hasEndedLease

@@ -94,7 +94,7 @@ describe('deprecated options', () => {
 
   it('the error for an unknown option suggests only current option names, not deprecated ones', () => {
     expect(() => work({ atOnce: 1, speed: 1 })).toThrow(
-      "unknown option of work 'speed': use concurrency, globalConcurrency, groupConcurrency or closeMs",
+      "unknown option of work 'speed': use concurrency, globalConcurrency, groupConcurrency, ordered or closeMs",
     )
   })
 })

@@ -1,72 +1,86 @@
-// Socket.IO asks only the servers that a namespace's adapter has heard of, so the first question of a new namespace would
-// get a local answer that looks complete. This class holds it back until the other processes have answered its greeting.
+// Socket.IO asks only the servers that a namespace's adapter has heard of. A greeting may still be on its way, and the
+// answer would then look complete although it isn't. So a question first pings the processes that the adapter doesn't
+// know. A channel keeps each sender's order, so their greetings have arrived once they answer.
 import { after, monotonicNow } from '../../timers.js'
 
-/** How long a new server waits for members that may have no Socket.IO server at all, in ms. */
+/** How long a new adapter waits for processes that may never answer: those without a server, and older releases. In ms. */
 const STARTUP_MS = 1_000
 /** How often a wait checks whether a silent process has timed out, in ms. */
 const CHECK_MS = 50
 
-/** The greeting of one new adapter. */
-export interface Greeting {
-  readonly sentAt: number
-  readonly answered: Set<string>
+/** Another process with a Socket.IO server. */
+interface Server {
+  heardAt: number
+  /** The last ping that it has answered; null if it has answered none, as an older release. */
+  answered: number | null
+}
+
+interface DiscoveryOptions {
+  readonly ownId: string
+  readonly members: () => readonly string[]
+  /** The silence after which a server counts as gone, in ms. */
+  readonly timeoutMs: number
+  readonly ping: (number: number) => void
+}
+
+/** The adapter of the namespace that asks. */
+export interface Asker {
+  readonly createdAt: number
+  knows(process: string): boolean
 }
 
 export class ServerDiscovery {
-  readonly #ownId: string
-  readonly #members: () => readonly string[]
-  readonly #timeoutMs: number
+  readonly #options: DiscoveryOptions
   readonly #startedAt = monotonicNow()
-  /** When each other process was last heard on the channel. */
-  readonly #heardAt = new Map<string, number>()
+  readonly #servers = new Map<string, Server>()
   readonly #waiters = new Set<() => void>()
+  /** Starts at the wall clock, so that a late answer to an earlier process with this id doesn't count. */
+  #lastPing = Date.now() * 1_000
 
-  /** @param timeoutMs - the silence after which a server counts as gone */
-  constructor(ownId: string, members: () => readonly string[], timeoutMs: number) {
-    this.#ownId = ownId
-    this.#members = members
-    this.#timeoutMs = timeoutMs
+  constructor(options: DiscoveryOptions) {
+    this.#options = options
   }
 
-  /** Returns whether the process is new. */
-  heard(process: string): boolean {
-    if (process === this.#ownId) return false
-    const isNew = !this.#heardAt.has(process)
-    if (isNew) this.#forgetSilent()
-    this.#heardAt.set(process, monotonicNow())
-    return isNew
-  }
-
-  /** Returns whether questions would still wait for this process's answer. */
-  awaits({ sentAt, answered }: Greeting, process: string): boolean {
-    return !answered.has(process) && monotonicNow() - sentAt < this.#timeoutMs
+  heard(process: string): void {
+    if (process === this.#options.ownId) return
+    const server = this.#servers.get(process)
+    if (server === undefined) {
+      this.#forgetSilent()
+      this.#servers.set(process, { heardAt: monotonicNow(), answered: null })
+      this.#options.ping(++this.#lastPing)
+    } else server.heardAt = monotonicNow()
   }
 
   isPresent(process: string): boolean {
-    return process === this.#ownId || this.#heardAt.has(process)
+    return process === this.#options.ownId || this.#servers.has(process)
   }
 
   /** Records that a process has closed its server. */
   left(process: string): void {
-    this.#heardAt.delete(process)
+    this.#servers.delete(process)
     this.#checkAll()
   }
 
-  answered(greeting: Greeting, process: string): void {
-    if (!this.awaits(greeting, process)) return
-    greeting.answered.add(process)
+  answered(process: string, ping: number): void {
+    const server = this.#servers.get(process)
+    if (server !== undefined) server.answered = Math.max(ping, server.answered ?? 0)
     this.#checkAll()
   }
 
-  /** Resolves once every process has answered or timed out; null if that is so already. */
-  whenComplete(greeting: Greeting): Promise<void> | null {
-    if (this.#isComplete(greeting)) return null
+  /** Resolves once the adapter knows every server that has its namespace now; null if that is so already. */
+  whenKnown(asker: Asker): Promise<void> | null {
+    const [ping, askedAt] = [this.#lastPing + 1, monotonicNow()]
+    if (this.#missing(asker, ping).length === 0) return null
+    this.#options.ping(++this.#lastPing)
     return new Promise((resolve) => {
       let cancel = (): void => {}
       const check = (): void => {
         cancel()
-        if (!this.#isComplete(greeting)) return void (cancel = after(CHECK_MS, check))
+        const missing = this.#missing(asker, ping)
+        if (missing.length > 0 && monotonicNow() - askedAt < this.#options.timeoutMs)
+          return void (cancel = after(CHECK_MS, check))
+        // A server that is heard but doesn't answer has been rolled back to an older release.
+        for (const process of missing) this.#servers.delete(process)
         this.#waiters.delete(check)
         resolve()
       }
@@ -75,21 +89,22 @@ export class ServerDiscovery {
     })
   }
 
-  #isComplete({ sentAt, answered }: Greeting): boolean {
-    const now = monotonicNow()
-    // An older release doesn't answer for a namespace that it lacks.
-    if (now - sentAt >= this.#timeoutMs) return true
+  #missing(asker: Asker, ping: number): readonly string[] {
     this.#forgetSilent()
-    const isMissing = (id: string): boolean => id !== this.#ownId && !answered.has(id)
-    if ([...this.#heardAt.keys()].some(isMissing)) return false
-    if (now - this.#startedAt >= STARTUP_MS) return true
-    const members = this.#members()
-    return members.length > 0 && !members.some(isMissing)
+    const now = monotonicNow()
+    const isAwaited = ({ answered }: Server): boolean =>
+      answered === null ? now - asker.createdAt < STARTUP_MS : answered < ping
+    const servers = [...this.#servers].flatMap(([process, server]) => (isAwaited(server) ? process : []))
+    const members = now - this.#startedAt < STARTUP_MS ? this.#options.members() : null
+    // A process that hasn't joined yet doesn't know whom it waits for.
+    const unheard = members?.length === 0 ? [''] : (members ?? []).filter((process) => !this.isPresent(process))
+    return [...servers, ...unheard].filter((process) => !asker.knows(process))
   }
 
   #forgetSilent(): void {
     const now = monotonicNow()
-    for (const [process, at] of this.#heardAt) if (now - at >= this.#timeoutMs) this.#heardAt.delete(process)
+    for (const [process, { heardAt }] of this.#servers)
+      if (now - heardAt >= this.#options.timeoutMs) this.#servers.delete(process)
   }
 
   #checkAll(): void {

@@ -6,7 +6,7 @@ import { monotonicNow } from '../../timers.js'
 import { oneLine } from '../../values.js'
 import type { Channel } from '../channels/types.js'
 import type { Cluster } from '../types.js'
-import { type Greeting, ServerDiscovery } from './socket-io-discovery.js'
+import { ServerDiscovery } from './socket-io-discovery.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import { bytesOfPacket, PacketJoiner, type Part } from './socket-io-parts.js'
 
@@ -14,27 +14,25 @@ import { bytesOfPacket, PacketJoiner, type Part } from './socket-io-parts.js'
 export interface ExchangeAdapter {
   readonly uid: string
   readonly nsp: { readonly name: string }
+  /** The uids of the other servers' adapters for this namespace. */
+  readonly nodesMap: ReadonlyMap<string, unknown>
   init(): void
   close(): void
   onMessage(message: unknown, offset: string): void
   emit(event: string, ...values: unknown[]): boolean
 }
 
-type Notice =
-  /** The answer to the greeting of a namespace that this server doesn't have. */
-  readonly ['absent', namespace: string] | readonly ['closed'] | readonly ['part', Part]
+type Notice = readonly ['ping' | 'pong', number] | readonly ['closed'] | readonly ['part', Part]
 type Envelope = readonly [uid: string, namespace: string, body: Packed | Notice]
 
 const NO_NAMESPACE = 'null'
-/** How `socket.io-adapter` 2.5 begins its INITIAL_HEARTBEAT, as JSON. */
-const GREETING = '{"type":1,'
 const PART_BYTES: number = 256 * 1024
 const MIN_PART_BYTES = 512
 
 export class Exchange {
   readonly #node: Cluster['node']
   readonly #channel: Channel<unknown>
-  readonly #adapters = new Map<string, { readonly adapter: ExchangeAdapter; readonly greeting: Greeting }>()
+  readonly #adapters = new Map<string, { readonly adapter: ExchangeAdapter; readonly createdAt: number }>()
   readonly #discovery: ServerDiscovery
   readonly #joiner = new PacketJoiner()
   #listening: AbortController | null = null
@@ -51,13 +49,14 @@ export class Exchange {
     this.#node = node
     this.#channel = channel
     const members = (): readonly string[] => node.status().configuration.members.map(({ id }) => id)
-    this.#discovery = new ServerDiscovery(node.id, members, heartbeatTimeout)
+    const ping = (number: number): void => guarded('was not sent', () => this.#notify(['ping', number]))
+    this.#discovery = new ServerDiscovery({ ownId: node.id, members, timeoutMs: heartbeatTimeout, ping })
   }
 
   add(adapter: ExchangeAdapter): void {
     // A second call of `io.adapter` replaces adapters without closing them.
     this.#adapters.get(adapter.nsp.name)?.adapter.close()
-    this.#adapters.set(adapter.nsp.name, { adapter, greeting: { sentAt: monotonicNow(), answered: new Set() } })
+    this.#adapters.set(adapter.nsp.name, { adapter, createdAt: monotonicNow() })
     if (this.#listening !== null) return
     this.#listening = new AbortController()
     this.#node.on('configuration', this.#greet)
@@ -75,9 +74,11 @@ export class Exchange {
   }
 
   /** Resolves once the adapter knows the other servers; null if it does already. */
-  whenKnown({ nsp }: ExchangeAdapter): Promise<void> | null {
-    const greeting = this.#adapters.get(nsp.name)?.greeting
-    return greeting === undefined ? null : this.#discovery.whenComplete(greeting)
+  whenKnown(adapter: ExchangeAdapter): Promise<void> | null {
+    const own = this.#adapters.get(adapter.nsp.name)
+    if (own?.adapter !== adapter) return null
+    const knows = (process: string): boolean => [...adapter.nodesMap.keys()].some((uid) => processOf(uid) === process)
+    return this.#discovery.whenKnown({ createdAt: own.createdAt, knows })
   }
 
   send({ uid, nsp }: ExchangeAdapter, message: object, to?: string): void {
@@ -124,28 +125,26 @@ export class Exchange {
   }
 
   #handle(from: string, [uid, name, body]: Envelope): void {
-    // A server that has just started has missed the greetings so far.
-    if (this.#discovery.heard(from))
-      for (const { adapter, greeting } of this.#adapters.values())
-        if (this.#discovery.awaits(greeting, from)) adapter.init()
+    this.#discovery.heard(from)
     if (name === NO_NAMESPACE) return this.#onNotice(from, body as Notice)
-    const own = this.#adapters.get(JSON.parse(name) as string)
-    if (own === undefined) return body[0].startsWith(GREETING) ? this.#notify(['absent', name], from) : undefined
-    if (own.adapter.uid === uid) return
-    own.adapter.onMessage(unpack(body as Packed), '')
-    this.#discovery.answered(own.greeting, from)
+    const adapter = this.#adapters.get(JSON.parse(name) as string)?.adapter
+    if (adapter !== undefined && adapter.uid !== uid) adapter.onMessage(unpack(body as Packed), '')
   }
 
   #onNotice(from: string, notice: Notice): void {
     if (notice[0] === 'closed') this.#discovery.left(from)
-    else if (notice[0] === 'absent') {
-      const own = this.#adapters.get(JSON.parse(notice[1]) as string)
-      if (own !== undefined) this.#discovery.answered(own.greeting, from)
-    } else if (notice[0] === 'part') {
+    else if (notice[0] === 'ping' && from !== this.#node.id) this.#notify(['pong', notice[1]], from)
+    else if (notice[0] === 'pong') this.#discovery.answered(from, notice[1])
+    else if (notice[0] === 'part') {
       const whole = this.#joiner.add(from, notice[1])
       if (whole !== undefined) this.#handle(from, whole as Envelope)
     }
   }
+}
+
+/** Returns the id of the process in an adapter's uid. */
+export function processOf(uid: string): string {
+  return uid.slice(0, Math.max(0, uid.lastIndexOf('/')))
 }
 
 /**

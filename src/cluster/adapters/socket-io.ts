@@ -5,7 +5,7 @@ import { microtask } from '../../timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
 import type { Cluster } from '../types.js'
 import type { SocketIoAdapterOptions } from '../channels/types.js'
-import { Exchange, type ExchangeAdapter } from './socket-io-exchange.js'
+import { Exchange, type ExchangeAdapter, processOf } from './socket-io-exchange.js'
 
 /** The subset of `ClusterAdapterWithHeartbeat` that this adapter uses. */
 interface BaseAdapter extends ExchangeAdapter {
@@ -77,7 +77,11 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
       super(namespace, options)
       this.#exchange = exchangeOf(namespace.server)
       this.#exchange.add(this)
-      this.whenKnown = () => this.#exchange.whenKnown(this)
+      this.whenKnown = () => {
+        // The greeting must precede the ping.
+        if (!this.#hasBegun) this.init()
+        return this.#exchange.whenKnown(this)
+      }
       // Socket.IO calls `init` only from 4.8.2 on.
       microtask(() => this.#hasBegun || this.init())
     }
@@ -103,7 +107,7 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
     }
 
     async doPublishResponse(requester: string, response: object): Promise<void> {
-      this.#exchange.send(this, response, requester.split('/')[0])
+      this.#exchange.send(this, response, processOf(requester))
     }
   }
 }

@@ -4,10 +4,11 @@ import { isRaftError, RaftError } from '../../errors.js'
 import { Queue } from '../../node/platform/queue.js'
 
 /** A call weighs 1, and 1 more for each of this many bytes. */
-const BYTES_PER_WEIGHT = 2_048
-/** Enough to fill several proposals, and little enough for a slow cluster to answer within a call's timeout. */
+const BYTES_PER_WEIGHT = 512
+/** About ten proposals, which even a slow cluster answers within a call's timeout. */
 const MAX_IN_FLIGHT = 4_096
-const MAX_WAITING = 250_000
+const MAX_WAITING_CALLS = 250_000
+const MAX_WAITING_WEIGHT = 1_000_000
 
 interface Waiter {
   readonly weight: number
@@ -44,7 +45,7 @@ export class Pacer {
   }
 
   #enqueue<Result>(weight: number, call: () => Promise<Result>): Promise<Result> {
-    if (this.#waitingWeight + weight > MAX_WAITING) {
+    if (this.#waiting.size >= MAX_WAITING_CALLS || this.#waitingWeight + weight > MAX_WAITING_WEIGHT) {
       const text = `${this.#waiting.size} calls of this process wait for their turn already`
       const advice = 'await some first, or add jobs with addMany or addBulk'
       return Promise.reject(new RaftError('RAFT_OVERLOADED', `${text}: ${advice}`))

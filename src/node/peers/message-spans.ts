@@ -1,5 +1,5 @@
 // A span for the round trip of each message to a peer. Only for instruments that ask for individual messages.
-import { NO_RESPONSE_LEASE_MS } from '../../core/lease.js'
+import { NO_RESPONSE_LEASE_MS } from '../../core/commit-notice.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'

@@ -64,6 +64,13 @@ describe('socketIoAdapter', () => {
     expect(await a.io.of('/only-here').fetchSockets()).toEqual([])
   })
 
+  it('finds a server that has just got a namespace which it lacked at an earlier question', async () => {
+    const { a, b } = await two()
+    expect(await a.io.of('/late').adapter.serverCount()).toBe(1)
+    b.io.of('/late')
+    expect(await a.io.of('/late').adapter.serverCount()).toBe(2)
+  })
+
   it("finds the other servers if Socket.IO doesn't call init, as before 4.8.2", async () => {
     const { a, b } = await two()
     await new Promise((resolve) => b.io.of('/old').on('connection', resolve) && void clientAt(b.port, '/old'))
@@ -139,8 +146,8 @@ describe('socketIoAdapter', () => {
       throw new Error('out of stock')
     })
     const warning = async (): Promise<string> => String((await once(process, 'warning'))[0])
-    a.io.to('nobody').emit('news', 'x'.repeat(1_000_000))
-    expect(await warning()).toMatch(/was not sent: .*carries up to 1000000/)
+    a.io.to('nobody').emit('news', Buffer.alloc(64 * 2 ** 20))
+    expect(await warning()).toMatch(/was not sent: .*may take 67108864/)
     a.io.serverSideEmit('order')
     expect(await warning()).toMatch(/was not handled: .*out of stock/)
     expect(await a.io.fetchSockets()).toHaveLength(2)

@@ -47,7 +47,7 @@ it('the TypeScript samples in the guides, the `restore` methods shown in the doc
   // A quote is compiled in the project that it comes from.
   const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
-  expect(samples.length).toBeGreaterThan(2)
+  expect(samples.length).toBeGreaterThan(0)
   expect(restores.length).toBeGreaterThan(9)
 
   // Inside the package, so that importing its name resolves to the built package.

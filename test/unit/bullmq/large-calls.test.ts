@@ -65,6 +65,12 @@ describe('a flow above limits.commandBytes', () => {
   })
 })
 
+it('addBulk says how many jobs it had added before it failed', async () => {
+  produceIn(a)
+  const jobs = [1, 2, 'x'.repeat(1_100_000)].map((data) => ({ name: 'mail', data }))
+  await expect(sim.settled(queue.addBulk(jobs))).rejects.toThrow('after the first 2 of 3 jobs')
+})
+
 describe('clean', () => {
   const fill = (length: number, timestamp: number) =>
     sim.settled(queue.addBulk(Array.from({ length }, () => ({ name: 'mail', data: 1, opts: { timestamp } }))))

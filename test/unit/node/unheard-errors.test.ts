@@ -34,7 +34,7 @@ describe('a node that fails', () => {
     const error = await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toHaveLength(2)
     expect(said[0]).toMatch(/\[ERROR\] raft: Raft node failed node=a code=RAFT_STATE_MACHINE reason=".*no such account/)
-    expect(said[1]).toMatch(/^TypeError: no such account\n +at .*unheard-errors\.test\.ts/)
+    expect(said[1]).toMatch(/^ {2}TypeError: no such account\n +at .*unheard-errors\.test\.ts/)
     expect(process.exitCode).toBe(1)
     expect(error.message).toMatch(/the state machine failed at entry 2 of term 1: no such account/)
   })
@@ -44,7 +44,7 @@ describe('a node that fails', () => {
     await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toEqual([
       expect.stringMatching(/Raft node failed node=a code=RAFT_STATE_MACHINE reason=".*no such account[^"]*"$/),
-      expect.stringMatching(/^TypeError: no such account\n +at .*unheard-errors\.test\.ts/),
+      expect.stringMatching(/^ {2}TypeError: no such account\n +at .*unheard-errors\.test\.ts/),
     ])
     expect(process.exitCode).toBeUndefined()
   })
@@ -78,9 +78,9 @@ describe('an application callback that throws', () => {
     await cluster.start()
     expect(said.map((line) => line.split('\n')[0])).toEqual([
       expect.stringMatching(/\[ERROR\] raft: A listener failed node=a reason="my listener"$/),
-      'Error: my listener',
+      '  Error: my listener',
       expect.stringMatching(/\[ERROR\] raft: A leadership task failed node=a term=1 reason="my task"$/),
-      'Error: my task',
+      '  Error: my task',
     ])
     expect([process.exitCode, node.isLeader]).toEqual([1, true])
   })
