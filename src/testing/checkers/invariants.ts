@@ -74,6 +74,11 @@ export class Invariants {
     return this.#leaderChanges
   }
 
+  /** Returns how many terms from this one on have had a leader. */
+  leadersFrom(term: Term): number {
+    return [...this.#leaders.keys()].filter((each) => each >= term).length
+  }
+
   /** The leader of the latest term that had one. */
   get latestLeader(): NodeId | null {
     return this.#leaders.get(this.#latestTerm) ?? null

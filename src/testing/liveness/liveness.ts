@@ -83,10 +83,12 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   const calls = (): (CallerAction<Command, SM> | null)[] => {
     return Array.from({ length: 2 * pace.callsPerNode }, (_, at) => (at % 2 === 0 ? write() : read))
   }
-  const [leadersBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
+  // Votes that the faults held back may still elect a leader for a term that is over already.
+  const term = Math.max(0, ...cluster.processes.map(({ current }) => current?.observer.state?.currentTerm ?? 0))
+  const [leadersBefore, configurationsBefore] = [invariants.leadersFrom(term), invariants.configurations.version]
   await everyNodeServes(options, { what: 'its writes and linearizable reads', boundMs, actions: calls() })
   if (invariants.violation !== null) return
-  const changes = invariants.leaderChanges - leadersBefore
+  const changes = invariants.leadersFrom(term) - leadersBefore
   // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
   if (changes > pace.maxLeaderChanges + reconfigured)
