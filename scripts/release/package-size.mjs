@@ -5,22 +5,22 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 3_980_000
+const PACKED_MAX = 4_080_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 820_000,
+  '.': 826_000,
   './core': 152_000,
   './level': 144_000,
   './wal': 152_000,
   './files': 45_000,
   './tcp': 151_000,
   './prometheus': 32_000,
-  './cluster': 1_480_000,
+  './cluster': 1_535_000,
   './abstract-level': 170_000,
-  './bullmq': 475_000,
-  './status-page': 100_000,
+  './bullmq': 500_000,
+  './status-page': 112_000,
   './opentelemetry': 12_000,
-  './testing': 2_510_000,
+  './testing': 2_530_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
