@@ -56,6 +56,11 @@ export class Dialler {
     })
   }
 
+  /** Dials an address that has just worked, whatever its backoff, unless an attempt is in progress. */
+  dialNow(address: string): void {
+    if (!this.isBusy) this.#begin(address, this.#context.platform.now())
+  }
+
   /** Handles an established connection by cancelling all other attempts. */
   established(connection: Connection): void {
     this.#attempts.delete(connection)

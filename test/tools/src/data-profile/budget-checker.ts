@@ -16,16 +16,20 @@ const EVICTING: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs']
 export class BudgetChecker {
   readonly #world: CheckerWorld
   #usage: readonly BudgetUsage[] = []
+  #lastIndex = 0
 
   constructor(world: CheckerWorld) {
     this.#world = world
   }
 
-  /** Called once for each entry, in log order. */
+  /** Called once for each command, in log order. */
   applied(entry: AppliedEntry): void {
     const { state, command } = entry
     const earlier = this.#usage
     this.#usage = state.usage()
+    // Eviction runs once for each entry, before its first command.
+    const isFirstOfEntry = entry.index !== this.#lastIndex
+    this.#lastIndex = entry.index
     if (state.versionInForce < FOURTH_VERSION || command[0] === 'limits') return
     const written = budgetsWrittenBy(entry)
     for (const { name, bytes, maxBytes, items } of this.#usage) {
@@ -33,7 +37,7 @@ export class BudgetChecker {
       if (before === undefined || maxBytes === null) continue
       const wasWithin = before.bytes <= maxBytes
       if (!wasWithin) this.#world.coverage.count(`data.above.${name}`)
-      if (EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0)
+      if (isFirstOfEntry && EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0)
         this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
       if (!written.includes(name) || bytes <= before.bytes) continue
       // Above their limit, these budgets still keep a reserve for the queues, limiters and parts that hold little.
