@@ -52,7 +52,7 @@ describe('the shortest program with a state machine', () => {
     const { code, stdout, stderr } = await runToEnd('a')
     expect([code, stdout]).toEqual([1, ''])
     expect(stderr).toMatch(/\[ERROR\] raft: Raft node failed node=a code=RAFT_STATE_MACHINE/)
-    expect(stderr).toMatch(/^TypeError: .*\n +at Object\.apply .*main\.mjs:11/m)
+    expect(stderr).toMatch(/^ {2}TypeError: .*\n +at Object\.apply .*main\.mjs:11/m)
   })
 
   it('the replicated counter program in the embedding guide is at most 40 lines long', () => {
