@@ -23,7 +23,7 @@ const MAX_FAILURES_PER_QUEUE = 3
 export function applicationStatusOf(engine: Engine): ApplicationStatus {
   const { state, clock } = engine
   const { roles, locks, queues, bullmq } = state.parts
-  // The replicated clock stands still between entries, and while there is no leader.
+  // The replicated clock pauses between entries, and while there is no leader.
   const now = Math.max(state.logTime, clock.wallTime())
   const oldestWaitingMs = new Map<string, number>()
   for (const { name, waiting } of queues.tables())

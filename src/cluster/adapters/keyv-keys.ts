@@ -7,7 +7,7 @@ import type { ReplicatedMap } from '../types.js'
 
 /** Follows a prefix that the store added, so that the iterator knows to remove it. */
 const ADDED = '\u001f'
-/** The key that records a `clear`. Nobody knows which namespace a bare key belongs to, so `clear` can only hide those. */
+/** The key that records a `clear`. A bare key doesn't name its namespace, so `clear` can only hide those. */
 const CLEARED = '\u001e'
 
 export function prefixOf(namespace: string | undefined): string {

@@ -1,6 +1,5 @@
 // The keys that were recently deleted from one map, by any process. Not replicated: a request can hold a session only if
 // this process's replica had it, and then this process also sees it go.
-import { LogThrottle } from '../../node/platform/logger.js'
 import type { Engine } from '../engine/engine.js'
 import type { MapTable } from '../state/maps/table.js'
 
@@ -13,15 +12,15 @@ const LONG_REQUEST_MS = 600_000
 export class DeletedKeys {
   readonly #engine: Engine
   readonly #name: string
-  readonly #throttle: LogThrottle
+  readonly #warn: (text: string) => void
   /** When each key was deleted on this process's clock, oldest first. */
   readonly #deletedAt = new Map<string, number>()
   #parts: Engine['state']['parts']
 
-  constructor(engine: Engine, name: string) {
+  constructor(engine: Engine, name: string, warn: (text: string) => void) {
     this.#engine = engine
     this.#name = name
-    this.#throttle = new LogThrottle(engine.clock)
+    this.#warn = warn
     this.#parts = engine.state.parts
     engine.state.events.on('changed', (map, key, version) => {
       if (map === name && key !== null) this.#onChanged(key, version)
@@ -56,7 +55,7 @@ export class DeletedKeys {
   }
 
   #add(key: string): void {
-    const { clock, logger, node } = this.#engine
+    const { clock } = this.#engine
     this.#deletedAt.delete(key)
     this.#deletedAt.set(key, clock.now())
     if (this.#deletedAt.size <= MAX_KEYS) return
@@ -66,8 +65,8 @@ export class DeletedKeys {
       this.#deletedAt.delete(oldest)
       newestForgottenAt = deletedAt
     }
-    if (clock.now() - newestForgottenAt >= LONG_REQUEST_MS || !this.#throttle.allows('forgotten')) return
+    if (clock.now() - newestForgottenAt >= LONG_REQUEST_MS) return
     const text = `Over ${KEPT_KEYS} sessions ended in ten minutes: a request that is still running could restore one of the first`
-    logger.warn({ node: node.id, map: this.#name }, text)
+    this.#warn(text)
   }
 }

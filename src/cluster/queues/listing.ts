@@ -21,7 +21,7 @@ export function pageOf(index: SortedBlocks<Job>, options: ListOptions): { jobs: 
   checkGivenKeys(options, ['limit', 'after'], 'option of list')
   const { limit = DEFAULT_PAGE_JOBS, after } = options
   checkCount('the limit of list', limit, 1)
-  if (limit > MAX_PAGE_JOBS) refuse(`the limit of list is ${limit}: use up to ${MAX_PAGE_JOBS}, and go on with next`)
+  if (limit > MAX_PAGE_JOBS) refuse(`the limit of list is ${limit}: use up to ${MAX_PAGE_JOBS}, and continue with next`)
   const start = after === undefined || after === null ? 0 : positionAfter(index, after)
   let bytes = 0
   const jobs = index

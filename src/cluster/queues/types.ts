@@ -190,7 +190,7 @@ export interface WorkOptions {
   readonly groupConcurrency?: number | undefined
   /**
    * Runs the jobs of each `group` one at a time and in order, also across retries: the group waits until its first job is
-   * done, has failed for good or is cancelled. The value of the most recently started worker applies.
+   * done, has failed permanently or is cancelled. The value of the most recently started worker applies.
    * @defaultValue false
    */
   readonly ordered?: boolean | undefined

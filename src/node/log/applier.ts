@@ -9,11 +9,10 @@ import { CORRUPTION_ADVICE, storeError } from '../rules/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
+import { SLICE_MS } from '../platform/time-slices.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { LogBudget } from './log-budget.js'
 
-/** How long one slice of work may block the event loop, in ms. */
-export const SLICE_MS = 8
 /** Maximum payload per read from the store, in bytes. */
 const PAGE_BYTES: number = 1024 * 1024
 

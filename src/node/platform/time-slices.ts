@@ -2,7 +2,8 @@
 import type { Clock } from '../../interfaces/clock.js'
 import { turnScheduler } from './system-clock.js'
 
-const SLICE_MS = 8
+/** How long one slice of work may block the event loop, in ms. */
+export const SLICE_MS = 8
 /** The clock is read once in this many iterations, because it costs more than most of them. */
 const ITERATIONS_PER_READ = 16
 

@@ -2,9 +2,7 @@
 // batch yields to the event loop like a run of separate entries, and heartbeats continue (H16).
 import type { Clock } from '../../interfaces/clock.js'
 import { isThenable } from '../platform/promises.js'
-
-/** How long a batch may block the event loop, in ms. Same as the applier's time slice. */
-const SLICE_MS = 8
+import { SLICE_MS } from '../platform/time-slices.js'
 
 /** Returns the results in order, or a promise of them if the batch had to wait. */
 export function applyBatch(

@@ -1,6 +1,7 @@
 import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { Applier, SLICE_MS } from '../../../../src/node/log/applier.js'
+import { Applier } from '../../../../src/node/log/applier.js'
+import { SLICE_MS } from '../../../../src/node/platform/time-slices.js'
 import { ApplyWatch } from '../../../../src/node/log/apply-watch.js'
 import { LogBudget } from '../../../../src/node/log/log-budget.js'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'
