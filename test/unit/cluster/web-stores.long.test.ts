@@ -305,7 +305,7 @@ describe('sessionStore', () => {
     const [lost] = sim.followers
     const store = storeOf(lost!)
     sim.cutOff(lost!)
-    await sim.settled(store.get('id'))
+    await expect(sim.settled(store.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
     await sim.run(20_000)
     sim.heal(lost!)
     await sim.run(2_000)
