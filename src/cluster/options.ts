@@ -1,6 +1,6 @@
 // The options of `openCluster`.
 import type { RaftStorage } from '../interfaces/snapshot-store.js'
-import type { StateMachine } from '../interfaces/state-machine.js'
+import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { Transport } from '../interfaces/transport.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import type { TcpCredentials, TcpTlsOptions } from '../transports/tcp/index.js'
@@ -80,8 +80,7 @@ export interface ClusterOptions {
    */
   signals?: boolean | (() => unknown) | undefined
   /** Your own state machines, by name. Pass all of them from the very first start. @defaultValue none */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each has commands and results of its own
-  states?: Readonly<Record<string, StateMachine<any, any>>> | undefined
+  states?: Readonly<Record<string, AnyStateMachine>> | undefined
   /**
    * How long a process may miss its heartbeats before its locks, roles and jobs are released, in ms. Use the same value
    * on every process.

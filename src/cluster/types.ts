@@ -2,7 +2,7 @@
 // The public API types of `helios-raft/cluster`, and what each call guarantees.
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
-import type { StateMachine } from '../interfaces/state-machine.js'
+import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { ClusterUsage } from './budgets/types.js'
 import type { Channel } from './channels/types.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
@@ -334,7 +334,7 @@ export interface ClusterPart<Command, Result> {
    */
   propose(command: Command, options?: CallOptions): Promise<Result>
   /** The state machine that was passed in `states`. Use it to read the local state. */
-  readonly machine: StateMachine<Command, Result>
+  readonly machine: AnyStateMachine<Command, Result>
   /** The cluster's node, whose `read` makes a read of `machine` linearizable. `cluster.state` always provides it. */
   readonly node?: AnyRaftNode | undefined
 }

@@ -2,6 +2,7 @@
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
+import type { SnapshotData, StateMachine } from '../interfaces/state-machine.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
 
@@ -15,7 +16,7 @@ const NEW = 0
 
 export class Part {
   readonly name: string
-  readonly machine: AnyStateMachine
+  readonly machine: StateMachine<unknown, unknown, SnapshotData>
   /** The states on disk in this part. */
   readonly diskStates: NamedDiskStates
   /** The active version: the highest that a command has requested, so it is the same on every node. */

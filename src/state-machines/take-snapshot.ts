@@ -1,7 +1,8 @@
 // Takes a consistent snapshot of all parts. Each part's snapshot is started, and its first chunk pulled, before
 // anything else is applied. Later chunks are pulled on demand, one part after the other.
-import type { SnapshotContext } from '../interfaces/state-machine.js'
+import type { SnapshotContext, SnapshotData } from '../interfaces/state-machine.js'
 import { ignore, isThenable } from '../node/platform/promises.js'
+import { snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { kindOf } from '../values.js'
 import type { Part } from './part.js'
 import { encodeBlocks, encodeTable } from './sections.js'
@@ -42,7 +43,11 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
  */
 export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapshot | Promise<PartSnapshot> {
   const { version } = part
-  const open = (given: Chunks): PartSnapshot => ({ part, version, chunks: new EagerChunks(given) })
+  const open = (given: SnapshotData): PartSnapshot => ({
+    part,
+    version,
+    chunks: new EagerChunks(snapshotChunks(given)),
+  })
   const fail = (error: unknown): never => {
     throw part.failed(error)
   }
@@ -64,7 +69,7 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
 
   constructor(chunks: Chunks) {
     if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function')
-      throw new TypeError(`it gave ${kindOf(chunks)}: give an async iterable of Uint8Array, such as an async generator`)
+      throw new TypeError(`it gave ${kindOf(chunks)}: give a Uint8Array, or an async iterable of them`)
     this.#inner = chunks[Symbol.asyncIterator]()
     // Wrap the result in a promise, because some iterators, such as those of arrays, return it synchronously.
     this.#first = Promise.resolve(this.#inner.next())

@@ -5,14 +5,21 @@ import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
-import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
+import type {
+  ApplyContext,
+  SnapshotContext,
+  SnapshotData,
+  SnapshotMeta,
+  StateMachine,
+} from '../../interfaces/state-machine.js'
 import { isBytes, kindOf } from '../../values.js'
 import { isThenable } from '../platform/promises.js'
+import { snapshotChunks } from '../platform/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 
-type Machine = StateMachine<unknown, unknown>
+type Machine = StateMachine<unknown, unknown, SnapshotData>
 type Chunks = AsyncIterable<Uint8Array>
 
 /** What a state needs from the node that has opened it. */
@@ -223,7 +230,8 @@ export class DiskState implements Machine {
     }
   }
 
-  #watchedChunks(chunks: Chunks): Chunks {
+  #watchedChunks(snapshot: SnapshotData): Chunks {
+    const chunks = snapshotChunks(snapshot)
     // Pass anything else on, so that the caller reports it.
     if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function') return chunks
     return {

@@ -2,11 +2,11 @@
 // wrapper around it needs to pass on only that member.
 import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
+import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse } from '../../option-checks.js'
 import { DiskState } from './disk-state.js'
 
-type Machine = StateMachine<unknown, unknown>
+type Machine = StateMachine<unknown, unknown, SnapshotData>
 
 /** States on disk by name. The name of a nested part is its path, such as `shop/orders`. */
 export type NamedDiskStates = ReadonlyMap<string, DiskState>

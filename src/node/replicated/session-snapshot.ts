@@ -82,7 +82,7 @@ export function prependSessions(
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
   if (typeof (chunks as Partial<typeof chunks> | null | undefined)?.[Symbol.asyncIterator] !== 'function')
-    throw new TypeError(`it gave ${kindOf(chunks)}: give an async iterable of Uint8Array, such as an async generator`)
+    throw new TypeError(`it gave ${kindOf(chunks)}: give a Uint8Array, or an async iterable of them`)
   return {
     [Symbol.asyncIterator]() {
       const inner = chunks[Symbol.asyncIterator]()

@@ -2,14 +2,21 @@
 // result on every node. The wrapper does not change its behaviour.
 import { Sha256 } from '../../codec/sha256.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
-import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
+import type {
+  ApplyContext,
+  SnapshotContext,
+  SnapshotData,
+  SnapshotMeta,
+  StateMachine,
+} from '../../interfaces/state-machine.js'
 import { isThenable } from '../../node/platform/promises.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
+import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 
 interface CheckedStateMachineOptions<Command, Result> {
   readonly id: NodeId
-  readonly inner: StateMachine<Command, Result>
+  readonly inner: StateMachine<Command, Result, SnapshotData>
   readonly invariants: Invariants
   readonly gate: ProcessGate
   /** Called after each apply. */
@@ -76,7 +83,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
       if (!gate.isDead) invariants.snapshots.checkStateDigest(id, context.index, digest)
     }
     const chunks = inner.snapshot(context)
-    return isThenable(chunks) ? chunks.then((given) => digested(given, onEnd)) : digested(chunks, onEnd)
+    const watch = (given: SnapshotData): AsyncIterable<Uint8Array> => digested(snapshotChunks(given), onEnd)
+    return isThenable(chunks) ? chunks.then(watch) : watch(chunks)
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {

@@ -1,7 +1,7 @@
 // Commands for `fc.commands` and `fc.asyncModelRun`: client calls and faults, checked against a user-supplied model.
 import { checkFunction, checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
+import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { Fault } from '../cluster/fault-plan.js'
 import type { SimulatedCluster } from '../simulate/simulated-cluster.js'
 import { arbFaultKind } from './arb-fault.js'
@@ -25,7 +25,7 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
   /** Applies a command to the model as the state machine would, and returns the result. Must not change `command`. */
   apply(model: Model, command: Command): Result
   /** Throws unless the state machine agrees with the model. Must not modify either. */
-  check(model: Model, actual: StateMachine<Command, Result>): void
+  check(model: Model, actual: AnyStateMachine<Command, Result>): void
   /**
    * The fault types to inject; an empty list disables faults.
    * @defaultValue crash, restart, partition, heal, pause, link

@@ -29,6 +29,8 @@ import type { SnapshotScenarioResult } from './snapshot-scenario.js'
 import { findMutatedResult } from '../states/find-fault.js'
 import { reapplyLog, namedQueriesOf } from './reapply.js'
 import { isPromise } from '../../values.js'
+import type { SnapshotData } from '../../interfaces/state-machine.js'
+import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 
 /** Defaults of `cluster` and `maxEvents`. */
 const DEFAULTS = Object.freeze({
@@ -250,7 +252,9 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       const state = current?.observer.state ?? null
       if (!isUp || current === null || state === null || !isMember(this.cluster, id)) continue
       const context = { index: state.lastApplied, term: state.currentTerm, signal: new AbortController().signal }
-      const bytes = await this.#snapshotOf(id, async () => collect(await current.stateMachine.snapshot(context)))
+      const bytes = await this.#snapshotOf(id, async () =>
+        collect(snapshotChunks((await current.stateMachine.snapshot(context)) as SnapshotData)),
+      )
       if (bytes === null) return
       const first = firsts.get(state.lastApplied) ?? { id, bytes }
       firsts.set(state.lastApplied, first)

@@ -6,7 +6,7 @@ import { msgpackCodec } from '../../codec/msgpack.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
+import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import type { RaftNode } from '../../node/raft-node.js'
 import { Cluster } from '../cluster/cluster.js'
 import { type ClusterMoment, momentOf } from './cluster-moment.js'
@@ -37,12 +37,12 @@ const QUIESCENCE_BOUND_MS = 20_000
 const MAX_EVENTS_PER_CALL = 10_000_000
 
 /** Options of `SimulatedCluster`. */
-export interface SimulatedClusterOptions<Command, Result, SM extends StateMachine<Command, Result>> {
+export interface SimulatedClusterOptions<Command, Result, SM extends AnyStateMachine<Command, Result>> {
   /**
    * Creates a new state machine for each node and each restart. The return type is an intersection so that TypeScript
    * infers `Command`, `Result` and `SM` from it.
    */
-  stateMachine: () => SM & StateMachine<Command, Result>
+  stateMachine: () => SM & StateMachine<Command, Result, SnapshotData>
   /** Size of the cluster and options of its nodes. @defaultValue three voters with the default node options */
   cluster?: ClusterShape | undefined
   /** Codec for the commands. @defaultValue msgpackCodec */
@@ -90,8 +90,11 @@ export interface LiveNode<Command, Result, SM> {
  * const { result } = await cluster.settle(cluster.leader.propose(5))
  * console.log(result) // 5
  */
-export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, Result> = StateMachine<Command, Result>>
-  implements AsyncDisposable
+export class SimulatedCluster<
+  Command,
+  Result,
+  SM extends AnyStateMachine<Command, Result> = AnyStateMachine<Command, Result>,
+> implements AsyncDisposable
 {
   readonly #cluster: Cluster<Command, Result, StateMachine<Command, Result>>
   readonly #seed: bigint

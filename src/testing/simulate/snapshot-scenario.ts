@@ -108,7 +108,7 @@ class SnapshotScenario {
     const bare: AnyStateMachine = {
       version: stateMachine.version,
       apply: (command, context) => replica.applyIn(context, command),
-      snapshot: (context) => stateMachine.snapshot(context),
+      snapshot: (context) => stateMachine.snapshot(context) as unknown,
       restore: (chunks, meta) => {
         this.#restored.add(replica)
         return stateMachine.restore(chunks, meta)

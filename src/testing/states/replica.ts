@@ -1,9 +1,10 @@
 // One instance of the user's state machine, driven from a known log in the way a node would drive it, but without a
 // node.
-import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { ApplyContext, SnapshotData, SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../errors.js'
 import { isBytes, kindOf } from '../../values.js'
+import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import { ownStateOf, textOfState } from './own-state.js'
 
 /** A command from the log, with the context in which it is applied. */
@@ -64,8 +65,8 @@ export class Replica {
     const { signal } = new AbortController()
     const chunks: Uint8Array[] = []
     try {
-      const given = await this.stateMachine.snapshot({ index, term, version, signal })
-      for await (const chunk of given) {
+      const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData
+      for await (const chunk of snapshotChunks(given)) {
         if (!isBytes(chunk))
           throw new ContractViolation(`\`snapshot\` must yield Uint8Array, and yielded ${kindOf(chunk)}`)
         chunks.push(chunk.slice())

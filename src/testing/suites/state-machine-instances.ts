@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { textOf } from '../../errors.js'
-import type { StateMachine } from '../../interfaces/state-machine.js'
+import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import { findDisks, type NamedDiskStates } from '../../node/disks/find-disks.js'
 import { refuse } from '../../option-checks.js'
 import { kindOf } from '../../values.js'
 import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
 import { DiskDriver } from './state-machine-disks.js'
 
-export type Machine = StateMachine<unknown, unknown>
+export type Machine = StateMachine<unknown, unknown, SnapshotData>
 
 export interface InstanceOptions {
   readonly create: (context?: { readonly folder: string }) => Machine | Promise<Machine>

@@ -6,6 +6,7 @@ import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../values.js'
 import { detectImpurity } from '../states/impurity-detector.js'
+import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import type { Instance, Machine } from './state-machine-instances.js'
 
 /** Timestamp of the first entry of each log, in ms since the Unix epoch. */
@@ -103,7 +104,7 @@ export class Replica {
   async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
     if (this.instance.hasDisk) await this.commit()
     const had = this.instance.machine.snapshot({ index: this.#lastApplied, term: 1, signal })
-    const inner = ('then' in had ? await had : had)[Symbol.asyncIterator]()
+    const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
     if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
       if (pulled.done === true) this.#unfinished = null

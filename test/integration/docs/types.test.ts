@@ -43,7 +43,7 @@ function typedRestore(body: string): string {
 export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
 }
 
-it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests for map values all compile', async () => {
+it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests all compile', async () => {
   // A quote is compiled in the project that it comes from.
   const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
@@ -54,7 +54,8 @@ it('the TypeScript samples in the guides, the `restore` methods shown in the doc
   const directory = tempDirectory('docs-', { parent: join(root, 'data') })
   for (const [name, code] of samples) writeFileSync(join(directory, name), code)
   for (const [name, body] of restores) writeFileSync(join(directory, name), typedRestore(body))
-  cpSync(join(root, 'test/package/fixture/src/map-values.ts'), join(directory, 'map-values.ts'))
+  for (const name of ['map-values.ts', 'snapshot-types.ts'])
+    cpSync(join(root, 'test/package/fixture/src', name), join(directory, name))
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   const compiler = join(root, 'node_modules/typescript-native/bin/tsc')
   expect(await run(directory, [compiler])).toEqual({ code: 0, printed: '' })

@@ -64,7 +64,9 @@ describe('sessions in a snapshot', () => {
     ['{}', 'a string'],
     [[Uint8Array.of(1)], 'an array'],
   ])('a snapshot() that returns %j instead of an async iterable fails with a descriptive error', (given, name) => {
-    expect(() => prependSessions([], given as never)).toThrow(`it gave ${name}: give an async iterable of Uint8Array`)
+    expect(() => prependSessions([], given as never)).toThrow(
+      `it gave ${name}: give a Uint8Array, or an async iterable`,
+    )
   })
 
   it.each([

@@ -1,0 +1,18 @@
+// Turns a snapshot that a state machine returned as bytes into chunks, so that the rest of the node handles only streams.
+import type { SnapshotData } from '../../interfaces/state-machine.js'
+import { isBytes } from '../../values.js'
+
+/** Maximum size of a chunk that is cut from a snapshot given as bytes. */
+export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
+
+/**
+ * Returns the chunks of a snapshot; anything but bytes is returned as it is. Call it before the next command is
+ * applied: bytes are copied now, because they may be the live state or a buffer that an encoder reuses.
+ */
+export function snapshotChunks(snapshot: SnapshotData): AsyncIterable<Uint8Array> {
+  return isBytes(snapshot) ? split(new Uint8Array(snapshot)) : snapshot
+}
+
+async function* split(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
+  for (let at = 0; at < bytes.length; at += SNAPSHOT_CHUNK_BYTES) yield bytes.subarray(at, at + SNAPSHOT_CHUNK_BYTES)
+}

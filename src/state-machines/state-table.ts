@@ -1,0 +1,173 @@
+// Converts the state of `createStateMachine` to a plain value and back, without loss. The plain value is a table with
+// one row per object, in which objects refer to each other by row number. So an object that the state holds twice is
+// still one object after a restore; otherwise a restored node would diverge at the next change to it.
+import { isWellFormed } from '../codec/plain-value.js'
+import { refuse } from '../option-checks.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
+
+/** A row is the kind of an object, followed by its cells. Row 0 is the state itself. */
+export type StateTable = readonly Row[]
+type Row = readonly [kind: number, ...cells: unknown[]]
+
+/** A row's kind is an index into this list. Snapshots store it, so never reorder the list. */
+const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array'] as const
+type Kind = (typeof KINDS)[number]
+
+/** A cell is a primitive that MessagePack preserves, or an array of one of these tags and a payload. */
+const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
+
+const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date and Uint8Array'
+
+/** An object of the state, and where it was first found. */
+interface Found {
+  readonly value: object
+  readonly parent: Found | null
+  /** Its position among the parent's contents. */
+  readonly at: number
+}
+
+/**
+ * Flattens a state. The table shares byte arrays with the state, so encode it before the state changes.
+ * @param name - what error messages call the state
+ * @throws RaftError RAFT_INVALID_OPTION with the path of a part that a snapshot would lose
+ */
+export function toTable(state: object, name: string): StateTable {
+  const queue: Found[] = [{ value: state, parent: null, at: 0 }]
+  const rowNumbers = new Map<object, number>([[state, 0]])
+  const fail = (parent: Found | null, at: number, problem: string): never =>
+    refuse(`${name}${pathOf(parent, at)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
+
+  const cellOf = (value: unknown, parent: Found, at: number): unknown => {
+    if (typeof value === 'function' || typeof value === 'symbol') return fail(parent, at, `is a ${typeof value}`)
+    if (typeof value !== 'object' || value === null) return primitiveCell(value)
+    if (!rowNumbers.has(value)) rowNumbers.set(value, queue.push({ value, parent, at }) - 1)
+    return [TAGS.object, rowNumbers.get(value)]
+  }
+
+  const rows: Row[] = []
+  // The queue grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
+  for (const found of queue) {
+    const { value, parent, at } = found
+    const kind = kindOfObject(value) ?? fail(parent, at, `is ${withArticle(classOf(value))}`)
+    const problem = findLostProperty(value, kind)
+    if (problem !== null) fail(parent, at, problem)
+    const cells = kind === 'Uint8Array' ? [value] : contentsOf(value, kind).map((each, to) => cellOf(each, found, to))
+    rows.push([KINDS.indexOf(kind), ...cells])
+  }
+  return rows
+}
+
+/** Rebuilds the state from what `toTable` returned. @throws if it is not such a table */
+export function fromTable(table: StateTable): object {
+  const objects = table.map(createObject)
+  const valueOf = (cell: unknown): unknown => {
+    if (!Array.isArray(cell)) return cell
+    const [tag, payload] = cell as [number, unknown]
+    if (tag === TAGS.object) return objects[payload as number]
+    if (tag === TAGS.bigint) return BigInt(payload as string)
+    return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
+  }
+  table.forEach(([kind, ...cells], at) => fill(objects[at] as object, KINDS[kind] as Kind, cells.map(valueOf)))
+  return objects[0] as object
+}
+
+function primitiveCell(value: unknown): unknown {
+  if (value === undefined) return [TAGS.undefined]
+  if (typeof value === 'bigint') return [TAGS.bigint, String(value)]
+  // `slice` can leave half of a surrogate pair, which UTF-8 can't encode but JSON escapes.
+  return typeof value === 'string' && !isWellFormed(value) ? [TAGS.illFormedString, JSON.stringify(value)] : value
+}
+
+/** Returns null for an instance of any other class, including a subclass such as Buffer. */
+function kindOfObject(value: object): Kind | null {
+  if (isPlainObject(value)) return Object.getPrototypeOf(value) === null ? 'NullPrototype' : 'Object'
+  const name = classOf(value)
+  if (name === 'Array' && Array.isArray(value)) return name
+  if ((name === 'Map' && isMap(value)) || (name === 'Set' && isSet(value))) return name
+  return (name === 'Date' && isDate(value)) || (name === 'Uint8Array' && isBytes(value)) ? name : null
+}
+
+function classOf(value: object): string {
+  const name = (Object.getPrototypeOf(value) as { constructor?: { name?: unknown } }).constructor?.name
+  if (name === 'Object') return 'object with inherited fields'
+  return typeof name === 'string' && name !== '' ? name : 'class instance'
+}
+
+/** Describes a property that `contentsOf` doesn't capture; null if there is none. */
+function findLostProperty(value: object, kind: Kind): string | null {
+  // Listing the keys of a byte array would create a string per byte.
+  if (kind === 'Uint8Array') return null
+  const keys = Reflect.ownKeys(value)
+  if (kind === 'Array') {
+    // Indexes come first, then `length`, then any other key.
+    const isDense = keys.length === (value as unknown[]).length + 1 && keys.at(-1) === 'length'
+    return isDense ? null : 'has a hole or a named property'
+  }
+  if (!hasFields(kind)) return keys[0] === undefined ? null : `has the property '${String(keys[0])}'`
+  for (const key of keys) {
+    if (typeof key === 'symbol') return 'has a symbol as a key'
+    const field = Object.getOwnPropertyDescriptor(value, key)
+    if (field?.enumerable !== true || !('value' in field)) return `has the accessor or hidden property '${key}'`
+  }
+  return null
+}
+
+function hasFields(kind: Kind | null): boolean {
+  return kind === 'Object' || kind === 'NullPrototype'
+}
+
+/** Lists what an object holds. For a Map or an object with fields, keys and values alternate. */
+function contentsOf(value: object, kind: Kind): readonly unknown[] {
+  if (kind === 'Date') return [(value as Date).getTime()]
+  if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
+  const contents: unknown[] = []
+  for (const [key, field] of isMap(value) ? value : Object.entries(value)) contents.push(key, field)
+  return contents
+}
+
+/** Map keys are left out, because they are user data and errors are logged (H110). */
+function pathOf(last: Found | null, lastAt: number): string {
+  let path = ''
+  for (let parent = last, at = lastAt; parent !== null; { parent, at } = parent) {
+    const kind = kindOfObject(parent.value)
+    if (hasFields(kind)) path = `.${Object.keys(parent.value)[Math.floor(at / 2)]}${path}`
+    else path = `[${kind === 'Array' ? at : '…'}]${path}`
+  }
+  return path
+}
+
+function createObject([kind, first]: Row): object {
+  switch (KINDS[kind]) {
+    case 'Object':
+      return {}
+    case 'NullPrototype':
+      return Object.create(null) as object
+    case 'Array':
+      return []
+    case 'Map':
+      return new Map()
+    case 'Set':
+      return new Set()
+    case 'Date':
+      return new Date(first as number)
+    case 'Uint8Array':
+      return first as Uint8Array
+    default:
+      throw new TypeError('unknown kind of row')
+  }
+}
+
+function fill(target: object, kind: Kind, contents: readonly unknown[]): void {
+  if (Array.isArray(target)) for (const item of contents) target.push(item)
+  else if (isSet(target)) for (const item of contents) target.add(item)
+  else if (isMap(target)) for (let at = 0; at < contents.length; at += 2) target.set(contents[at], contents[at + 1])
+  else if (hasFields(kind)) {
+    for (let at = 0; at < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
+  }
+}
+
+function setField(target: object, key: string, value: unknown): void {
+  // Assigning to `__proto__` would replace the prototype.
+  if (key in target) Object.defineProperty(target, key, { value, enumerable: true, writable: true, configurable: true })
+  else (target as Record<string, unknown>)[key] = value
+}

@@ -1,0 +1,156 @@
+import { runInNewContext } from 'node:vm'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { createStateMachine, type PlainStateMachine, type SnapshotMeta } from '../../../src/index.js'
+
+type State = Record<string, unknown>
+type Machine = PlainStateMachine<State, (state: State) => unknown, unknown>
+
+const context = { index: 1, term: 1, timestamp: 0, signal: new AbortController().signal }
+const meta = {} as SnapshotMeta
+
+/** Its commands are functions that change the state. */
+const machineOf = (initialState: State = {}): Machine =>
+  createStateMachine({ initialState, apply: (state, change: (state: State) => unknown) => change(state) })
+
+function holding(value: unknown): Machine {
+  const machine = machineOf()
+  machine.apply((state) => (state['value'] = value), context)
+  return machine
+}
+
+async function restored(from: Machine, into: Machine = machineOf()): Promise<State> {
+  await into.restore(await from.snapshot(context), meta)
+  return into.state
+}
+
+async function* streamOf(...chunks: Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks
+}
+
+describe('createStateMachine', () => {
+  it('gives each state machine its own copy of the initial state', () => {
+    const initialState = { names: new Set<string>() }
+    const options = { initialState, apply: (state: typeof initialState, name: string) => state.names.add(name).size }
+    const [one, other] = [createStateMachine(options), createStateMachine(options)]
+    expect(one.apply('ann', context)).toBe(1)
+    expect([one, other].map(({ state }) => state.names.size)).toEqual([1, 0])
+    expect(initialState.names.size).toBe(0)
+  })
+
+  it('captures the state when snapshot is called, before any chunk is read', async () => {
+    const [machine, other] = [holding(Uint8Array.of(1)), machineOf()]
+    const chunks = machine.snapshot(context)
+    machine.apply((state) => (state['value'] as Uint8Array).fill(2), context)
+    await other.restore(await chunks, meta)
+    expect(other.state).toEqual({ value: Uint8Array.of(1) })
+  })
+
+  it('restores any supported value unchanged', async () => {
+    const all = { withBigInt: true, withDate: true, withMap: true, withSet: true, withNullPrototype: true }
+    const property = fc.asyncProperty(fc.anything({ ...all, maxDepth: 2 }), async (value) => {
+      expect(await restored(holding(value))).toStrictEqual({ value })
+    })
+    await fc.assert(property)
+  })
+
+  it.each([
+    ['-0, NaN and undefined', [-0, Number.NaN, undefined, { field: undefined }]],
+    ['half of a surrogate pair', { ['😀'.slice(0, 1)]: '😀'.slice(1) }],
+    ['a byte order mark', `\ufeff${'x'.repeat(100)}`],
+    ['the key __proto__', JSON.parse('{"__proto__":{"admin":true},"toJSON":1}') as unknown],
+    ['more than fits a chunk', 'x'.repeat(70_000)],
+  ])('restores %s', async (_, value) => {
+    expect(await restored(holding(value))).toStrictEqual({ value })
+  })
+
+  it('restores an object without a prototype as one', async () => {
+    expect(Object.getPrototypeOf((await restored(holding(Object.create(null))))['value'])).toBeNull()
+  })
+
+  it('restores a Map from another realm', async () => {
+    const value: unknown = runInNewContext('new Map([[1, [{ a: 2 }]]])')
+    expect(await restored(holding(value))).toEqual({ value: new Map([[1, [{ a: 2 }]]]) })
+  })
+
+  it('keeps an object that the state holds twice as one object, also in a long cycle', async () => {
+    const last: State = {}
+    let first = last
+    for (let link = 0; link < 20_000; link++) first = { next: first }
+    last['next'] = first
+    const [one, other] = (await restored(holding([first, last])))['value'] as State[]
+    expect(other?.['next'] === one).toBe(true)
+  })
+
+  it.each([
+    ['state.value.list[1] is a URL', { list: [0, new URL('file:///')] }],
+    ['state.value[…].run is a function', new Map([['secret', { run() {} }]])],
+    ['state.value is a Buffer', Buffer.of(1)],
+    ['state.value is a Cache', new (class Cache extends Map {})()],
+    ['state.value is an object with inherited fields', Object.create({ a: 1 }) as unknown],
+    ['state.value has a hole', new Array(2)],
+    ['state.value has a hole or a named property', Object.assign(new Array(1), { name: 1 })],
+    ["state.value has the property 'a'", Object.assign(new Map(), { a: 1 })],
+    ['state.value has a symbol as a key', { [Symbol('a')]: 1 }],
+    [
+      "state.value has the accessor or hidden property 'a'",
+      Object.defineProperty({}, 'a', { get: () => 1, enumerable: true }),
+    ],
+  ])('refuses a snapshot when %s', (message, value) => {
+    expect(() => holding(value).snapshot(context)).toThrow(message)
+  })
+
+  it.each([
+    ['initialState is 0: use an object literal', { initialState: 0 }],
+    ['initialState.pattern is a RegExp', { initialState: { pattern: /a/ } }],
+    ['apply is undefined', { apply: undefined }],
+    ['digest is 1', { digest: 1 }],
+    ['beforePropose is 1', { beforePropose: 1 }],
+    ["unknown option of createStateMachine 'state'", { state: {} }],
+  ])('throws "%s"', (message, wrong) => {
+    expect(() => createStateMachine({ initialState: {}, apply() {}, ...wrong } as never)).toThrow(message)
+  })
+
+  it('keeps the old state if the snapshot has another format, or its stream fails at the end', async () => {
+    const machine = holding('old')
+    for (const foreign of [Buffer.from('{"count":1}'), Uint8Array.of(0x93, 1, 0x90, 0x91, 0x91, 0)])
+      await expect(machine.restore(streamOf(foreign), meta)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+    async function* failing(): AsyncGenerator<Uint8Array> {
+      yield* await holding('new').snapshot(context)
+      throw new Error('bad checksum')
+    }
+    await expect(machine.restore(failing(), meta)).rejects.toThrow('bad checksum')
+    expect(machine.state).toEqual({ value: 'old' })
+  })
+
+  it('gives a field that a later release added its initial value, but leaves a deleted field deleted', async () => {
+    const old = machineOf({ kept: 1, deleted: 1 })
+    old.apply((state) => delete state['deleted'] && Object.assign(state, { kept: 2, early: 2 }), context)
+    const upgraded = machineOf({ kept: 1, deleted: 1, early: 1, added: [1] })
+    expect(await restored(old, upgraded)).toEqual({ kept: 2, early: 2, added: [1] })
+  })
+
+  it('reads the stored format', async () => {
+    const machine = machineOf()
+    const stored =
+      '93b368656c696f732d726166742f73746174652f3191a576616c7565979300a576616c7565920001' +
+      '950292000292000392000492000593039202a1319200069205059206c401069101930491019203a8225c756438303022'
+    await machine.restore(streamOf(Buffer.from(stored, 'hex')), meta)
+    const value = [new Map([[1n, new Set([undefined, '\ud800'])]]), new Date(5), Uint8Array.of(6), Object.create(null)]
+    expect(machine.state).toStrictEqual({ value })
+  })
+
+  it('passes on version and beforePropose, and gives digest the current state', async () => {
+    const machine = createStateMachine({
+      initialState: { count: 0 },
+      apply: (state, by: number) => (state.count += by),
+      version: 2,
+      beforePropose: (by) => Math.abs(by),
+      digest: (state, { version }) => `${version}:${state.count}`,
+    })
+    await machine.apply(3, context)
+    const seen = [machine.version, machine.beforePropose?.(-1, { version: 2 }), machine.digest?.({ version: 2 })]
+    expect(seen).toEqual([2, 1, '2:3'])
+    expect(Object.keys(machineOf())).toEqual(['state', 'apply', 'snapshot', 'restore'])
+  })
+})
