@@ -1,5 +1,5 @@
-// Demonstrates the README's failover claim: packs the package, installs it in an empty folder, runs the README's first
-// program in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
+// Demonstrates the README's failover claim: packs the package, installs it in an empty folder, runs the README's
+// app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
 // ever ran the job concurrently, or none took over.
 // With --deploy, each process in turn is stopped with SIGTERM while it runs the job, and restarted.
 // With --hang, the holder's disk hangs instead: see takeover-hang.mjs.
@@ -21,7 +21,7 @@ if (process.argv.length === 3 && process.argv[2] === '--hang') {
 const isDeployment = process.argv[2] === '--deploy'
 if (process.argv.length > (isDeployment ? 3 : 2)) {
   console.log(
-    'usage: npm run takeover [-- --deploy | --hang]: kills the process that does the job of the README, and waits for the next.\n' +
+    'usage: npm run takeover [-- --deploy | --hang]: kills the process that holds the role in the README, and waits for the next.\n' +
       '--deploy stops it by SIGTERM instead and starts it again, three times.\n' +
       "--hang measures how long a role is unattended after its holder's disk hangs",
   )
@@ -94,7 +94,7 @@ try {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   npm(['install', '--no-audit', '--no-fund', join(folder, filename)], folder)
   writeFileSync(join(folder, 'app.mjs'), isDeployment ? program + PROBE : program)
-  console.log(`The first program of the README, in ${folder}: npx helios-raft try app.mjs`)
+  console.log(`The README's app.mjs, in ${folder}: npx helios-raft try app.mjs`)
   const child = spawn('npx', ['helios-raft', 'try', 'app.mjs'], {
     cwd: folder,
     env,

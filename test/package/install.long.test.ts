@@ -12,6 +12,7 @@ import {
   env,
   execute,
   expectNodeToKeepItsState,
+  expectReadmeSampleToRun,
   expectThreeNodesInMemory,
   makeDirectory,
   npm,
@@ -119,6 +120,7 @@ describe('installing the package', () => {
       for (const args of commands()) {
         await execute(command, [...first, ...args], { cwd: project, env: environment, maxBuffer: 2 ** 26 })
       }
+      await expectReadmeSampleToRun(project)
       await expectThreeNodesInMemory(project)
       await expectNodeToKeepItsState(project, 'level')
     },

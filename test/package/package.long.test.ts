@@ -7,6 +7,7 @@ import {
   compile,
   execute,
   expectNodeToKeepItsState,
+  expectReadmeSampleToRun,
   expectThreeNodesInMemory,
   npm,
   pack,
@@ -43,6 +44,10 @@ describe('the packed package', () => {
       expect(await compile(project, config, { compiler, options: ['--noEmit'] })).toBe('')
     }
   }, 600_000)
+
+  it("the packed package runs the README's first sample", async () => {
+    await expectReadmeSampleToRun(project)
+  })
 
   it('the packed package runs three in-memory nodes that each write and read', async () => {
     await expectThreeNodesInMemory(project)

@@ -1,4 +1,4 @@
-// Runs the README's first example from the packed package: `npm run takeover`.
+// Runs the README's app.mjs from the packed package: `npm run takeover`.
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { execute, root } from './user-project.js'

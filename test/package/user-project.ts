@@ -1,11 +1,11 @@
 // A user's project: the fixture, copied outside this repository, and the checks that must pass however the package was
 // installed. Installs nothing itself.
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, realpathSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
+import { promisify, stripVTControlCharacters } from 'node:util'
 import { expect } from 'vitest'
 
 export const root: string = fileURLToPath(new URL('../..', import.meta.url))
@@ -26,10 +26,12 @@ export function makeDirectory(name: string): string {
   return realpathSync(mkdtempSync(join(tmpdir(), `helios-raft-${name}-`)))
 }
 
-/** Creates a copy of the fixture, with nothing installed. */
+/** Creates a copy of the fixture and of the README's first sample, with nothing installed. */
 export function createProject(): string {
   const project = makeDirectory('user')
   cpSync(join(root, 'test/package/fixture'), project, { recursive: true })
+  const [, sample = ''] = /```ts\n([^]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? []
+  writeFileSync(join(project, 'src/readme.mts'), sample)
   return project
 }
 
@@ -73,6 +75,11 @@ export async function runProgram(
   const line = outcome.stdout.trim().split('\n').at(-1)
   expect(line, outcome.stderr).toBeTruthy()
   return { printed: JSON.parse(String(line)), signal: 'signal' in outcome ? outcome.signal : null }
+}
+
+export async function expectReadmeSampleToRun(project: string): Promise<void> {
+  const { stdout } = await execute(process.execPath, ['out/readme.mjs'], { cwd: project, timeout: 60_000 })
+  expect(stripVTControlCharacters(stdout)).toBe('2\n4\n6\n')
 }
 
 export async function expectThreeNodesInMemory(project: string): Promise<void> {

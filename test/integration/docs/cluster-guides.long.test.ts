@@ -82,7 +82,7 @@ describe('cluster guides', () => {
     await trial.end()
   }, 270_000)
 
-  it("when the README's first code sample runs as three processes, only one process takes on the task of sending mail", async () => {
+  it("when the README's app.mjs runs as three processes, only one process takes on the task of sending mail", async () => {
     const trial = tryOut('README.md', 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
     expect(await trial.next(/this one sends the mail$/)).toEqual([first])

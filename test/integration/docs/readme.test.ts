@@ -1,15 +1,17 @@
-// The README's state machine programs run unmodified. Its first program is covered by `npm run takeover`.
+// The README's first sample runs. test/package compiles it and runs it outside the repository, and `npm run takeover`
+// covers app.mjs.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
+import { read } from '../../unit/docs/references.js'
+import { toJavaScript } from './find-state-machines.js'
 import { cleanUp, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
-it("the README's three-node sample replicates a counter", async () => {
-  expect(await run(samplesOf('README.md'), ['three-nodes.mjs'])).toEqual({ code: 0, printed: '2 5\n' })
-})
-
-it("the README's counter passes the state machine conformance suite", async () => {
-  const { code, printed } = await run(samplesOf('README.md'), ['--test', 'counter.test.mjs'])
-  expect(code, printed).toBe(0)
-  expect(Number(/^# pass (\d+)$/m.exec(printed)?.[1])).toBeGreaterThan(5)
+it("the README's first sample replicates a counter on three nodes", async () => {
+  const [, sample = ''] = /```ts\n([^]*?)```/.exec(read('README.md')) ?? []
+  const directory = samplesOf('README.md')
+  writeFileSync(join(directory, 'counter.mjs'), toJavaScript(sample))
+  expect(await run(directory, ['counter.mjs'])).toEqual({ code: 0, printed: '2\n4\n6\n' })
 })

@@ -56,7 +56,7 @@ describe('raft-example', () => {
   }, 180_000)
 })
 
-/** Returns the text lines of the demo image at the top of the README. */
+/** Returns the text lines of the demo image in the README. */
 function linesOfPicture(): readonly string[] {
   const picture = readFileSync(new URL('../../../../docs/images/demo.svg', import.meta.url), 'utf8')
   return [...picture.matchAll(/>([^<]+)<\/text><\/g>/g)].map(([, line]) => line ?? '')
