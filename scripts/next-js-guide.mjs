@@ -65,8 +65,9 @@ function write(name, text) {
 
 /** Writes the guide's files, with loopback addresses and with `extra` added to the configuration. */
 function writeGuide(extra) {
-  const page = readFileSync(join(root, 'docs/how-to/next-js.md'), 'utf8')
-  for (const [, code, name] of page.matchAll(/```js\n(\/\/ (\S+)\n[^]*?)```/g)) {
+  const pages = ['docs/reference/cluster.md', 'docs/how-to/next-js.md']
+  const text = pages.map((page) => readFileSync(join(root, page), 'utf8')).join('\n')
+  for (const [, code, name] of text.matchAll(/```js\n(\/\/ (\S+)\n[^]*?)```/g)) {
     const local = code.replaceAll(/10\.0\.0\.(\d):7100/g, (_, number) => `127.0.0.1:${ports[2 + Number(number)]}`)
     write(name, local.replace('export default {', `export default { ${extra},`))
   }
@@ -76,7 +77,7 @@ function writeGuide(extra) {
 async function start(id) {
   const cwd = join(folder, id)
   rmSync(join(cwd, '.next'), { recursive: true, force: true })
-  for (const name of ['.next', 'next.config.mjs', 'shared-cache.mjs']) {
+  for (const name of ['.next', 'next.config.mjs', 'shared-cache.mjs', 'cluster-options.mjs']) {
     cpSync(join(folder, name), join(cwd, name), { recursive: true, preserveTimestamps: true })
   }
   const own = { ...env, INSTANCE: id, CLUSTER_SECRET: 'known to the three servers of this trial' }

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cleanUp, killOnCleanUp, root, samplesOf } from './samples.js'
+import { cleanUp, clusterSamplesOf, killOnCleanUp, root } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -19,7 +19,7 @@ interface Trial {
 
 function tryOut(page: string, program: string): Trial {
   const args = [join(root, 'dist/try-out/try-main.js'), 'try', program]
-  const child = spawn(process.execPath, args, { cwd: samplesOf(page), stdio: ['pipe', 'pipe', 'ignore'] })
+  const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(page), stdio: ['pipe', 'pipe', 'ignore'] })
   killOnCleanUp(child)
   const lines: Interface = createInterface({ input: child.stdout })
   const all = lines[Symbol.asyncIterator]()

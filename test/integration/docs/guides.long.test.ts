@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './drills.js'
-import { cleanUp, killOnCleanUp, freePorts, root, run, samplesOf } from './samples.js'
+import { cleanUp, clusterSamplesOf, killOnCleanUp, freePorts, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -64,7 +64,7 @@ describe('documentation samples', () => {
   })
 
   it('the code samples in the guide to sharing settings run, and replicate a setting to all three processes', async () => {
-    const directory = samplesOf('docs/how-to/share-settings.md')
+    const directory = clusterSamplesOf('docs/how-to/share-settings.md')
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
     const main = join(root, 'dist/try-out/try-main.js')

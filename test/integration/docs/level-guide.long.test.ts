@@ -10,7 +10,7 @@ import { Level } from 'level'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { cleanUp, importSample, killOnCleanUp, root, samplesOf } from './samples.js'
+import { cleanUp, clusterSamplesOf, importSample, killOnCleanUp, root } from './samples.js'
 
 const PAGE = 'docs/how-to/use-a-replicated-level.md'
 const BYTES = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
@@ -59,7 +59,7 @@ async function oldDatabase(): Promise<{ folder: string; entries: [Buffer, Buffer
 describe('the guide to the replicated Level database', () => {
   it('shop.mjs runs as three processes, of which the last to write lists the keys of all', async () => {
     const args = [join(root, 'dist/try-out/try-main.js'), 'try', 'shop.mjs']
-    const child = spawn(process.execPath, args, { cwd: samplesOf(PAGE), stdio: ['pipe', 'pipe', 'ignore'] })
+    const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(PAGE), stdio: ['pipe', 'pipe', 'ignore'] })
     killOnCleanUp(child)
     const closed = once(child, 'close')
     const listed: Record<string, number> = {}

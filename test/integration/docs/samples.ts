@@ -51,6 +51,11 @@ export function samplesOf(page: string, into?: string): string {
   return directory
 }
 
+/** Like `samplesOf`, for a guide whose samples import `cluster-options.mjs`. */
+export function clusterSamplesOf(page: string): string {
+  return samplesOf(page, samplesOf('docs/reference/cluster.md'))
+}
+
 /** Imports one sample of a page, so that tests can use its exports. */
 export async function importSample(page: string, name: string): Promise<unknown> {
   const sample = pathToFileURL(join(samplesOf(page), name)).href

@@ -4,12 +4,15 @@ import { expect, it } from 'vitest'
 import { read } from './references.js'
 import { pages, locationOf } from './pages.js'
 
+/** Options written out in a call, or in the file that the guides share. */
+const OPTIONS = /(?:openCluster\(|\/\/ cluster-options\.mjs\n.*)\{\n[^]*?\n\}/g
+
 it('every docs example that opens a cluster over the network passes the `signals` option, so that it closes cleanly on a process signal', () => {
-  const calls = pages.flatMap((page) =>
-    [...read(page).matchAll(/openCluster\(\{\n[^]*?\n\}\)/g)].map(([call]) => ({ page, call })),
-  )
+  const calls = pages.flatMap((page) => [...read(page).matchAll(OPTIONS)].map(([call]) => ({ page, call })))
   const overNetwork = calls.filter(({ call }) => !call.includes('transport'))
-  expect(overNetwork.length).toBeGreaterThan(5)
+  expect(overNetwork.map(({ page }) => page)).toEqual(
+    expect.arrayContaining(['docs/reference/cluster.md', 'docs/how-to/run-on-kubernetes.md']),
+  )
   const without = overNetwork.filter(({ call }) => !call.includes('signals:'))
   expect(without.map(({ page, call }) => locationOf(page, call))).toEqual([])
 })
