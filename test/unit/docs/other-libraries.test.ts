@@ -1,0 +1,35 @@
+// The page for users of other Raft libraries maps their names to ours. Ours are checked against the API reference,
+// which is generated from the types.
+import { expect, it } from 'vitest'
+import { sectionsOf } from './pages.js'
+import { filesIn, read } from './references.js'
+
+const sections = filesIn('docs/reference/api', /\.md$/).flatMap(sectionsOf)
+const OPTION_GROUPS: Readonly<Record<string, string>> = { snapshot: 'SnapshotPolicy', limits: 'Limits' }
+
+const sectionOf = (name: string) => sections.find((section) => new RegExp(`^#+ ${name}(\\(\\))?\n`).test(section))
+
+function hasMember(type: string, member: string): boolean {
+  const isField = new RegExp(`^\\| \`${member}\\??\` \\|`, 'm').test(sectionOf(type) ?? '')
+  return isField || sectionOf(`${type}\\.${member}`) !== undefined
+}
+
+/** Accepts an export, an option, `node.method`, `group.option` or `Type.member`. */
+function exists(name: string): boolean {
+  const [owner = '', member] = name.split('.')
+  if (owner === 'node') return read('docs/reference/api/raft-node.md').includes(`\n### ${member}()\n`)
+  if (member !== undefined) return hasMember(OPTION_GROUPS[owner] ?? owner, member)
+  return sectionOf(name) !== undefined || hasMember('RaftNodeOptions', name) || hasMember('ReadOptions', name)
+}
+
+it('every name that from-other-libraries.md gives for helios-raft is in its public API', () => {
+  const lastCells = read('docs/reference/from-other-libraries.md').match(/[^|\n]+\|$/gm) ?? []
+  const names = lastCells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name))
+  expect(names.length).toBeGreaterThan(30)
+  expect(names.filter((name) => !exists(name))).toEqual([])
+})
+
+it.each(['FSM', 'node.barrier', 'limits.everyEntries', 'StateMachine.persist'])(
+  'the check of from-other-libraries.md rejects %s, which is not in the public API',
+  (name) => expect(exists(name)).toBe(false),
+)
