@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cleanUp, clusterSamplesOf, killOnCleanUp, root } from './samples.js'
+import { cleanUp, clusterSamplesOf, killOnCleanUp, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -98,6 +98,11 @@ describe('cluster guides', () => {
     expect(tokens).toEqual(tokens.toSorted((one, other) => one - other))
     expect(await trial.end()).toBe(0)
   }, 270_000)
+
+  it('the sample in the limits reference lowers the limit of jobs', async () => {
+    const { code, printed } = await run(samplesOf('docs/reference/limits.md'), ['limited.mjs'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^50000$/m)])
+  })
 
   it("the status page example serves the cluster's status from every process", async () => {
     const trial = tryOut('docs/how-to/see-the-cluster.md', 'web.mjs')

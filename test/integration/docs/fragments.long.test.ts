@@ -88,11 +88,11 @@ await survivor.stop()`,
     before: `${NODES}
 const bootstrap = founders
 const [node] = await Promise.all(bootstrap.map((member) => start(member, { bootstrap })))
-const [fourth, spare] = [{ id: 'node-4', address: '10.0.0.4:7000' }, { id: 'spare', address: '10.0.0.9:7000' }]
-await Promise.all([start(fourth), start(spare)])
-const members = [bootstrap[0], fourth, spare]`,
+const [fourth, fifth] = [{ id: 'node-4', address: '10.0.0.4:7000' }, { id: 'node-5', address: '10.0.0.9:7000' }]
+await Promise.all([start(fourth), start(fifth)])
+const members = [bootstrap[0], fourth, fifth]`,
     after: 'console.log(node.status().configuration.members.map(({ id }) => id).join())',
-    printed: /^node-1,node-4,spare\n$/,
+    printed: /^node-1,node-4,node-5\n$/,
   },
   {
     page: 'docs/how-to/change-the-members.md',
