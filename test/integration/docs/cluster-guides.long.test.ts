@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cleanUp, killOnCleanUp, root, samplesOf } from './samples.js'
+import { cleanUp, clusterSamplesOf, killOnCleanUp, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -19,7 +19,7 @@ interface Trial {
 
 function tryOut(page: string, program: string): Trial {
   const args = [join(root, 'dist/try-out/try-main.js'), 'try', program]
-  const child = spawn(process.execPath, args, { cwd: samplesOf(page), stdio: ['pipe', 'pipe', 'ignore'] })
+  const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(page), stdio: ['pipe', 'pipe', 'ignore'] })
   killOnCleanUp(child)
   const lines: Interface = createInterface({ input: child.stdout })
   const all = lines[Symbol.asyncIterator]()
@@ -98,6 +98,11 @@ describe('cluster guides', () => {
     expect(tokens).toEqual(tokens.toSorted((one, other) => one - other))
     expect(await trial.end()).toBe(0)
   }, 270_000)
+
+  it('the sample in the limits reference lowers the limit of jobs', async () => {
+    const { code, printed } = await run(samplesOf('docs/reference/limits.md'), ['limited.mjs'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^50000$/m)])
+  })
 
   it("the status page example serves the cluster's status from every process", async () => {
     const trial = tryOut('docs/how-to/see-the-cluster.md', 'web.mjs')
