@@ -1,7 +1,7 @@
 // Every options object rejects unknown options by name, so that a user who mistypes one doesn't assume that it is in
 // effect.
 import { describe, expect, it } from 'vitest'
-import { MemoryNetwork, memoryStorage } from 'helios-raft'
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
@@ -19,6 +19,10 @@ describe('unknown options', () => {
       message: expect.stringContaining(`unknown option of ${name} 'encryption'`),
     }
     expect(() => make({ encryption: true })).toThrow(expect.objectContaining(error))
+  })
+
+  it('RaftNode points from peers to bootstrap', () => {
+    expect(() => new RaftNode({ id: 'a', peers: ['b'] } as never)).toThrow(/'peers': list .* in bootstrap, as /)
   })
 
   it('memoryStorage rejects a directory option, so that users do not assume their data is persisted', () => {
