@@ -1,4 +1,5 @@
 // cluster.mjs
+import { text } from 'node:stream/consumers'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 
 /** A state machine that adds up the numbers which are proposed. */
@@ -8,13 +9,11 @@ export class Counter {
     this.total += number
     return this.total
   }
-  async *snapshot() {
-    yield new TextEncoder().encode(String(this.total))
+  snapshot() {
+    return Buffer.from(String(this.total))
   }
   async restore(chunks) {
-    let text = ''
-    for await (const chunk of chunks) text += new TextDecoder().decode(chunk)
-    this.total = Number(text)
+    this.total = Number(await text(chunks))
   }
 }
 

@@ -32,6 +32,7 @@ const MORE = {
   LogStore: ['how to write one', 'how-to/write-a-log-store.md'],
   Transport: ['how to write one', 'how-to/write-a-log-store.md#a-transport'],
   Session: ['clients that write exactly once', 'how-to/exactly-once-clients.md'],
+  createStateMachine: ['what the state may hold', 'reference/state-machine.md#createstatemachine'],
   combine: ['several state machines in one node', 'reference/state-machine.md#combine-state-machines'],
   diagnose: ['what is wrong, and what to do', 'how-to/find-what-is-wrong.md'],
   recoverCluster: ['recover from a lost quorum', 'how-to/back-up-and-restore.md#recover-from-a-lost-quorum'],

@@ -4,13 +4,13 @@
 export const LOCK_DRILL = `
 import { setTimeout as wait } from 'node:timers/promises'
 import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
-import { Locks } from './locks.mjs'
+import { createLocks } from './locks.mjs'
 import { Storage } from './storage.mjs'
 
 const network = new MemoryNetwork()
 const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
 const nodes = bootstrap.map(({ id }) => {
-  const own = { id, stateMachine: new Locks(), transport: network.transport(id), ...memoryStorage() }
+  const own = { id, stateMachine: createLocks(), transport: network.transport(id), ...memoryStorage() }
   return new RaftNode({ ...own, bootstrap, ...presets.lan })
 })
 await Promise.all(nodes.map((node) => node.start()))
@@ -56,7 +56,7 @@ her lock is lost, and the storage holds 'by bob'
 export const SCHEDULER_DRILL = `
 import { setTimeout as wait } from 'node:timers/promises'
 import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
-import { Schedule } from './schedule.mjs'
+import { createSchedule } from './schedule.mjs'
 import { startScheduler } from './scheduler.mjs'
 
 const network = new MemoryNetwork()
@@ -64,7 +64,7 @@ const ids = ['a', 'b', 'c']
 const bootstrap = ids.map((id) => ({ id, address: id }))
 const runs = []
 const nodes = ids.map((id) => {
-  const schedule = new Schedule()
+  const schedule = createSchedule()
   const own = { id, stateMachine: schedule, transport: network.transport(id), ...memoryStorage() }
   const node = new RaftNode({ ...own, bootstrap, ...presets.lan })
   const work = async ({ job, run }) => void runs.push({ id, name: \`\${job} \${run}\` })

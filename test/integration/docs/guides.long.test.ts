@@ -119,13 +119,6 @@ describe('documentation samples', () => {
     expect([code, results]).toEqual([0, ['wal: 7 7 7 7', 'own: 7 7 7 7']])
   })
 
-  it('the code sample in the embedding guide exits on a termination signal, even if other open handles would keep the process alive', async () => {
-    const directory = samplesOf('docs/how-to/embed.md')
-    const [port] = await freePorts(1)
-    writeFileSync(join(directory, 'signal.mjs'), SIGNALLED)
-    expect(await run(directory, ['signal.mjs', String(port)])).toEqual({ code: 0, printed: 'started\n' })
-  }, 90_000)
-
   it('the backup sample restores all acknowledged writes, and a new member can then join', async () => {
     const directory = samplesOf('docs/how-to/back-up-and-restore.md')
     writeFileSync(join(directory, 'drill.mjs'), DRILL)
@@ -231,10 +224,10 @@ await logStore.close()
 const CLUSTER = `
 import { MemorySnapshotStore, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
+import { walStorage } from 'helios-raft/wal'
 import { proposeUntil } from './commands.mjs'
 import { FileLogStore } from './file-log-store.mjs'
 import { readAfter, readFresh, readLocal, readRecent } from './reads.mjs'
-import { startNode } from './service.mjs'
 import { SocketTransport } from './socket-transport.mjs'
 
 const summing = () => {
@@ -252,13 +245,16 @@ async function use(name, nodes, machines) {
 }
 
 const ids = ['a', 'b', 'c']
-const probes = ids.map(() => new TcpTransport({ listen: '127.0.0.1:0' }))
-const addresses = {}
-for (const [at, id] of ids.entries()) addresses[id] = await probes[at].listen()
-for (const probe of probes) await probe.stop()
+const tcp = ids.map(() => new TcpTransport({ listen: '127.0.0.1:0' }))
+const founders = []
+for (const [at, id] of ids.entries()) founders.push({ id, address: await tcp[at].listen() })
 const machines = ids.map(summing)
-const start = (id, at) => startNode({ id, addresses, directory: './wal-' + id, stateMachine: machines[at] })
-await use('wal', await Promise.all(ids.map(start)), machines)
+const builtIn = ids.map((id, at) => {
+  const stores = walStorage({ directory: './wal-' + id })
+  return new RaftNode({ id, stateMachine: machines[at], transport: tcp[at], bootstrap: founders, ...stores })
+})
+for (const node of builtIn) await node.start()
+await use('wal', builtIn, machines)
 
 const transports = ids.map(() => new SocketTransport())
 const bootstrap = []
@@ -291,16 +287,6 @@ console.log(/all 3 members take part/.exec(text)?.[0] ?? text)
 await Promise.all(nodes.map((node) => node.stop()))
 for (const server of servers) server.close()
 for (const server of servers) server.closeAllConnections()
-`
-
-const SIGNALLED = `
-import { startNode } from './service.mjs'
-
-const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
-setInterval(() => {}, 1_000_000)
-await startNode({ id: 'a', addresses: { a: '127.0.0.1:' + process.argv[2] }, directory: './signalled', stateMachine })
-console.log('started')
-process.kill(process.pid, 'SIGINT')
 `
 
 /** How long to retry a query to a tutorial node. */

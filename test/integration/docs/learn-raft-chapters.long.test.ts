@@ -27,8 +27,10 @@ describe('Learn Raft here', () => {
 
   it("the simulation in the tutorial's last chapter detects a store whose restore is a no-op", async () => {
     const directory = samplesOf(join(FOLDER, '4-in-practice.md'))
-    const script =
-      "import { Store } from './store.mjs'\nStore.prototype.restore = async () => {}\nawait import('./try-store.mjs')"
+    const script = readFileSync(join(directory, 'try-store.mjs'), 'utf8').replace(
+      'stateMachine: createStore',
+      'stateMachine: () => Object.assign(createStore(), { async restore() {} })',
+    )
     const { code, printed } = await run(directory, ['--input-type=module', '--eval', script])
     expect([code, printed]).toEqual([
       1,

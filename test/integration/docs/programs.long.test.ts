@@ -64,8 +64,7 @@ console.log(code)
 `
 
 const DIGESTED = `${NODE}
-import { Orders } from './orders-3.mjs'
-const orders = new Orders()
+import { orders } from './orders-2.mjs'
 const node = await start(orders, 'silent')
 const before = orders.digest()
 await node.propose({ cents: 30 })

@@ -44,7 +44,7 @@ describe('the shortest program with a state machine', () => {
   it('the counter sample prints the error and exits with 1 when apply throws and the application handles no error', async () => {
     directory = tempDirectory('shortest-', { parent: join(root, 'data') })
     const text = await exampleWithFreePorts()
-    const alone = text.replace(/, b: '.*', c: '.*' }/, ' }').replace('(count += by)', 'by.account.add(1)')
+    const alone = text.replace(/, b: '.*', c: '.*' }/, ' }').replace('(state.count += by)', 'by.account.add(1)')
     writeFileSync(
       join(directory, 'main.mjs'),
       alone.replace(/const \{ result \} = [^]*/, 'node.propose(1).catch(() => {})'),
@@ -52,7 +52,7 @@ describe('the shortest program with a state machine', () => {
     const { code, stdout, stderr } = await runToEnd('a')
     expect([code, stdout]).toEqual([1, ''])
     expect(stderr).toMatch(/\[ERROR\] raft: Raft node failed node=a code=RAFT_STATE_MACHINE/)
-    expect(stderr).toMatch(/^ {2}TypeError: .*\n +at Object\.apply .*main\.mjs:11/m)
+    expect(stderr).toMatch(/^ {2}TypeError: .*\n +at apply .*main\.mjs:11/m)
   })
 
   it('the replicated counter program in the embedding guide is at most 40 lines long', () => {

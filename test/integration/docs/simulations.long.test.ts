@@ -23,27 +23,39 @@ describe('documentation samples', () => {
 
   it('the code samples in the guide to testing a state machine pass, and a broken state machine produces the failure message shown in the guide', async () => {
     const page = 'docs/how-to/test-your-state-machine.md'
-    const directory = samplesOf(page)
+    const directory = samplesOf(page, samplesOf('docs/tutorial/first-cluster.md'))
     const suite = await run(directory, ['--test', 'stock.test.mjs'])
     expect(suite.printed).toMatch(/^# fail 0$/m)
     expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 28])
     expect((await run(directory, ['faults.mjs'])).printed).toBe('the stock survives\n')
     expect((await run(directory, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
     expect((await run(directory, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
-    const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
-    const lazy = 'for (const pair of this.items) yield new TextEncoder().encode(`${JSON.stringify(pair)} `)'
-    const restore = "JSON.parse(`[${Buffer.concat(bytes).toString().trim().replaceAll('] [', '],[')}]`)"
-    const changed = sample
-      .replace(/yield new TextEncoder.*/, lazy)
-      .replace('JSON.parse(Buffer.concat(bytes).toString())', restore)
-    writeFileSync(join(directory, 'stock.mjs'), changed)
+    writeFileSync(join(directory, 'stock.mjs'), LAZY_STOCK)
     const once = readFileSync(join(directory, 'stock.test.mjs'), 'utf8')
       .replace("import test from 'node:test'\n", '')
-      .replace('testStateMachine(() => new Stock(), { command }, test)', 'ONCE')
+      .replace('testStateMachine(createStock, { command }, test)', 'ONCE')
     const body =
-      'await testStateMachine(() => new Stock(), { command, seed: 1 }).catch(({ message }) => console.log(message))'
+      'await testStateMachine(createStock, { command, seed: 1 }).catch(({ message }) => console.log(message))'
     writeFileSync(join(directory, 'once.mjs'), once.replace('ONCE', body))
     const [, failure] = /```text\n(StateMachine: [^]*?)```/.exec(readFileSync(join(root, page), 'utf8')) ?? []
     expect((await run(directory, ['once.mjs'])).printed).toBe(failure)
   }, 360_000)
 })
+
+/** Its snapshot reads the items while later commands change them. */
+const LAZY_STOCK = `
+import { text } from 'node:stream/consumers'
+
+export const createStock = () => ({
+  items: new Map(),
+  apply({ item, by }) {
+    this.items.set(item, (this.items.get(item) ?? 0) + by)
+  },
+  async *snapshot() {
+    for (const pair of this.items) yield new TextEncoder().encode(JSON.stringify(pair) + ' ')
+  },
+  async restore(chunks) {
+    this.items = new Map(JSON.parse('[' + (await text(chunks)).trim().replaceAll('] [', '],[') + ']'))
+  },
+})
+`

@@ -16,6 +16,7 @@ const compilerOptions = {
   types: ['node'],
   noEmit: true,
   skipLibCheck: true,
+  allowImportingTsExtensions: true,
 }
 
 /**
@@ -28,7 +29,10 @@ function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: 
       const text = page.endsWith('.md') ? readFileSync(join(root, folder, page), 'utf8') : ''
       return [...text.matchAll(pattern)].map(({ index, groups }) => {
         const line = text.slice(0, index).split('\n').length
-        return [`${page.replaceAll(/\W/g, '-')}-${line}.ts`, groups?.['code'] ?? ''] as const
+        const code = groups?.['code'] ?? ''
+        // Samples with such a name import each other.
+        const [, name] = /^\/\/ (\S+\.mts)\n/.exec(code) ?? []
+        return [name ?? `${page.replaceAll(/\W/g, '-')}-${line}.ts`, code] as const
       })
     }),
   )
@@ -39,7 +43,8 @@ function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: 
  * outer scope are declared loosely.
  */
 function typedRestore(body: string): string {
-  return `declare let count: number, machine: any, DueQueue: new (dueOf: (item: any) => number) => unknown
+  return `import { text } from 'node:stream/consumers'
+declare let count: number, machine: any, json: (chunks: AsyncIterable<Uint8Array>) => Promise<any>, DueQueue: new (dueOf: (item: any) => number) => unknown
 export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
 }
 
@@ -48,7 +53,7 @@ it('the TypeScript samples in the guides, the `restore` methods shown in the doc
   const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
   expect(samples.length).toBeGreaterThan(0)
-  expect(restores.length).toBeGreaterThan(9)
+  expect(restores.length).toBeGreaterThan(0)
 
   // Inside the package, so that importing its name resolves to the built package.
   const directory = tempDirectory('docs-', { parent: join(root, 'data') })

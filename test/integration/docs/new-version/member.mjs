@@ -6,8 +6,7 @@ import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 import { answerCalls } from '../../support/answer-calls.mjs'
 
-const { Orders } = await import(pathToFileURL(join(process.argv[2], process.argv[3])))
-const orders = new Orders()
+const { orders } = await import(pathToFileURL(join(process.argv[2], process.argv[3])))
 /** Log index and state version of each command that this process applied. */
 const versions = []
 let transport
@@ -38,7 +37,7 @@ const handlers = {
     return { index, due: result }
   },
   async total() {
-    const { value } = await node.read(() => orders.total, { timeoutMs: 30_000 })
+    const { value } = await node.read(() => orders.state.total, { timeoutMs: 30_000 })
     return value
   },
   versions: async () => versions,

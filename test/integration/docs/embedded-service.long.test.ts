@@ -1,0 +1,65 @@
+// Runs the typed service of the embedding guide with the guide's own command lines, unmodified except for the ports.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { poll } from '../../support/poll.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { read } from '../../unit/docs/references.js'
+import { toJavaScript } from './find-state-machines.js'
+import { cleanUp, freePorts, killOnCleanUp, root } from './samples.js'
+
+afterEach(cleanUp)
+
+async function service() {
+  const ports = await freePorts(8)
+  const page = read('docs/how-to/embed.md').replace(/\b(711|800)([1-4])\b/g, (_, kind: string, number: string) =>
+    String(ports[(kind === '711' ? 0 : 4) + Number(number) - 1]),
+  )
+  // Inside the package, so that importing its name resolves to the built package.
+  const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
+  for (const [, code = '', name = ''] of page.matchAll(/```ts\n(\/\/ (\S+)\.mts\n[^]*?)```/g))
+    writeFileSync(join(cwd, `${name}.mjs`), toJavaScript(code))
+  const argsOf = (id: string): string[] =>
+    new RegExp(`^node server.mts (${id}) (\\S+) (\\d+)`, 'm').exec(page)!.slice(1)
+  const children = new Map<string, ChildProcess>()
+  const printed: string[] = []
+
+  const call = async (id: string, method: string, path: string): Promise<unknown> =>
+    (await fetch(`http://127.0.0.1:${argsOf(id)[2]}${path}`, { method })).json()
+  async function start(...ids: string[]): Promise<void> {
+    for (const id of ids) {
+      const child = spawn(process.execPath, ['server.mjs', ...argsOf(id)], { cwd })
+      for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => printed.push(String(chunk)))
+      killOnCleanUp(child)
+      children.set(id, child)
+    }
+    for (const id of ids) await poll(async () => 'balance' in ((await call(id, 'GET', '/ann')) as object))
+  }
+  async function stop(signal: NodeJS.Signals, ...ids: string[]): Promise<unknown[]> {
+    const exits = ids.map(async (id) => ((await once(children.get(id)!, 'exit')) as unknown[])[0])
+    for (const id of ids) children.get(id)!.kill(signal)
+    return Promise.all(exits)
+  }
+  return { call, start, stop, printed }
+}
+
+it('the typed service replicates, admits a fourth process, recovers from disk, and reports a lost quorum', async () => {
+  const { call, start, stop, printed } = await service()
+  await start('a', 'b', 'c')
+  expect(await call('a', 'POST', '/ann/5')).toEqual({ ok: true, balance: 5 })
+  for (const refused of ['/ann/-7', '/ann/five', '/ann'])
+    expect(await call('b', 'POST', refused)).toEqual({ ok: false })
+  await start('d')
+  expect(await call('d', 'GET', '/ann')).toEqual({ balance: 5 })
+
+  await stop('SIGKILL', 'a', 'b', 'c', 'd')
+  await start('a', 'b', 'c', 'd')
+  expect(await call('d', 'POST', '/ann/2')).toEqual({ ok: true, balance: 7 })
+  expect(printed.join('')).not.toContain('bootstrap list')
+
+  expect(await stop('SIGTERM', 'a', 'b', 'c')).toEqual([0, 0, 0])
+  expect(await call('d', 'POST', '/ann/1')).toMatchObject({ code: expect.stringMatching(/^RAFT_/) })
+  expect(await stop('SIGINT', 'd')).toEqual([0])
+}, 180_000)

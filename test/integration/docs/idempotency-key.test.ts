@@ -1,0 +1,61 @@
+// Tests `proposeWithKey` exactly as printed in exactly-once-clients.md, on three nodes in virtual time.
+import { type AnyRaftNode, msgpackCodec, type PlainStateMachine } from 'helios-raft'
+import { SimulatedCluster } from 'helios-raft/testing'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { answersBytes, recordBytes } from '../../../src/node/replicated/session-record.js'
+import { MAX_TABLE_BYTES } from '../../../src/node/replicated/session-table.js'
+import { read } from '../../unit/docs/references.js'
+import { importSample } from './samples.js'
+
+const PAGE = 'docs/how-to/exactly-once-clients.md'
+const { createPayments, proposeWithKey } = (await importSample(PAGE, 'payments.mjs')) as {
+  readonly createPayments: () => PlainStateMachine<{ total: number }, object, object>
+  readonly proposeWithKey: (node: AnyRaftNode, key: string, command: object) => Promise<unknown>
+}
+
+async function payments() {
+  const cluster = new SimulatedCluster({ stateMachine: createPayments, seed: 1 })
+  onTestFinished(async () => await cluster[Symbol.asyncDispose]())
+  await cluster.advance(3_000)
+  const send = (id: string, key: string, amount: number) => proposeWithKey(cluster.nodes.get(id)!, key, { amount })
+  return { cluster, send, pay: (id: string, key: string, amount: number) => cluster.settle(send(id, key, amount)) }
+}
+
+describe('the idempotency key sample', () => {
+  it('repeats the first answer on any node and after a restart, and refuses the key for another command', async () => {
+    const { cluster, pay } = await payments()
+    expect([await pay('n1', 'k', 5), await pay('n2', 'other', 1)]).toEqual([{ total: 5 }, { total: 6 }])
+    for (const type of ['snapshot', 'crash', 'restart'] as const) {
+      for (const node of ['n1', 'n2', 'n3']) await cluster.inject({ type, node })
+      await cluster.advance(2_000)
+    }
+    await expect(pay('n2', 'k', 9)).rejects.toThrow('the key k was used for another command')
+    expect([await pay('n3', 'k', 5), await pay('n3', 'third', 1)]).toEqual([{ total: 5 }, { total: 7 }])
+  })
+
+  it('applies only one of several concurrent requests with one key', async () => {
+    const { cluster, send, pay } = await payments()
+    const requests = [send('n1', 'k', 5), send('n1', 'k', 5), send('n1', 'k', 9), send('n2', 'k', 5)]
+    const settled = await cluster.settle(Promise.allSettled(requests))
+    const answers = settled.map((each) => (each.status === 'fulfilled' ? each.value : 'refused'))
+    expect(answers).toEqual([{ total: 5 }, { total: 5 }, 'refused', { total: 5 }])
+    expect(await pay('n3', 'other', 1)).toEqual({ total: 6 })
+  })
+
+  it('has the costs that the guide states', async () => {
+    const { cluster, pay } = await payments()
+    const before = cluster.leader!.status().commitIndex
+    await pay(cluster.leader!.id, 'k', 5)
+    expect(cluster.leader!.status().commitIndex - before).toBe(2)
+
+    const data = msgpackCodec.encode({ total: 5, fingerprint: 'f'.repeat(43) })
+    const keyBytes = recordBytes({
+      answersBytes: answersBytes([{ type: 'value', sequence: 1, index: 1, term: 1, data }]),
+    })
+    const keys = MAX_TABLE_BYTES / keyBytes
+    expect(read(PAGE)).toContain(`takes ${keyBytes - data.length} bytes plus its result`)
+    expect(read(PAGE)).toContain(
+      `${Math.floor(keys / 5_000) * 5},000 keys, or ${Math.floor(keys / 3_600)} new ones a second`,
+    )
+  })
+})

@@ -1,0 +1,78 @@
+// Every state machine in the documentation passes `testStateMachine`. They are found by parsing the code blocks, so a
+// new one fails here until its commands are described.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import fc from 'fast-check'
+import { type AnyStateMachine, testStateMachine } from 'helios-raft/testing'
+import { expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { pages } from '../../unit/docs/pages.js'
+import { findStateMachines } from './find-state-machines.js'
+import { root } from './samples.js'
+
+const record = (fields: Record<string, fc.Arbitrary<unknown>>) => fc.record(fields, { noNullPrototype: true })
+const oneOf = (...values: string[]) => fc.constantFrom(...values)
+const name = oneOf('ann', 'böb', '__proto__')
+const amount = fc.integer({ min: -300, max: 500 })
+const small = fc.integer({ min: 1, max: 5 })
+const stock = record({ item: name, by: amount })
+const order = record({ cents: fc.nat(20_000) })
+
+/** The commands of each page's state machines, in the order of the page. Placeholders aren't listed. */
+const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
+  'README.md': [amount],
+  'docs/how-to/deploy-a-new-version.md': [order, order],
+  'docs/how-to/embed.md': [amount, record({ account: name, amount })],
+  'docs/how-to/exactly-once-clients.md': [record({ amount, fingerprint: name })],
+  'docs/how-to/run-the-simulator.md': [stock],
+  'docs/how-to/use-a-replicated-level.md': [record({ item: name, count: small })],
+  'docs/how-to/write-a-lock-or-scheduler.md': [
+    record({
+      type: oneOf('acquire', 'renew', 'release'),
+      lock: name,
+      owner: name,
+      token: small,
+      ttlMs: fc.nat(10_000),
+    }),
+    record({
+      type: oneOf('add', 'begin', 'end'),
+      job: name,
+      everyMs: fc.nat(500),
+      run: fc.integer({ min: 1, max: 2 }),
+    }),
+  ],
+  'docs/reference/api/abstract-level.md': [name],
+  'docs/reference/api/helios-raft.md': [amount],
+  'docs/reference/api/raft-node.md': [amount],
+  'docs/reference/state-machine.md': [
+    record({ by: amount }),
+    record({ type: oneOf('offer', 'tick'), name, forMs: fc.nat(10_000) }),
+  ],
+  'docs/tutorial/first-cluster.md': [stock],
+  'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
+}
+
+const found = pages.flatMap(findStateMachines)
+const samples = found.filter(({ isQuote }) => !isQuote)
+
+it('finds a state machine in the README, and quotes only the two banks that test/integration/state-on-disk covers', () => {
+  expect(samples.map(({ page }) => page)).toContain('README.md')
+  const quoted = found.filter(({ isQuote }) => isQuote).map(({ module }) => /class (\w+)/.exec(module)?.[1])
+  expect(quoted).toEqual(['LevelBank', 'SqliteBank'])
+})
+
+it.each(samples)(
+  'the state machine at $page:$line passes testStateMachine',
+  async (sample) => {
+    const onPage = samples.filter(({ page, isPlaceholder }) => page === sample.page && !isPlaceholder)
+    const command = sample.isPlaceholder ? name : COMMANDS[sample.page]?.[onPage.indexOf(sample)]
+    if (command === undefined) expect.fail('describe the commands of this state machine in COMMANDS')
+    const file = join(tempDirectory('docs-', { parent: join(root, 'data') }), 'machine.mjs')
+    writeFileSync(file, sample.module)
+    const { default: create } = (await import(pathToFileURL(file).href)) as { default: () => AnyStateMachine }
+    const numRuns = create().disk === undefined ? 30 : 3
+    await expect(testStateMachine(create, { command, seed: 1, numRuns })).resolves.toBeUndefined()
+  },
+  360_000,
+)
