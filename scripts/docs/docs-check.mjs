@@ -19,7 +19,6 @@ const TESTS = [
     'embedded-service',
     'fragments',
     'guides',
-    'idempotency-key',
     'learn-raft-chapters',
     'level-guide',
     'new-version',

@@ -46,14 +46,14 @@ const FORMAT = 'helios-raft/state/1'
  * @example
  * import { createStateMachine } from 'helios-raft'
  *
- * const counter = createStateMachine({
+ * const visits = createStateMachine({
  *   initialState: { count: 0 },
  *   apply: (state, by) => (state.count += by),
  * })
- * const solo = newNode('solo', [{ id: 'solo', address: 'solo' }], counter)
+ * const solo = newNode('solo', [{ id: 'solo', address: 'solo' }], visits)
  * await solo.start()
  * const { result } = await solo.propose(3)
- * console.log(result, counter.state.count) // 3 3
+ * console.log(result, visits.state.count) // 3 3
  */
 export function createStateMachine<State extends object, Command, Result>(
   options: PlainStateMachineOptions<State, Command, Result>,

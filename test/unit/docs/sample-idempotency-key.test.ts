@@ -4,8 +4,8 @@ import { SimulatedCluster } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { answersBytes, recordBytes } from '../../../src/node/replicated/session-record.js'
 import { MAX_TABLE_BYTES } from '../../../src/node/replicated/session-table.js'
-import { read } from '../../unit/docs/references.js'
-import { importSample } from './samples.js'
+import { read } from './references.js'
+import { importSample } from '../../integration/docs/samples.js'
 
 const PAGE = 'docs/how-to/exactly-once-clients.md'
 const { createPayments, proposeWithKey } = (await importSample(PAGE, 'payments.mjs')) as {
