@@ -1,17 +1,18 @@
-// The table on the `npm run years` results page: one row per part, and their sum. The page is itself the record, so
+// The table on the `npm run soak` results page: one row per part, and their sum. The page is itself the record, so
 // rows from other machines are kept even though their files aren't present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
-const BEGIN = '<!-- begin: npm run years -->'
-const END = '<!-- end: npm run years -->'
+const BEGIN = '<!-- begin: npm run soak -->'
+const END = '<!-- end: npm run soak -->'
+/** The markers of a page that was made for the command's alias, `npm run years`. */
+const ALIAS_MARKERS = /<!-- (begin|end): npm run years -->/g
 const HEAD = [
   '| part | commit | runs | simulated hours | faults | operations | violations |',
   '|---:|---|---:|---:|---:|---:|---:|',
 ]
 const LINE = /^\| (\d+) \| `(\w+)` \|((?: [\d,.]+ \|){5})$/
 const MS_PER_HOUR = 3_600_000
-const HOURS_PER_YEAR = 8_766
 
 interface Line {
   readonly number: number
@@ -24,7 +25,8 @@ interface Line {
  * Returns the page with a row for each of these parts, unless the existing row has more runs.
  * @throws UsageError, the same as `checkContinues`
  */
-export function withParts(page: string, parts: readonly Part[]): string {
+export function withParts(given: string, parts: readonly Part[]): string {
+  const page = withCurrentMarkers(given)
   const lines = new Map(linesOf(page).map((line) => [line.number, line]))
   for (const part of parts) {
     const known = lines.get(part.number)
@@ -37,7 +39,7 @@ export function withParts(page: string, parts: readonly Part[]): string {
 
 /** @throws UsageError if the page has already counted this part's next runs, or can't be parsed */
 export function checkContinues(page: string, part: Part): void {
-  const known = linesOf(page).find(({ number }) => number === part.number)
+  const known = linesOf(withCurrentMarkers(page)).find(({ number }) => number === part.number)
   checkCommit(known, part)
   const [runs = 0] = known?.figures ?? []
   if (runs <= part.sums.runs) return
@@ -64,6 +66,10 @@ function checkCommit(known: Line | undefined, { number, commit }: Part): void {
   throw new UsageError(
     `the page has part ${number} for commit ${known.commit}, not ${commit}: remove its file if there is one, and take another --part`,
   )
+}
+
+function withCurrentMarkers(page: string): string {
+  return page.replace(ALIAS_MARKERS, (_, side) => (side === 'begin' ? BEGIN : END))
 }
 
 function linesOf(page: string): readonly Line[] {
@@ -94,7 +100,5 @@ function tableOf(lines: readonly Line[]): string {
     ...HEAD,
     ...lines.map(({ number, commit, figures }) => row(`${number} | \`${commit}\``, figures)),
     row('all |', sums),
-    '',
-    `That is ${((sums[1] ?? 0) / HOURS_PER_YEAR).toFixed(2)} simulated years.`,
   ].join('\n')
 }

@@ -35,8 +35,15 @@ export function fileOf(directory: string, { number, bug }: Pick<Part, 'number' |
   return join(directory, `part-${number}${bug === null ? '' : `-${bug}`}.ndjson`)
 }
 
-/** Loads the directory's parts that have no seeded bug. */
+/** Returns the file in which the part is saved, or its file in the first directory if it is new. */
+export function findFile(directories: readonly [string, ...string[]], part: Pick<Part, 'number' | 'bug'>): string {
+  const files = directories.map((directory) => fileOf(directory, part))
+  return files.find((file) => existsSync(file)) ?? fileOf(directories[0], part)
+}
+
+/** Loads the directory's parts that have no seeded bug. A missing directory has none. */
 export function partsIn(directory: string): readonly Part[] {
+  if (!existsSync(directory)) return []
   const names = readdirSync(directory).filter((name) => /^part-\d+\.ndjson$/.test(name))
   return names.flatMap((name) => loadPart(join(directory, name)) ?? []).filter(({ bug }) => bug === null)
 }

@@ -1,11 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
 import { runSeed, type SeedResult } from '../../../tools/src/sim/run-seed.js'
 import type { SeedRequest } from '../../../tools/src/sim/seed-thread.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 import { checkContinues, withParts } from '../../../tools/src/soak/page.js'
-import { fileOf, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
+import { fileOf, findFile, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
 import {
   countRun,
   MAX_FINDINGS,
@@ -15,11 +17,11 @@ import {
   replayOf,
   takeBatch,
 } from '../../../tools/src/soak/part.js'
-import { parseYearsArguments } from '../../../tools/src/soak/years-arguments.js'
+import { parseSoakArguments } from '../../../tools/src/soak/soak-arguments.js'
 import { PROFILES } from '../../../tools/src/swarm/swarm.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 
-const directory = tempDirectory('helios-years-')
+const directory = tempDirectory('helios-soak-')
 
 const fresh = (number = 3, commit = 'abc'): Part => newPart({ number, commit, bug: null })
 const allNew = ({ seed }: SeedRequest) => ({ coverage: { [`bucket${seed}`]: 1 } })
@@ -87,6 +89,14 @@ describe('a part of the soak run', () => {
     expect(resumed).toEqual(part)
   })
 
+  it('the soak test continues a shard in the directory where it was saved, and saves a new one in the first', () => {
+    const directories = [join(directory, 'missing'), directory] as const
+    savePart(fileOf(directory, fresh(5)), fresh(5))
+    expect(findFile(directories, fresh(5))).toBe(join(directory, 'part-5.ndjson'))
+    expect(findFile(directories, fresh(6))).toBe(join(directory, 'missing', 'part-6.ndjson'))
+    expect(directories.flatMap(partsIn)).toContainEqual(fresh(5))
+  })
+
   it('the soak test rejects a checkpoint file that was edited, and leaves shards that ran with a seeded bug out of its results', () => {
     const part = newPart({ number: 9, commit: 'abc', bug: 'any-log-may-lead' })
     const file = fileOf(directory, part)
@@ -97,8 +107,8 @@ describe('a part of the soak run', () => {
   })
 })
 
-describe('years.md', () => {
-  const EMPTY = 'above\n<!-- begin: npm run years -->\n<!-- end: npm run years -->\nbelow\n'
+describe('soak.md', () => {
+  const EMPTY = 'above\n<!-- begin: npm run soak -->\n<!-- end: npm run soak -->\nbelow\n'
   const after = (batches: number, part: Part): Part => {
     for (let batch = 0; batch < batches; batch++) runBatch(part)
     return part
@@ -111,16 +121,14 @@ describe('years.md', () => {
       '| 1 | `abc` | 128 | 128 | 2,560 | 38,400 | 0 |',
       '| 2 | `def` | 64 | 64 | 1,280 | 19,200 | 0 |',
       '| all | | 192 | 192 | 3,840 | 57,600 | 0 |',
-      '',
-      'That is 0.02 simulated years.',
-      '<!-- end: npm run years -->',
+      '<!-- end: npm run soak -->',
       'below',
       '',
     ])
     expect(withParts(page, [after(1, fresh(1))])).toBe(page)
   })
 
-  it('the soak test refuses to repeat runs that its results table (years.md) already counts, or to update a table with a malformed row', () => {
+  it('the soak test refuses to repeat runs that its results table (soak.md) already counts, or to update a table with a malformed row', () => {
     const page = withParts(EMPTY, [after(1, fresh(1))])
     checkContinues(page, after(1, fresh(1)))
     expect(() => checkContinues(page, fresh(1))).toThrow(/has 64 runs of part 1, and this machine 0/)
@@ -129,18 +137,48 @@ describe('years.md', () => {
     expect(() => withParts('', [])).toThrow(/no lines/)
   })
 
-  it('the committed soak test results page (years.md) is formatted exactly as its generator writes it', () => {
-    const page = readFileSync(new URL('../../../../docs/internals/years.md', import.meta.url), 'utf8')
+  it('the soak test keeps and counts the rows of a results page that has the markers of npm run years', () => {
+    const page = withParts(EMPTY, [after(1, fresh(1))])
+    const older = page
+      .replaceAll('run soak', 'run years')
+      .replace('<!-- end', '\nThat is 0.01 simulated years.\n<!-- end')
+    expect(withParts(older, [])).toBe(page)
+    expect(() => checkContinues(older, fresh(1))).toThrow(/has 64 runs of part 1/)
+  })
+
+  it('the committed soak test results page (soak.md) is formatted exactly as its generator writes it', () => {
+    const page = readFileSync(new URL('../../../../docs/internals/soak.md', import.meta.url), 'utf8')
     expect(withParts(page, [])).toBe(page)
   })
+})
+
+it.each([
+  [['--minutes', '90'], 5_400_000],
+  [['--hours', '1.5'], 5_400_000],
+  [[], Number.POSITIVE_INFINITY],
+])('the soak test CLI with the arguments %j searches for %d ms on every processor', (argv, forMs) => {
+  const threadCount = Math.min(availableParallelism(), 64)
+  expect(parseSoakArguments(['--part', '1', ...argv])).toMatchObject({ forMs, threadCount })
+})
+
+it('npm run years is npm run soak with its parts in data/years, where npm run soak finds them too', () => {
+  const { scripts } = JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'))
+  const [before, added] = scripts.years.split(`${scripts.soak} `)
+  const directoriesOf = (...argv: string[]) => parseSoakArguments([...argv, '--sum']).directories
+  expect(before).toBe('')
+  expect(directoriesOf(...added.split(' '))).toEqual(['data/years'])
+  expect(directoriesOf(...added.split(' '), '--directory', 'mine')).toEqual(['mine'])
+  expect(directoriesOf()).toEqual(['data/soak', 'data/years'])
 })
 
 it.each([
   [[], /--part is missing/],
   [['--part', '0'], /--part is '0'/],
   [['--part', '1', '--hours', '8h'], /--hours is '8h'/],
+  [['--part', '1', '--minutes', '0'], /--minutes is '0'/],
+  [['--part', '1', '--minutes', '30', '--hours', '1'], /leave one out/],
   [['--part', '1', '--bug', '../x'], /unknown --bug/],
   [['--sum', '--hours', '1'], /leave --hours out/],
-])('the soak test CLI (npm run years) rejects the arguments %j', (argv, message) => {
-  expect(() => parseYearsArguments(argv)).toThrow(message)
+])('the soak test CLI (npm run soak) rejects the arguments %j', (argv, message) => {
+  expect(() => parseSoakArguments(argv)).toThrow(message)
 })

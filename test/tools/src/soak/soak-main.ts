@@ -1,7 +1,8 @@
-// `npm run years`: runs one part of the soak search until it is stopped, saves it after each batch, and writes its
+// `npm run soak`: runs one part of the soak search until it is stopped, saves it after each batch, and writes its
 // totals to the page. Ends with one key=value line on stdout. Exits with 0 if the part has no violation, 1 if it has
 // one, and 2 if the search can't start.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
 import type { SeedResult } from '../sim/run-seed.js'
@@ -10,39 +11,39 @@ import { type SeedRequest, SeedThread } from '../sim/seed-thread.js'
 import { currentCommit } from './commit.js'
 import { checkContinues, summaryOf, withParts } from './page.js'
 import { countRun, newPart, type Part, replayOf, takeBatch } from './part.js'
-import { fileOf, loadPart, partsIn, replaceFile, savePart } from './part-file.js'
-import { parseYearsArguments, YEARS_USAGE, type YearsArguments } from './years-arguments.js'
+import { fileOf, findFile, loadPart, partsIn, replaceFile, savePart } from './part-file.js'
+import { parseSoakArguments, SOAK_USAGE, type SoakArguments } from './soak-arguments.js'
 
 const PROGRESS_MS = 60_000
 /** Maximum number of newly reached buckets named in a progress line. */
 const MAX_NAMED = 3
 
 async function main(argv: readonly string[]): Promise<number> {
-  const options = parseYearsArguments(argv)
+  const options = parseSoakArguments(argv)
   if (options.wantsHelp) {
-    console.log(YEARS_USAGE)
+    console.log(SOAK_USAGE)
     return 0
   }
-  const { number, bug, directory } = options
-  mkdirSync(directory, { recursive: true })
+  const { number, bug, directories } = options
+  mkdirSync(directories[0], { recursive: true })
   // Write the page before searching too: a killed search wrote nothing, and a problem with the page shouldn't surface
   // only hours later.
   if (bug === null) writePage(options)
   if (number === null) return 0
-  const part = openPart(number, options)
+  const file = findFile(directories, { number, bug })
+  const part = openPart(file, number, options)
   for (const finding of part.findings) report(finding)
-  await search(part, options)
+  await search(part, file, options)
   console.log(summaryOf(part))
   if (bug === null) writePage(options)
   return part.sums.violations === 0 ? 0 : 1
 }
 
-function openPart(number: number, { bug, directory, pageFile }: YearsArguments): Part {
+function openPart(file: string, number: number, { bug, pageFile }: SoakArguments): Part {
   const commit = currentCommit()
-  const file = fileOf(directory, { number, bug })
   const part = loadPart(file) ?? newPart({ number, commit, bug })
   if (part.number !== number || part.bug !== bug) {
-    throw new UsageError(`${file} holds another part: rename it to ${fileOf(directory, part)}`)
+    throw new UsageError(`${file} holds another part: rename it to ${fileOf(dirname(file), part)}`)
   }
   if (part.commit !== commit) {
     throw new UsageError(`${file} is of commit ${part.commit}, not ${commit}: check that out, or take another --part`)
@@ -52,7 +53,7 @@ function openPart(number: number, { bug, directory, pageFile }: YearsArguments):
   return part
 }
 
-async function search(part: Part, { forMs, maxRuns, threadCount, directory }: YearsArguments): Promise<void> {
+async function search(part: Part, file: string, { forMs, maxRuns, threadCount }: SoakArguments): Promise<void> {
   let endMs = performance.now() + forMs
   const stop = (): void => {
     console.error('stopping after this batch')
@@ -67,7 +68,7 @@ async function search(part: Part, { forMs, maxRuns, threadCount, directory }: Ye
       const orderAt = (at: number): SeedRequest => orders[at] as SeedRequest
       let counted = 0
       await runOn(threads, { count: orders.length, orderAt }, (result) => count(part, orderAt(counted++), result))
-      savePart(fileOf(directory, part), part)
+      savePart(file, part)
     }
   } finally {
     clearInterval(progress)
@@ -88,10 +89,10 @@ function report({ violation, replay }: Part['findings'][number]): void {
   console.error(`violation: ${violation}\n  replay: ${replay}`)
 }
 
-function writePage({ directory, pageFile }: YearsArguments): void {
+function writePage({ directories, pageFile }: SoakArguments): void {
   if (!existsSync(pageFile)) throw new UsageError(`there is no page ${pageFile}`)
   const page = readFileSync(pageFile, 'utf8')
-  const written = withParts(page, partsIn(directory))
+  const written = withParts(page, directories.flatMap(partsIn))
   if (written === page) return
   replaceFile(pageFile, written)
   console.error(`wrote ${pageFile}`)
@@ -101,6 +102,6 @@ try {
   process.exitCode = await main(process.argv.slice(2))
 } catch (error) {
   const isUsage = error instanceof UsageError
-  console.error(isUsage ? `${error.message}\n${YEARS_USAGE}` : `years: ${textOf(error)}`)
+  console.error(isUsage ? `${error.message}\n${SOAK_USAGE}` : `soak: ${textOf(error)}`)
   process.exitCode = isUsage ? 2 : 1
 }
