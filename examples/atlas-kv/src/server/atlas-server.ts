@@ -22,6 +22,7 @@ import { RespServer } from '../resp/resp-server.js'
 import { unexpectedErrors } from '../log/unexpected-errors.js'
 import { SINGLE_NODE_MESSAGE, singleNodeWarning } from './single-node-warning.js'
 import { ClientTls } from './client-tls.js'
+import type { Discovered } from './discovery.js'
 import { JoinLoop } from './join-loop.js'
 import type { NodeAddresses } from '../node/addresses.js'
 import type { NodeStorage } from '../node/storage.js'
@@ -53,6 +54,10 @@ export interface AtlasServerOptions {
    * May be called repeatedly.
    */
   readonly onCalled: () => void
+  /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
+  readonly onDiscovered?: (found: Discovered) => void
+  /** How long a single-node cluster that has never been written to delays writes, in ms. @defaultValue 0 */
+  readonly holdMs?: number
   /** Called when the node has failed permanently. The caller must close the server and exit. */
   readonly onFatal: (error: RaftError) => void
 }

@@ -1,17 +1,25 @@
 // Runs a server that can restart in-process. If the leader or the initial members of another cluster contact a
 // standalone node that has never been written to, the node leaves its single-node cluster and waits to be added. If
-// they go away, it runs standalone again.
+// they go away, it runs standalone again. It also restarts a node that has discovered its cluster (`discovery.ts`).
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
+import { memberAddress, type Peer } from '../config/values.js'
 import { serverStorage } from '../node/storage.js'
 import { AtlasServer, type AtlasServerOptions } from './atlas-server.js'
+import { writeBootstrapRecord } from './bootstrap-record.js'
+import { type Discovered, lostStoreAdvice } from './discovery.js'
 import { waitingToJoinAdvice } from './single-node-warning.js'
 import { leaveCluster, authenticatesLeaders } from './unused-cluster.js'
 
 /** How long to wait for the other cluster to add this node, in ms. */
 const WAITING_MS = 30_000
+/** How long a new single-node cluster delays writes, in ms. Other nodes dial it at least once a second. */
+const HOLD_MS = 2_500
 
-type AtlasServiceOptions = Omit<AtlasServerOptions, 'onCalled' | 'isWaiting' | 'onFatal'> & {
+type AtlasServiceOptions = Omit<
+  AtlasServerOptions,
+  'onCalled' | 'onDiscovered' | 'holdMs' | 'isWaiting' | 'onFatal'
+> & {
   /** Called on a fatal error, to stop the service and exit the process. */
   readonly onFatal: (error: unknown) => void
   /** @defaultValue 30000 */
@@ -30,7 +38,11 @@ export class AtlasService {
   #isLeaving = false
   #isStopping = false
   #change: Promise<void> = Promise.resolve()
+  #started: Promise<void> = Promise.resolve()
+  /** Set while the node would run standalone again if no cluster added it. */
   #waiting: NodeJS.Timeout | undefined
+  /** The kinds of discovery that were acted on. Each is reported repeatedly. */
+  readonly #discovered = new Set<Discovered['type']>()
 
   constructor(given: AtlasServiceOptions) {
     this.#given = given
@@ -39,7 +51,8 @@ export class AtlasService {
   }
 
   start(): Promise<void> {
-    return this.#server.start()
+    this.#started = this.#server.start()
+    return this.#started
   }
 
   async stop(): Promise<void> {
@@ -62,7 +75,15 @@ export class AtlasService {
     const { waitingMs: _, ...given } = this.#given
     const onCalled = (): void => this.#enqueue(() => this.#leave())
     const raftLogger = this.#quietWhileLeaving(given.raftLogger)
-    return new AtlasServer({ ...given, raftLogger, options: this.#options, storage, isWaiting, onCalled })
+    const onDiscovered = (found: Discovered): void => this.#enqueue(() => this.#follow(found))
+    const holdMs = this.#canLeave && this.#isNamed ? HOLD_MS : 0
+    const entry = { isWaiting, onCalled, onDiscovered, holdMs }
+    return new AtlasServer({ ...given, ...entry, raftLogger, options: this.#options, storage })
+  }
+
+  /** Whether the node has an id of its own, which every initial member of a cluster needs. */
+  get #isNamed(): boolean {
+    return this.#options.given.has('raft-node-id')
   }
 
   /**
@@ -105,12 +126,49 @@ export class AtlasService {
     this.#wait()
   }
 
+  async #follow(found: Discovered): Promise<void> {
+    const { logger } = this.#given
+    await this.#started
+    if (this.#isStopping || this.#server.membership.isMember || this.#discovered.has(found.type)) return
+    // Only a cluster at the node's own --raft-peers may be trusted without authentication.
+    if (found.type !== 'cluster' && !(this.#isNamed && authenticatesLeaders(this.#options))) return
+    this.#discovered.add(found.type)
+    clearTimeout(this.#waiting)
+    this.#waiting = undefined
+    if (found.type === 'lostStore') {
+      // Record it, so that the node doesn't run standalone beside its cluster, even after a restart.
+      await writeBootstrapRecord(this.#options.dataDirectory, null)
+      return logger.warn({}, lostStoreAdvice(this.#options.nodeId, 'then RAFT ADD it again'))
+    }
+    await this.#server.stop()
+    if (found.type === 'peers') await this.#takePeers(found.peers)
+    else {
+      this.#options = { ...this.#options, peers: [], join: found.join }
+      logger.warn(
+        {},
+        'The peers have created a cluster without this node, which now joins it. Add this node to their --raft-peers: if they all lost their disks, they would create an empty cluster again',
+      )
+    }
+    await this.#restart(false)
+  }
+
+  /** Records the list before it is used, because a bootstrap that a crash interrupts needs the same one again. */
+  async #takePeers(peers: readonly Peer[]): Promise<void> {
+    const { dataDirectory, nodeId, raft } = this.#options
+    await writeBootstrapRecord(dataDirectory, [{ id: nodeId, address: memberAddress(raft) }, ...peers])
+    const flag = `--raft-peers ${peers.map(({ id, address }) => `${id}:${address}`).join()}`
+    this.#given.logger.warn(
+      {},
+      `Creating a cluster with the nodes that list this one. Add ${flag} to its settings: if it lost its disk while they were down, it would run as a single-node cluster`,
+    )
+  }
+
   #wait(): void {
     const { logger, waitingMs = WAITING_MS } = this.#given
     this.#waiting = setTimeout(() => {
       this.#enqueue(async () => {
         const { isMember, hasPeers } = this.#server.membership
-        if (isMember || this.#isStopping) return
+        if (isMember || this.#isStopping || this.#waiting === undefined) return
         // Initial members are still waiting for this node. If it ran standalone meanwhile, a single write would prevent
         // it from ever joining them.
         if (hasPeers) return this.#wait()

@@ -16,7 +16,7 @@ export class ClusterEntry {
   readonly #options: AtlasOptions
   readonly #bootstrap: BootstrapRecord
   /** Whether the node has been in a cluster before. If so, the peer flags only update member addresses. */
-  readonly #isRecorded: boolean
+  readonly isRecorded: boolean
 
   /**
    * Reads the bootstrap record. Throws StartError.
@@ -25,7 +25,7 @@ export class ClusterEntry {
   constructor(options: AtlasOptions, isWaiting: boolean) {
     this.#options = options
     const recorded = readBootstrapRecord(options.dataDirectory)
-    this.#isRecorded = recorded !== undefined
+    this.isRecorded = recorded !== undefined
     this.#bootstrap = recorded === undefined ? (isWaiting ? null : bootstrapRecordOf(options)) : recorded
   }
 
@@ -44,7 +44,7 @@ export class ClusterEntry {
 
   /** Persists how this node entered its cluster, as soon as it is a member. The record never changes afterwards. */
   record(node: EnteringNode, logger: Logger): void {
-    if (!this.#isRecorded) return void this.#write(node, logger)
+    if (!this.isRecorded) return void this.#write(node, logger)
     const known = new Set(this.#bootstrap?.map(({ id }) => id))
     const other = this.#options.peers.find(({ id }) => !known.has(id))
     if (other === undefined || this.isAlone(node)) return

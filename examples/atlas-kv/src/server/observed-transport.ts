@@ -1,16 +1,28 @@
-// A Raft transport that reports connection attempts from another cluster, whose peers the library refuses. By then they
-// have passed whatever authentication the port requires.
-import { isRaftError, type TransportLocal } from 'helios-raft'
+// A Raft transport that reports what the library handles without an event: refused handshakes and new connections. By
+// then the other side has passed whatever authentication the port requires.
+import { isRaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 
+export interface TransportObserver {
+  /** Called when this node refuses a peer because it belongs to another cluster. */
+  onForeignPeer?(): void
+  /**
+   * Called when a peer refuses this node with a hint. A node without a cluster gets one only if its id is a member's,
+   * and its store isn't.
+   */
+  onRefusalHint?(): void
+  onPeerStatus?(id: string, isUp: boolean): void
+  /** Returns true to keep the message from the node. */
+  intercepts?(from: string, message: Message): boolean
+}
+
 export class ObservedTransport extends TcpTransport {
-  readonly #onForeignPeer: () => void
+  readonly #observer: TransportObserver
   readonly #connected = new Set<string>()
 
-  /** @param onForeignPeer - called when a peer is refused because it belongs to another cluster */
-  constructor(options: ConstructorParameters<typeof TcpTransport>[0], onForeignPeer: () => void) {
+  constructor(options: ConstructorParameters<typeof TcpTransport>[0], observer: TransportObserver) {
     super(options)
-    this.#onForeignPeer = onForeignPeer
+    this.#observer = observer
   }
 
   /** Whether a peer is connected. */
@@ -19,7 +31,7 @@ export class ObservedTransport extends TcpTransport {
   }
 
   override start(local: TransportLocal): Promise<void> {
-    const onForeignPeer = this.#onForeignPeer
+    const observer = this.#observer
     return super.start({
       id: local.id,
       get clusterId() {
@@ -36,16 +48,22 @@ export class ObservedTransport extends TcpTransport {
         try {
           return local.accept(hello)
         } catch (error) {
-          if (isRaftError(error, 'RAFT_IDENTITY')) onForeignPeer()
+          if (isRaftError(error, 'RAFT_IDENTITY')) observer.onForeignPeer?.()
           throw error
         }
       },
-      receiveRefusalHint: (hint, address) => local.receiveRefusalHint?.(hint, address),
-      receive: (from, message) => local.receive(from, message),
+      receiveRefusalHint: (hint, address) => {
+        local.receiveRefusalHint?.(hint, address)
+        observer.onRefusalHint?.()
+      },
+      receive: (from, message) => {
+        if (observer.intercepts?.(from, message) !== true) local.receive(from, message)
+      },
       peerStatus: (id, status) => {
         if (status === 'up') this.#connected.add(id)
         else this.#connected.delete(id)
         local.peerStatus(id, status)
+        observer.onPeerStatus?.(id, status === 'up')
       },
     })
   }

@@ -10,6 +10,7 @@ import { DataCapacity, limitsOfProcess, limitsText } from '../node/data-capacity
 import { raftState } from '../node/raft-state.js'
 import { listenError, nodeError } from '../node/start-error.js'
 import { type NodeStorage, serverStorage } from '../node/storage.js'
+import { WriteHold } from '../node/write-hold.js'
 import { Writer } from '../node/writer.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize, kvCommandCodec } from '../state-machine/command-codec.js'
@@ -20,10 +21,11 @@ import { valueBytes } from '../state-machine/stored-value.js'
 import { Announcer } from './announcer.js'
 import { ClusterEntry, configuredAddresses } from './cluster-entry.js'
 import { raftCredentials, raftWarnings } from './client-tls.js'
+import { type Discovered, Discovery } from './discovery.js'
 import { type AtlasConfig, embeddedOptions, type RaftConfig } from './embedded-options.js'
 import { evenVoters } from './even-voters.js'
 import { expiryTicker } from './expiry-ticker.js'
-import { ObservedTransport } from './observed-transport.js'
+import { ObservedTransport, type TransportObserver } from './observed-transport.js'
 import { leaveUnusedCluster } from './unused-cluster.js'
 
 /** Time allowed at shutdown for transferring leadership and finishing pending calls. */
@@ -54,6 +56,13 @@ interface RaftAtlasOptions {
    * May be called repeatedly.
    */
   readonly onCalled?: () => void
+  /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
+  readonly onDiscovered?: (found: Discovered) => void
+  /**
+   * How long a single-node cluster that has never been written to delays writes after its start, in ms. If `onCalled`
+   * is called meanwhile, they are rejected. @defaultValue 0
+   */
+  readonly holdMs?: number
 }
 
 /** Raft statistics, named as in the INFO command. */
@@ -80,6 +89,9 @@ export class RaftAtlas {
   readonly #logger: Logger
   readonly #capacity: DataCapacity
   readonly #transport: ObservedTransport
+  readonly #discovery: Discovery
+  readonly #hold: WriteHold | null
+  readonly #holdMs: number
   readonly #ticker: DueTicker
   #limitsText: string
   #announcer: Announcer | null = null
@@ -113,8 +125,16 @@ export class RaftAtlas {
     this.#capacity = new DataCapacity(limits, () => this.machine.state)
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
-    this.#transport = new ObservedTransport({ listen: formatAddress(options.raftListen), ...port }, () => {
-      if (this.isUnused) onCalled?.()
+    this.#holdMs = more.holdMs ?? 0
+    this.#hold = this.#holdMs > 0 && this.#entry.initialMembers?.length === 1 ? new WriteHold() : null
+    this.#transport = new ObservedTransport(
+      { listen: formatAddress(options.raftListen), ...port },
+      this.#transportObserver(onCalled),
+    )
+    this.#discovery = new Discovery({
+      ...{ options, logger, entry: this.#entry, transport: this.#transport },
+      isMember: () => this.isMember,
+      onDiscovered: more.onDiscovered,
     })
     this.node = new RaftNode<KvCommand, KvResult>({
       id: options.nodeId,
@@ -136,7 +156,8 @@ export class RaftAtlas {
     const now = (): number => performance.now()
     this.clock = new LogClock({ logTime: () => this.machine.state.logTime, now })
     this.#ticker = expiryTicker(this.node, this.machine)
-    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced: more.isTraced ?? false })
+    const { isTraced = false } = more
+    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced, hold: this.#hold })
     this.#watch()
   }
 
@@ -176,6 +197,8 @@ export class RaftAtlas {
       throw nodeError(error, raftDirectory)
     })
     this.#capacity.observe(this.node.status().configuration)
+    this.#hold?.releaseAfter(this.#holdMs)
+    this.#discovery.start()
   }
 
   /** Announces this node's client addresses and data limits to the other members. Records how it entered the cluster. */
@@ -249,8 +272,11 @@ export class RaftAtlas {
   async close(): Promise<void> {
     this.#announcer?.stop()
     this.#ticker.stop()
+    this.#hold?.refuse()
+    const searched = this.#discovery.stop()
     await this.node.stop({ transferMs: TRANSFER_MS })
     await this.#transport.stop()
+    await searched
   }
 
   async #write(command: KvCommand): Promise<KvResult> {
@@ -265,8 +291,24 @@ export class RaftAtlas {
     return written?.result ?? null
   }
 
+  #transportObserver(onCalled: (() => void) | undefined): TransportObserver {
+    return {
+      onForeignPeer: () => {
+        if (!this.isUnused) return
+        this.#hold?.refuse()
+        onCalled?.()
+      },
+      onRefusalHint: () => this.#discovery.onRefusalHint(),
+      onPeerStatus: (id, isUp) => this.#discovery.onPeerStatus(id, isUp),
+      intercepts: (from, message) => this.#discovery.intercepts(from, message),
+    }
+  }
+
   #watch(): void {
-    this.node.on('applied', () => this.clock.observe())
+    this.node.on('applied', () => {
+      this.clock.observe()
+      if (this.machine.isUsed) this.#hold?.release()
+    })
     this.node.on('role', () => this.#enterVersion())
     const observeVoters = evenVoters(this.#logger)
     this.node.on('configuration', (configuration) => {

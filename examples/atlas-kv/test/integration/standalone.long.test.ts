@@ -112,20 +112,19 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
-  it('if one node was started without --raft-peers, the logs advise adding the flag, and restarting that node with the flag forms the cluster', async () => {
+  it('if two nodes were started without --raft-peers, the logs advise adding the flag, and restarting the first with it forms the cluster', async () => {
     const nodes = await threeNodes()
-    const [first, ...others] = nodes
-    const called = first.alone()
-    await called.waitForOutput(/Configuration committed.* index=5/)
-    const waiting = others.map((node) => node.withPeers())
+    const [first, second, third] = nodes
+    const [called, other] = [first.alone(), second.alone()]
+    for (const server of [called, other]) await server.waitForOutput(/Configuration committed.* index=5/)
+    const waiting = third.withPeers()
     await called.waitForOutput(
       /Waiting to be added to the cluster.*start it again on the same --data-dir with them as its peers/,
     )
-    for (const server of waiting)
-      await server.waitForOutput('it was started without --raft-peers, start it again with that list')
+    await waiting.waitForOutput('it was started without --raft-peers, start it again with that list')
     expect(called.stdout).not.toContain('start it without --raft-peers')
     await called.kill('SIGINT')
-    await expectOneCluster(nodes, [first.withPeers(), ...waiting])
+    await expectOneCluster(nodes, [first.withPeers(), other, waiting])
   })
 })
 

@@ -1,0 +1,142 @@
+// Finds the cluster of a node with an empty store when the nodes' --raft-peers are incomplete. It only reports what it
+// finds: the service restarts the node accordingly, and the library's bootstrap or an ordinary join does the rest.
+import { setTimeout as wait } from 'node:timers/promises'
+import { isRaftError, type Logger, type Message } from 'helios-raft'
+import type { TcpTransport } from 'helios-raft/tcp'
+import type { AtlasOptions } from '../config/options.js'
+import { type Address, isWildcard, type Peer } from '../config/values.js'
+import { errorText } from '../log/error-text.js'
+import { addressesOf, parseEndpoint } from '../node/addresses.js'
+import type { ClusterEntry } from './cluster-entry.js'
+import { PeerCluster } from './peer-cluster.js'
+import { agreedPeers, listIn, listMessage } from './peer-lists.js'
+
+const FIRST_PAUSE_MS = 500
+const MAX_PAUSE_MS = 4_000
+
+export type Discovered =
+  /** These nodes wait for this one, which has no list, to create a cluster with them. */
+  | { readonly type: 'peers'; readonly peers: readonly Peer[] }
+  /** This node's peers have created a cluster without it. Its members serve clients at these addresses. */
+  | { readonly type: 'cluster'; readonly join: readonly Address[] }
+  /** This node has no list, and its id belongs to a member whose store is lost. */
+  | { readonly type: 'lostStore' }
+
+interface DiscoveryOptions {
+  readonly options: AtlasOptions
+  readonly entry: Pick<ClusterEntry, 'initialMembers' | 'isRecorded'>
+  readonly transport: Pick<TcpTransport, 'send' | 'whoIsAt'>
+  readonly isMember: () => boolean
+  readonly logger: Logger
+  /** May be called repeatedly. Without it, this node only passes its own list on. */
+  readonly onDiscovered: ((found: Discovered) => void) | undefined
+}
+
+export class Discovery {
+  readonly #given: DiscoveryOptions
+  /** The bootstrap list of each connected node that has sent one. */
+  readonly #lists = new Map<string, readonly Peer[]>()
+  readonly #ended = new AbortController()
+  #search: Promise<void> = Promise.resolve()
+
+  constructor(given: DiscoveryOptions) {
+    this.#given = given
+  }
+
+  /** Call it once the node has started. */
+  start(): void {
+    const { options, entry, onDiscovered } = this.#given
+    // A single peer may be a standalone server, which the others must not join by accident.
+    const mayJoin = options.peers.length > 1 && !isWildcard(options.raft) && options.raft.port !== 0
+    if (mayJoin && !entry.isRecorded && onDiscovered !== undefined) this.#search = this.#searchPeerCluster(onDiscovered)
+  }
+
+  /** Resolves when the search has ended. A probe of a silent peer ends only when the transport stops. */
+  stop(): Promise<void> {
+    this.#ended.abort()
+    return this.#search
+  }
+
+  onPeerStatus(id: string, isUp: boolean): void {
+    const { entry, transport, isMember } = this.#given
+    if (!isUp) return void this.#lists.delete(id)
+    const list = entry.initialMembers ?? []
+    const [creator] = list.map((member) => member.id).sort()
+    if (id === creator && !isMember()) transport.send({ id }, listMessage(list))
+  }
+
+  /** Takes the message if it is a bootstrap list. */
+  intercepts(from: string, message: Message): boolean {
+    const list = listIn(message)
+    if (list === null) return false
+    if (!this.#isWithoutList) return true
+    const peers = agreedPeers(this.#given.options.nodeId, this.#lists.set(from, list))
+    if (peers !== null) this.#given.onDiscovered?.({ type: 'peers', peers })
+    return true
+  }
+
+  onRefusalHint(): void {
+    // The cluster knows this node, so it wasn't created without it.
+    this.#ended.abort()
+    if (this.#isWithoutList) this.#given.onDiscovered?.({ type: 'lostStore' })
+  }
+
+  /** Whether this node has no cluster, and no setting that leads to one. */
+  get #isWithoutList(): boolean {
+    const { options, entry, isMember } = this.#given
+    return entry.initialMembers === undefined && options.join.length === 0 && !isMember()
+  }
+
+  /** Asks the peers that keep refusing this node for their cluster, until the node is a member. Never rejects. */
+  async #searchPeerCluster(onDiscovered: (found: Discovered) => void): Promise<void> {
+    const { options, logger } = this.#given
+    const cluster = new PeerCluster(options)
+    let refusing: readonly Peer[] = []
+    let logged: string | null = null
+    for (let pauseMs = FIRST_PAUSE_MS; await this.#pause(pauseMs); pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
+      const before = refusing
+      refusing = await this.#refusingPeers()
+      // An unused standalone peer refuses only until it has left its cluster.
+      const peers = refusing.filter((peer) => before.includes(peer))
+      if (peers.length === 0 || !this.#isSearching) continue
+      const answer = await cluster.ask(peers).catch((error: unknown) => errorText(error))
+      if (typeof answer === 'string') {
+        if (answer === logged) continue
+        logged = answer
+        if (answer === 'idTaken') logger.warn({}, lostStoreAdvice(options.nodeId, 'it joins by itself then'))
+        else logger.warn({ reason: answer }, "Can't ask the peers whether they have a cluster")
+        continue
+      }
+      // A member has no client address until it has announced one.
+      const known = (answer ?? []).map(addressesOf).flatMap(({ resp, http }) => http || resp || [])
+      if (known.length > 0 && this.#isSearching)
+        return onDiscovered({ type: 'cluster', join: known.map(parseEndpoint) })
+    }
+  }
+
+  async #refusingPeers(): Promise<readonly Peer[]> {
+    const { options, transport } = this.#given
+    const probes = options.peers.map((peer) =>
+      transport.whoIsAt(peer.address).then(
+        () => [],
+        (error: unknown) => (isRaftError(error, 'RAFT_IDENTITY') ? [peer] : []),
+      ),
+    )
+    return (await Promise.all(probes)).flat()
+  }
+
+  get #isSearching(): boolean {
+    return !this.#ended.signal.aborted && !this.#given.isMember()
+  }
+
+  /** Sleeps for `ms`, or until `stop`. Returns whether the search continues. */
+  async #pause(ms: number): Promise<boolean> {
+    await wait(ms, undefined, { signal: this.#ended.signal, ref: false }).catch(() => {})
+    return this.#isSearching
+  }
+}
+
+/** Returns advice for a node that came back with an empty directory. @param next - the step after the removal */
+export function lostStoreAdvice(id: string, next: string): string {
+  return `'${id}' is a member of a cluster, but this directory is not the one that it had (was its disk lost?). Send RAFT REMOVE ${id} to a member; ${next}`
+}

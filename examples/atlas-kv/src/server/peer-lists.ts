@@ -1,0 +1,54 @@
+// Passes the bootstrap list to the node that has to create the cluster, in case it was started without one. It takes a
+// list only if all the other nodes on it have sent the same one (H113). The library's bootstrap then runs unchanged, so
+// the cluster is still created only when all of them are present with empty stores (H112).
+import type { Message } from 'helios-raft'
+import { addressOf, isWildcard, type Peer } from '../config/values.js'
+
+/**
+ * A list travels as a request to add its members. No real request has boot number 0, and no leader has term 0, so a
+ * node that doesn't expect lists answers that it isn't the leader and changes nothing.
+ */
+export function listMessage(list: readonly Peer[]): Message {
+  const members = list.map(({ id, address }) => ({ id, address, suffrage: 'voter' as const }))
+  return { type: 'membershipRequest', term: 0, boot: 0, number: 0, change: { type: 'add', members }, force: false }
+}
+
+/** Returns the list in a message; null for any other message. */
+export function listIn(message: Message): readonly Peer[] | null {
+  if (message.type !== 'membershipRequest' || message.boot !== 0 || message.change?.type !== 'add') return null
+  return message.change.members.map(({ id, address }) => ({ id, address }))
+}
+
+/**
+ * Returns the other nodes of a list that names `self` and on which all of them agree; null if there is no such list.
+ * @param lists - the list of each connected node, by its id
+ */
+export function agreedPeers(self: string, lists: ReadonlyMap<string, readonly Peer[]>): readonly Peer[] | null {
+  for (const list of lists.values()) {
+    const others = list.filter(({ id }) => id !== self)
+    const theirs = others.map(({ id }) => lists.get(id) ?? [])
+    if (others.length === 0 || others.length === list.length) continue
+    if (theirs.some((each) => idsOf(each) !== idsOf(list))) continue
+    // A node that listens on all interfaces doesn't know its own address, but the others do.
+    const named = theirs.flat().filter(({ address }) => isDialable(address))
+    const peers = others.flatMap((peer) => named.find(({ id }) => id === peer.id) ?? [])
+    if (peers.length === others.length) return peers
+  }
+  return null
+}
+
+function idsOf(list: readonly Peer[]): string {
+  return list
+    .map(({ id }) => id)
+    .sort()
+    .join()
+}
+
+function isDialable(text: string): boolean {
+  try {
+    const address = addressOf(text, 'the address')
+    return !isWildcard(address) && address.port !== 0
+  } catch {
+    return false
+  }
+}

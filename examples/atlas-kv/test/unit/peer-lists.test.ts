@@ -1,0 +1,35 @@
+// Which bootstrap list a node without one takes from the others.
+import { decodeMessage, encodeMessage } from 'helios-raft'
+import { expect, it } from 'vitest'
+import type { Peer } from '../../src/config/values.js'
+import { agreedPeers, listIn, listMessage } from '../../src/server/peer-lists.js'
+
+const listOf = (ids: string): readonly Peer[] => [...ids].map((id) => ({ id, address: `${id}:7000` }))
+const agreed = (lists: Record<string, string>) =>
+  agreedPeers('a', new Map(Object.entries(lists).map(([id, ids]) => [id, listOf(ids)])))
+
+it('a node takes a bootstrap list that all the other nodes on it have sent, in any order', () => {
+  expect(agreed({ x: 'axy', b: 'bac', c: 'cab' })).toEqual(listOf('bc'))
+})
+
+it.each<[string, Record<string, string>]>([
+  ['one node has sent none', { b: 'bac' }],
+  ['one node lists fewer', { b: 'bac', c: 'cb' }],
+  ['one node lists more', { b: 'bac', c: 'cabd' }],
+  ['the list leaves it out', { b: 'bc', c: 'cb' }],
+  ['the list names no other node', { b: 'a' }],
+])('a node takes no bootstrap list if %s', (_, lists) => {
+  expect(agreed(lists)).toBeNull()
+})
+
+it('a node that listens on all interfaces gets the address at which another one lists it', () => {
+  const lists = new Map([['b', [{ id: 'b', address: '0.0.0.0:7000' }, ...listOf('ac')]]])
+  expect(agreedPeers('a', new Map([...lists, ['c', listOf('cab')]]))).toEqual(listOf('bc'))
+  expect(agreedPeers('a', new Map([['b', [{ id: 'b', address: 'nowhere' }, ...listOf('a')]]]))).toBeNull()
+})
+
+it('a bootstrap list survives encoding, and a real request to add members is not taken for one', () => {
+  const message = listMessage(listOf('abc'))
+  expect(listIn(decodeMessage(encodeMessage(message)))).toEqual(listOf('abc'))
+  expect(listIn({ ...message, boot: 1 } as typeof message)).toBeNull()
+})
