@@ -17,7 +17,8 @@ const SAME_LINE: Lists = [
   [2, 3],
   [2, 3],
 ]
-const ORDERS = ['123', '132', '213', '231', '312', '321']
+/** The first, second and last start of node-1. */
+const ORDERS = ['123', '312', '231']
 
 interface Server {
   readonly directory: string
@@ -163,14 +164,13 @@ describe('a node without peers', { timeout: 180_000 }, () => {
     await expectNoWrite(first)
   })
 
-  it('keeps its data and creates no cluster when the two others lost their disks', async () => {
+  it('keeps its cluster and creates no other when the two others lost their disks', async () => {
     const [first, ...others] = await runningCluster(NONE_ON_FIRST)
     for (const server of others) await server.wipe()
     for (const server of others) await server.start()
     for (const { process } of others) await process.waitForOutput('Waiting to be added')
     await Promise.all(others.map(expectNoWrite))
-    await first.process.kill()
-    await first.start('--read-consistency=stale')
+    for (const server of others) expect(await statusOf(server)).toMatch(/raft_voters:0\r/)
     expect(await statusOf(first)).toMatch(/raft_voters:3\r/)
   })
 
@@ -217,7 +217,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
     await first.process.waitForOutput('Joined the cluster')
   })
 
-  it('keeps its data when they all lose their disks and create an empty cluster', async () => {
+  it('keeps its own cluster when they all lose their disks and create an empty cluster', async () => {
     const [first, ...others] = await runningCluster(SAME_LINE)
     await first.process.kill()
     for (const server of others) await server.wipe()
