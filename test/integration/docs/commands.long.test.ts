@@ -11,6 +11,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 /** Scripts that support `--help`. Others might ignore the flag and run. */
 const SCRIPTS_WITH_HELP = [
   'sim',
+  'soak',
   'bugs',
   'modelcheck',
   'crash',
