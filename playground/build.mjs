@@ -51,7 +51,8 @@ async function scriptOf(entry) {
 }
 
 const script = await scriptOf('playground/src/view/main.tsx')
-const style = read('playground/src/view/style.css')
+// style.css comes last, because its media queries override the others.
+const style = ['stage', 'logs', 'style'].map((name) => read(`playground/src/view/${name}.css`)).join('')
 const icon = `data:image/svg+xml,${encodeURIComponent(
   '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32"><rect width="32" height="32" rx="8" fill="#0b62b8"/><g fill="#fff"><circle cx="16" cy="8" r="4"/><circle cx="8" cy="22" r="4"/><circle cx="24" cy="22" r="4"/></g></svg>',
 )}`

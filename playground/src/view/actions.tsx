@@ -98,6 +98,9 @@ function Network({ desk }: { readonly desk: PageState }): VNode {
     <details>
       <summary>Network</summary>
       <div class="network">
+        <button type="button" onClick={heal}>
+          Heal everything
+        </button>
         <fieldset>
           <legend>One side of a partition</legend>
           {ids.map((id) => (
@@ -125,9 +128,6 @@ function Network({ desk }: { readonly desk: PageState }): VNode {
             Slow down
           </button>
         </fieldset>
-        <button type="button" onClick={heal}>
-          Heal everything
-        </button>
       </div>
     </details>
   )

@@ -37,20 +37,24 @@ export function App({ desk }: { readonly desk: PageState }): VNode {
         </p>
       )}
       <main>
-        <section class="cluster" aria-label="Cluster">
-          {headline}
-          <div class="scenery">
-            {legend}
-            <Stage desk={desk} />
+        <div class="board">
+          <section class="cluster" aria-label="Cluster">
+            {headline}
+            <div class="scenery">
+              <Stage desk={desk} />
+              <div class="controls">
+                <Transport desk={desk} />
+                {opened === null ? <Actions desk={desk} key={chosen} /> : null}
+                {legend}
+              </div>
+            </div>
+          </section>
+          {logs}
+          <div class="side">
+            {opened === null ? <SceneCard desk={desk} /> : <OpenedCard desk={desk} opened={opened} />}
+            {story}
           </div>
-          <Transport desk={desk} />
-          {opened === null ? <Actions desk={desk} key={chosen} /> : null}
-        </section>
-        <div class="side">
-          {opened === null ? <SceneCard desk={desk} /> : <OpenedCard desk={desk} opened={opened} />}
-          {story}
         </div>
-        {logs}
         <OpenForm desk={desk} />
       </main>
     </>

@@ -25,29 +25,27 @@ export function Logs({ moment, hasBug }: { readonly moment: Moment; readonly has
           <span class="cell sample t1 open">x=2</span> not committed, and may still disappear
         </li>
       </ul>
-      {last === 0 ? (
-        <p class="empty">All logs are empty. The first leader writes the first entry.</p>
-      ) : (
-        <div class="scroll" role="region" aria-labelledby="logs" tabIndex={0}>
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">Node</th>
-                {indexes.map((index) => (
-                  <th scope="col" key={index}>
-                    {index}
-                  </th>
-                ))}
-              </tr>
-            </thead>
-            <tbody>
-              {nodes.map((node) => (
-                <Row node={node} indexes={indexes} committed={moment.committed} key={node.id} />
+      {/* Empty logs have their rows too, so that the first entry doesn't resize the diagram. */}
+      <div class="scroll" role="region" aria-labelledby="logs" tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Node</th>
+              {last === 0 ? <td class="note">All logs are empty. The first leader writes the first entry.</td> : null}
+              {indexes.map((index) => (
+                <th scope="col" key={index}>
+                  {index}
+                </th>
               ))}
-            </tbody>
-          </table>
-        </div>
-      )}
+            </tr>
+          </thead>
+          <tbody>
+            {nodes.map((node) => (
+              <Row node={node} indexes={indexes} committed={moment.committed} key={node.id} />
+            ))}
+          </tbody>
+        </table>
+      </div>
     </section>
   )
 }

@@ -1,8 +1,15 @@
-// The positions of the nodes.
+// The positions of the nodes and their labels.
 import type { NodeId } from 'helios-raft/core'
 
 /** The radius of a node. */
 export const RADIUS = 31
+
+/** The size of the diagram, with space for a label outside each node. */
+export const [WIDTH, HEIGHT] = [504, 420]
+/** The radii of the ellipse on which the nodes lie. */
+const [RADIUS_X, RADIUS_Y] = [158, 144]
+/** The baseline of a label above or below its node, and its largest sideways shift. */
+const [LABEL_ABOVE, LABEL_BELOW, LABEL_SHIFT] = [-(RADIUS + 18), RADIUS + 28, 34]
 
 export interface Position {
   readonly x: number
@@ -14,7 +21,13 @@ export function positionsOf(ids: readonly NodeId[]): ReadonlyMap<NodeId, Positio
   return new Map(
     ids.map((id, at) => {
       const angle = (2 * Math.PI * at) / ids.length - Math.PI / 2
-      return [id, { x: 230 + 172 * Math.cos(angle), y: 204 + 155 * Math.sin(angle) }]
+      return [id, { x: WIDTH / 2 + RADIUS_X * Math.cos(angle), y: HEIGHT / 2 + RADIUS_Y * Math.sin(angle) }]
     }),
   )
+}
+
+/** Returns the offset of a node's label. It is on the outside of the ring, because every link runs inside. */
+export function labelOffsetOf({ x, y }: Position): Position {
+  const isAbove = Math.round(y) < HEIGHT / 2
+  return { x: (LABEL_SHIFT * (x - WIDTH / 2)) / RADIUS_X, y: isAbove ? LABEL_ABOVE : LABEL_BELOW }
 }

@@ -4,7 +4,7 @@ import { flightsAt } from '../play/run.js'
 import type { Cuts, NodeView } from '../story/moment.js'
 import type { PageState } from './page-state.js'
 import { Packet } from './packet.js'
-import { positionsOf, type Position, RADIUS } from './positions.js'
+import { HEIGHT, labelOffsetOf, positionsOf, type Position, RADIUS, WIDTH } from './positions.js'
 
 const RING = RADIUS + 8
 /** With less than this share of its election timeout left, a node's ring changes colour. */
@@ -17,7 +17,7 @@ export function Stage({ desk }: { readonly desk: PageState }): VNode {
   const nodes = [...moment.nodes.values()]
   const places = positionsOf(nodes.map(({ id }) => id))
   return (
-    <svg class="stage" viewBox="0 0 460 424" role="group" aria-label="Nodes">
+    <svg class="stage" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="group" aria-label="Nodes">
       <Links cuts={moment.cuts} places={places} />
       <g class="packets" aria-hidden="true">
         {flightsAt(player.run, atMs).map((flight) => (
@@ -99,7 +99,7 @@ function Node({ node, place, atMs, isChosen, onChoose }: NodeProps): VNode {
           term {state.currentTerm}
         </text>
       )}
-      <text class="role" y={RING + 20}>
+      <text class="role" {...labelOffsetOf(place)}>
         {word}
       </text>
     </g>

@@ -11,12 +11,21 @@ import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { CHROMIUM, closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
+import { hiddenParts, obscuredLabels } from '../support/playground-geometry.js'
+import { SCENES } from '../../../playground/src/scenes/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const PICTURES = new URL('../../../docs/images/', import.meta.url)
 const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
-const DESK = { width: 1180, height: 900 }
+const DESK = { width: 1280, height: 800 }
+const PHONE = { width: 360, height: 740 }
+/** The address of each scene with each cluster size that it allows. */
+const LAYOUTS = SCENES.flatMap(({ name, nodes, isFixed }) =>
+  (isFixed === true ? [nodes] : [3, 4, 5, 6, 7]).map((count) => `#scene=${name}&nodes=${count}`),
+)
+/** Enough steps to elect a leader and fill the logs. */
+const LAYOUT_STEPS = 30
 
 let directory = ''
 let server: Server | undefined
@@ -69,7 +78,7 @@ async function take(page: Page, name: string): Promise<void> {
   if (!TAKES_PICTURES) return
   const session = await page.context().newCDPSession(page)
   const { cssContentSize } = await session.send('Page.getLayoutMetrics')
-  const clip = { ...cssContentSize, height: Math.min(cssContentSize.height, 1_060), scale: 1 }
+  const clip = { ...cssContentSize, height: DESK.height, scale: 1 }
   const shot = { format: 'webp', quality: 85, captureBeyondViewport: true, clip } as const
   const { data } = await session.send('Page.captureScreenshot', shot)
   await writeFile(new URL(`${name}.webp`, PICTURES), Buffer.from(data, 'base64'))
@@ -198,7 +207,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
   })
 
   it('the playground fits a phone screen and follows the dark color scheme', async () => {
-    const phone = { ...STILL, viewport: { width: 360, height: 740 }, colorScheme: 'dark' } as const
+    const phone = { ...STILL, viewport: PHONE, colorScheme: 'dark' } as const
     const { page } = await playground('#scene=diverged-log', phone)
     await stepUntil(page, /leads term 8/)
     await page.getByText('Network', { exact: true }).click()
@@ -210,6 +219,23 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     const newest = await page.locator('.logs thead th').last().boundingBox()
     expect((newest?.x ?? 0) + (newest?.width ?? 360), 'the newest entry is in view').toBeLessThan(360)
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
+  })
+
+  it.each(LAYOUTS)('the playground at %s shows its logs in 1280 × 800, and no link crosses a label', async (hash) => {
+    const { page } = await playground(hash)
+    await press(page, 'n1: ')
+    for (let step = 0; step < LAYOUT_STEPS; step++) {
+      expect(await page.evaluate(hiddenParts), `out of view at step ${step}`).toEqual([])
+      expect(await page.evaluate(obscuredLabels), `at step ${step}`).toEqual([])
+      // A click from the test would scroll the button into view.
+      await page.getByRole('button', { name: 'Step' }).dispatchEvent('click')
+      await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(resolve)))
+    }
+    expect(await page.locator('.logs tbody .cell').count()).toBeGreaterThan(0)
+    // Labels are larger on a phone. Give each the widest text, whatever the node's role is now.
+    await page.setViewportSize(PHONE)
+    await page.locator('.role').evaluateAll((labels) => labels.map((label) => (label.textContent = 'voted for n7')))
+    expect(await page.evaluate(obscuredLabels), 'on a phone').toEqual([])
   })
 
   it.runIf(TAKES_PICTURES)(
