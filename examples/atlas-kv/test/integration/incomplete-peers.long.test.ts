@@ -129,10 +129,10 @@ describe.each([
     const others = servers.slice(1).map(({ process }) => process.child)
     for (const child of others) child.kill('SIGSTOP')
     await first.start()
-    const refused = expectNoWrite(first)
-    if (lists === NONE_ON_FIRST) await first.process.waitForOutput(/Configuration committed.* index=5/)
+    const answer = first.ask('SET', 'k', 'lost')
+    if (lists === NONE_ON_FIRST) await poll(async () => (await statusOf(first)).includes('raft_ready:1'))
     for (const child of others) child.kill('SIGCONT')
-    await refused
+    expect(await answer).toMatch(/CLUSTERDOWN/)
     await first.process.waitForOutput('Send RAFT REMOVE node-1 to a member')
     await poll(async () => (await second.ask('RAFT', 'REMOVE', 'node-1')) === 'OK')
     if (lists === NONE_ON_FIRST) expect(await second.ask('RAFT', 'ADD', 'node-1', address)).toBe('OK')
