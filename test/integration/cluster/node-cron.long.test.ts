@@ -97,8 +97,9 @@ it('node-cron never starts a run twice across kills, and reports interrupted and
   office.signal('b', 'SIGUSR2')
   const stuck = await office.next(({ isStuck }) => isStuck === true)
   await office.kill('b')
-  const broken = await office.next(({ reason }) => reason === 'broken')
-  expect(broken.lost).toBe(stuck.begun)
+  // Runs that the earlier kills interrupted may still be reported first, once their process's lease has expired.
+  const report = await office.next(({ lost }) => lost === stuck.begun)
+  expect(report.reason).toBe('broken')
   office.start('b')
 
   await office.next(isRun)
