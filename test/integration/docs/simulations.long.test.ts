@@ -8,13 +8,13 @@ afterEach(cleanUp)
 
 describe('documentation samples', () => {
   it('the simulator sample passes, and fails once its apply is made nondeterministic', async () => {
-    const directory = samplesOf('docs/how-to/run-the-simulator.md')
+    const directory = samplesOf('docs/how-to/run-the-simulator.md', samplesOf('docs/tutorial/first-cluster.md'))
     const good = await run(directory, ['stock-simulation.mjs'])
     expect([good.code, good.printed.split('\n').length]).toEqual([0, 21])
-    const sample = readFileSync(join(directory, 'stock-simulation.mjs'), 'utf8')
+    const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
     const changed = sample.replace('return { ok: true, count }', 'return { ok: true, count, id: Math.random() }')
-    writeFileSync(join(directory, 'bad.mjs'), changed)
-    const bad = await run(directory, ['bad.mjs'])
+    writeFileSync(join(directory, 'stock.mjs'), changed)
+    const bad = await run(directory, ['stock-simulation.mjs'])
     expect(bad.code).toBe(1)
     expect(bad.printed).toMatch(
       /SimulationFailure: `apply` reads random numbers \(Math.random\).* the state machines differ/,

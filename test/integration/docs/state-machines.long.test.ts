@@ -25,7 +25,6 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'docs/how-to/deploy-a-new-version.md': [order, order],
   'docs/how-to/embed.md': [amount, record({ account: name, amount })],
   'docs/how-to/exactly-once-clients.md': [record({ amount, fingerprint: name })],
-  'docs/how-to/run-the-simulator.md': [stock],
   'docs/how-to/use-a-replicated-level.md': [record({ item: name, count: small })],
   'docs/how-to/write-a-lock-or-scheduler.md': [
     record({
