@@ -156,10 +156,7 @@ export class AtlasService {
   async #takePeers(peers: readonly Peer[]): Promise<void> {
     const { dataDirectory, nodeId, raft } = this.#options
     await writeBootstrapRecord(dataDirectory, [{ id: nodeId, address: memberAddress(raft) }, ...peers])
-    const flag = `--raft-peers ${peers
-      .map(({ id, address }) => `${id}:${address}`)
-      .sort()
-      .join()}`
+    const flag = `--raft-peers ${peers.map(({ id, address }) => `${id}:${address}`).join()}`
     this.#given.logger.warn(
       {},
       `Creating a cluster with the nodes that list this one. Add ${flag} to its settings: if it lost its disk while they were down, it would run as a single-node cluster`,

@@ -20,12 +20,12 @@ export function listIn(message: Message): readonly Peer[] | null {
 }
 
 /**
- * Returns the other nodes of a list that names `self` and on which all of them agree; null if there is no such list.
+ * Returns the other nodes, sorted by id, of a list that names `self` and on which all of them agree; or null.
  * @param lists - the list of each connected node, by its id
  */
 export function agreedPeers(self: string, lists: ReadonlyMap<string, readonly Peer[]>): readonly Peer[] | null {
   for (const list of lists.values()) {
-    const others = list.filter(({ id }) => id !== self)
+    const others = list.filter(({ id }) => id !== self).sort((one, other) => (one.id < other.id ? -1 : 1))
     const theirs = others.map(({ id }) => lists.get(id) ?? [])
     if (others.length === 0 || others.length === list.length) continue
     if (theirs.some((each) => idsOf(each) !== idsOf(list))) continue

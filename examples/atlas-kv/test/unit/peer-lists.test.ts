@@ -9,7 +9,7 @@ const agreed = (lists: Record<string, string>) =>
   agreedPeers('a', new Map(Object.entries(lists).map(([id, ids]) => [id, listOf(ids)])))
 
 it('a node takes a bootstrap list that all the other nodes on it have sent, in any order', () => {
-  expect(agreed({ x: 'axy', b: 'bac', c: 'cab' })).toEqual(listOf('bc'))
+  expect(agreed({ x: 'axy', c: 'cab', b: 'bac' })).toEqual(listOf('bc'))
 })
 
 it.each<[string, Record<string, string>]>([
