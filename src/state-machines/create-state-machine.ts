@@ -7,17 +7,21 @@ import { joined } from '../node/platform/peekable-stream.js'
 import { snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject } from '../values.js'
-import { fromTable, type StateTable, toTable } from './state-table.js'
+import { fromTable, replaceFields, type StateTable, toTable } from './state-table.js'
 
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {
   /**
    * The state before the first command, the same on every node. It is copied. Use a plain object that holds primitives,
-   * plain objects, arrays, `Map`, `Set`, `Date` and `Uint8Array`. A top-level field that you add in a later release
-   * gets its initial value when an older snapshot is restored.
+   * plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and `Buffer`. A top-level field that you add in a later
+   * release gets its initial value when an older snapshot is restored. Change nothing else in it: a node that replays
+   * the log would see the change, and one that restores a snapshot would not.
    */
   readonly initialState: State
-  /** Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. */
+  /**
+   * Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. Return no object
+   * of the state, and store no object that exists outside it, such as a constant: copy them.
+   */
   readonly apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>
   /** See `StateMachine.beforePropose`. @defaultValue none */
   readonly beforePropose?: ((command: Command, context: { readonly version: number }) => unknown) | undefined
@@ -29,12 +33,19 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
 
 /** What `createStateMachine` returns. */
 export interface PlainStateMachine<State extends object, Command, Result> extends StateMachine<Command, Result> {
-  /** The current state, for `node.read`. Only `apply` may change it. Don't keep it, because a restore replaces it. */
+  /** The current state, for `node.read`. Only `apply` may change it. A restore replaces all its fields. */
   readonly state: State
 }
 
 /** `fields` are the top-level fields of the writer's `initialState`. */
 type StoredState = readonly [format: typeof FORMAT, fields: readonly string[], table: StateTable]
+
+interface DecodedState {
+  /** The top-level fields of the writer's `initialState`. */
+  readonly fields: readonly string[]
+  /** The top-level fields of the state. */
+  readonly values: ReadonlyMap<string, unknown>
+}
 
 const FORMAT = 'helios-raft/state/1'
 
@@ -65,23 +76,23 @@ export function createStateMachine<State extends object, Command, Result>(
     msgpackCodec.encode([FORMAT, fields, toTable(state, name)] satisfies StoredState)
   const initial = new Uint8Array(encode(initialState, 'initialState'))
 
-  const machine: PlainStateMachine<State, Command, Result> & { state: State } = {
-    state: decode(initial).state as State,
-    apply: (command, context) => apply(machine.state, command, context),
-    snapshot: () => snapshotChunks(encode(machine.state, 'state')),
+  // Always the same object, so that a copy such as `{ ...machine }` doesn't keep the state from before a restore.
+  const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
+  replaceFields(state, decode(initial, state).values)
+
+  return {
+    state,
+    apply: (command, context) => apply(state, command, context),
+    snapshot: () => snapshotChunks(encode(state, 'state')),
     async restore(chunks) {
-      const restored = decode(await readAll(chunks))
-      // Nodes that replay the log start with these fields, so a node that restores must get them too.
-      const added = Object.entries(decode(initial).state).filter(
-        ([field]) => !restored.fields.includes(field) && !Object.hasOwn(restored.state, field),
-      )
-      machine.state = Object.assign(restored.state, Object.fromEntries(added)) as State
+      const stored = decode(await readAll(chunks), state)
+      const isCurrent = stored.fields.length === fields.length && fields.every((key, at) => key === stored.fields[at])
+      replaceFields(state, isCurrent ? stored.values : upgrade(stored, decode(initial, state).values))
     },
     ...(beforePropose !== undefined && { beforePropose }),
     ...(version !== undefined && { version }),
-    ...(digest !== undefined && { digest: (context) => digest(machine.state, context) }),
+    ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
-  return machine
 }
 
 function checkOptions<State extends object, Command, Result>(
@@ -96,10 +107,19 @@ function checkOptions<State extends object, Command, Result>(
   if (digest !== undefined) checkFunction('digest', digest, 'a function, (state) => string')
 }
 
-function decode(bytes: Uint8Array): { readonly fields: readonly string[]; readonly state: object } {
+/**
+ * Adds the fields that the snapshot's writer didn't know. A node that replays the log starts with them, and has them in
+ * the order of `initial`, which a digest or a loop over the state can observe.
+ */
+function upgrade({ fields, values }: DecodedState, initial: DecodedState['values']): DecodedState['values'] {
+  const notDeleted = [...initial].filter(([key]) => values.has(key) || !fields.includes(key))
+  return new Map([...notDeleted, ...values])
+}
+
+function decode(bytes: Uint8Array, state: object): DecodedState {
   try {
     const [format, fields, table] = msgpackCodec.decode(bytes) as StoredState
-    if (format === FORMAT) return { fields, state: fromTable(table) }
+    if (format === FORMAT) return { fields, values: fromTable(table, state) }
   } catch {
     // Reported below. It is not RAFT_CORRUPTION, because the store has verified the checksum of these bytes.
   }

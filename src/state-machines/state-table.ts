@@ -9,14 +9,17 @@ import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../va
 export type StateTable = readonly Row[]
 type Row = readonly [kind: number, ...cells: unknown[]]
 
-/** A row's kind is an index into this list. Snapshots store it, so never reorder the list. */
-const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array'] as const
+/**
+ * A row's kind is an index into this list. Snapshots store it, so never reorder the list. A `KeyedArray` has holes or
+ * named properties.
+ */
+const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
 type Kind = (typeof KINDS)[number]
 
 /** A cell is a primitive that MessagePack preserves, or an array of one of these tags and a payload. */
 const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
 
-const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date and Uint8Array'
+const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
 /** An object of the state, and where it was first found. */
 interface Found {
@@ -51,15 +54,20 @@ export function toTable(state: object, name: string): StateTable {
     const kind = kindOfObject(value) ?? fail(parent, at, `is ${withArticle(classOf(value))}`)
     const problem = findLostProperty(value, kind)
     if (problem !== null) fail(parent, at, problem)
-    const cells = kind === 'Uint8Array' ? [value] : contentsOf(value, kind).map((each, to) => cellOf(each, found, to))
+    const cells = isBinary(kind) ? [value] : contentsOf(value, kind).map((each, to) => cellOf(each, found, to))
     rows.push([KINDS.indexOf(kind), ...cells])
   }
   return rows
 }
 
-/** Rebuilds the state from what `toTable` returned. @throws if it is not such a table */
-export function fromTable(table: StateTable): object {
-  const objects = table.map(createObject)
+/**
+ * Rebuilds the top-level fields of a state from what `toTable` returned, for `replaceFields`.
+ * @param state - the object that references to the state itself become; it isn't changed
+ * @throws if it is not such a table
+ */
+export function fromTable(table: StateTable, state: object): Map<string, unknown> {
+  const objects = table.map((row, at) => (at === 0 ? state : createObject(row)))
+  const fields = new Map<string, unknown>()
   const valueOf = (cell: unknown): unknown => {
     if (!Array.isArray(cell)) return cell
     const [tag, payload] = cell as [number, unknown]
@@ -67,8 +75,17 @@ export function fromTable(table: StateTable): object {
     if (tag === TAGS.bigint) return BigInt(payload as string)
     return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
   }
-  table.forEach(([kind, ...cells], at) => fill(objects[at] as object, KINDS[kind] as Kind, cells.map(valueOf)))
-  return objects[0] as object
+  table.forEach(([kind, ...cells], at) => {
+    if (at === 0) fill(fields, 'Map', cells.map(valueOf))
+    else fill(objects[at] as object, KINDS[kind] as Kind, cells.map(valueOf))
+  })
+  return fields
+}
+
+/** Replaces all fields of `state` with these, in their order. */
+export function replaceFields(state: object, fields: ReadonlyMap<string, unknown>): void {
+  for (const key of Reflect.ownKeys(state)) Reflect.deleteProperty(state, key)
+  for (const [key, value] of fields) setField(state, key, value)
 }
 
 function primitiveCell(value: unknown): unknown {
@@ -78,13 +95,20 @@ function primitiveCell(value: unknown): unknown {
   return typeof value === 'string' && !isWellFormed(value) ? [TAGS.illFormedString, JSON.stringify(value)] : value
 }
 
-/** Returns null for an instance of any other class, including a subclass such as Buffer. */
+/** Returns null for an instance of any other class, including a subclass of a supported one. */
 function kindOfObject(value: object): Kind | null {
   if (isPlainObject(value)) return Object.getPrototypeOf(value) === null ? 'NullPrototype' : 'Object'
   const name = classOf(value)
-  if (name === 'Array' && Array.isArray(value)) return name
+  if (name === 'Array' && Array.isArray(value)) return isDense(value) ? name : 'KeyedArray'
+  if (name === 'Buffer' && globalThis.Buffer?.isBuffer(value)) return name
   if ((name === 'Map' && isMap(value)) || (name === 'Set' && isSet(value))) return name
   return (name === 'Date' && isDate(value)) || (name === 'Uint8Array' && isBytes(value)) ? name : null
+}
+
+function isDense(array: readonly unknown[]): boolean {
+  // Indexes come first, then `length`, then any other key.
+  const keys = Reflect.ownKeys(array)
+  return keys.length === array.length + 1 && keys.at(-1) === 'length'
 }
 
 function classOf(value: object): string {
@@ -96,15 +120,11 @@ function classOf(value: object): string {
 /** Describes a property that `contentsOf` doesn't capture; null if there is none. */
 function findLostProperty(value: object, kind: Kind): string | null {
   // Listing the keys of a byte array would create a string per byte.
-  if (kind === 'Uint8Array') return null
+  if (isBinary(kind) || kind === 'Array') return null
   const keys = Reflect.ownKeys(value)
-  if (kind === 'Array') {
-    // Indexes come first, then `length`, then any other key.
-    const isDense = keys.length === (value as unknown[]).length + 1 && keys.at(-1) === 'length'
-    return isDense ? null : 'has a hole or a named property'
-  }
   if (!hasFields(kind)) return keys[0] === undefined ? null : `has the property '${String(keys[0])}'`
   for (const key of keys) {
+    if (key === 'length' && kind === 'KeyedArray') continue
     if (typeof key === 'symbol') return 'has a symbol as a key'
     const field = Object.getOwnPropertyDescriptor(value, key)
     if (field?.enumerable !== true || !('value' in field)) return `has the accessor or hidden property '${key}'`
@@ -113,15 +133,23 @@ function findLostProperty(value: object, kind: Kind): string | null {
 }
 
 function hasFields(kind: Kind | null): boolean {
-  return kind === 'Object' || kind === 'NullPrototype'
+  return kind === 'Object' || kind === 'NullPrototype' || kind === 'KeyedArray'
 }
 
-/** Lists what an object holds. For a Map or an object with fields, keys and values alternate. */
+function isBinary(kind: Kind): boolean {
+  return kind === 'Uint8Array' || kind === 'Buffer'
+}
+
+/**
+ * Lists what an object holds. For a Map or an object with fields, keys and values alternate. A `KeyedArray` ends with
+ * its length.
+ */
 function contentsOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'Date') return [(value as Date).getTime()]
   if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
   const contents: unknown[] = []
   for (const [key, field] of isMap(value) ? value : Object.entries(value)) contents.push(key, field)
+  if (kind === 'KeyedArray') contents.push((value as unknown[]).length)
   return contents
 }
 
@@ -143,6 +171,7 @@ function createObject([kind, first]: Row): object {
     case 'NullPrototype':
       return Object.create(null) as object
     case 'Array':
+    case 'KeyedArray':
       return []
     case 'Map':
       return new Map()
@@ -152,17 +181,20 @@ function createObject([kind, first]: Row): object {
       return new Date(first as number)
     case 'Uint8Array':
       return first as Uint8Array
+    case 'Buffer':
+      return globalThis.Buffer.from(first as Uint8Array)
     default:
       throw new TypeError('unknown kind of row')
   }
 }
 
 function fill(target: object, kind: Kind, contents: readonly unknown[]): void {
-  if (Array.isArray(target)) for (const item of contents) target.push(item)
+  if (kind === 'Array') for (const item of contents) (target as unknown[]).push(item)
   else if (isSet(target)) for (const item of contents) target.add(item)
   else if (isMap(target)) for (let at = 0; at < contents.length; at += 2) target.set(contents[at], contents[at + 1])
   else if (hasFields(kind)) {
-    for (let at = 0; at < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
+    for (let at = 0; at + 1 < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
+    if (Array.isArray(target)) target.length = contents.at(-1) as number
   }
 }
 

@@ -60,6 +60,9 @@ describe('createStateMachine', () => {
     ['a byte order mark', `\ufeff${'x'.repeat(100)}`],
     ['the key __proto__', JSON.parse('{"__proto__":{"admin":true},"toJSON":1}') as unknown],
     ['more than fits a chunk', 'x'.repeat(70_000)],
+    ['a Buffer as a Buffer', [Buffer.from('ab'), Uint8Array.of(1)]],
+    ['an array with holes', Object.assign(new Array(5), { 1: undefined, 3: { a: 1 } })],
+    ['an array with named properties', /(?<letter>b)/.exec('ab')],
   ])('restores %s', async (_, value) => {
     expect(await restored(holding(value))).toStrictEqual({ value })
   })
@@ -85,11 +88,11 @@ describe('createStateMachine', () => {
   it.each([
     ['state.value.list[1] is a URL', { list: [0, new URL('file:///')] }],
     ['state.value[…].run is a function', new Map([['secret', { run() {} }]])],
-    ['state.value is a Buffer', Buffer.of(1)],
+    ['state.value is an Int32Array', Int32Array.of(1)],
     ['state.value is a Cache', new (class Cache extends Map {})()],
     ['state.value is an object with inherited fields', Object.create({ a: 1 }) as unknown],
-    ['state.value has a hole', new Array(2)],
-    ['state.value has a hole or a named property', Object.assign(new Array(1), { name: 1 })],
+    ['state.value.3 is a function', Object.assign([], { 3: () => {} })],
+    ["state.value has the accessor or hidden property 'a'", Object.defineProperty([], 'a', { value: 1 })],
     ["state.value has the property 'a'", Object.assign(new Map(), { a: 1 })],
     ['state.value has a symbol as a key', { [Symbol('a')]: 1 }],
     [
@@ -128,6 +131,36 @@ describe('createStateMachine', () => {
     old.apply((state) => delete state['deleted'] && Object.assign(state, { kept: 2, early: 2 }), context)
     const upgraded = machineOf({ kept: 1, deleted: 1, early: 1, added: [1] })
     expect(await restored(old, upgraded)).toEqual({ kept: 2, early: 2, added: [1] })
+  })
+
+  it('orders the fields of an older snapshot as on a node that replays the log', async () => {
+    const [old, replayed] = [machineOf({ a: 1, z: 1 }), machineOf({ a: 1, added: 1, z: 1 })]
+    for (const machine of [old, replayed]) machine.apply((state) => (state['late'] = 1), context)
+    const state = await restored(old, machineOf({ a: 1, added: 1, z: 1 }))
+    expect(Object.keys(state)).toEqual(Object.keys(replayed.state))
+  })
+
+  it('keeps the position of a field that was deleted and set again', async () => {
+    const machine = machineOf({ a: 1, z: 1 })
+    machine.apply((state) => delete state['a'] && (state['a'] = 2), context)
+    expect(Object.keys(await restored(machine, machineOf({ a: 1, z: 1 })))).toEqual(['z', 'a'])
+  })
+
+  it('restores into the same state object, so a spread copy of the state machine stays current', async () => {
+    const [source, inner] = [machineOf(), holding('old')]
+    source.apply((state) => (state['self'] = state), context)
+    const wrapper = { ...inner }
+    await restored(source, wrapper)
+    expect(wrapper.state).toBe(inner.state)
+    expect(Object.keys(wrapper.state)).toEqual(['self'])
+    expect(wrapper.state['self']).toBe(wrapper.state)
+  })
+
+  it('reads the stored format of a Buffer and a sparse array', async () => {
+    const machine = machineOf()
+    const stored = '93b368656c696f732d726166742f73746174652f3190939300a1769200019408a131920002039207c40106'
+    await machine.restore(streamOf(Buffer.from(stored, 'hex')), meta)
+    expect(machine.state).toStrictEqual({ v: Object.assign(new Array(3), { 1: Buffer.of(6) }) })
   })
 
   it('reads the stored format', async () => {
