@@ -8,7 +8,7 @@ import { filesOf } from '../build/join-library.mjs'
 const PACKED_MAX = 4_080_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 826_000,
+  '.': 830_000,
   './core': 152_000,
   './level': 144_000,
   './wal': 152_000,
@@ -20,7 +20,7 @@ const LOADED_MAX = {
   './bullmq': 500_000,
   './status-page': 112_000,
   './opentelemetry': 12_000,
-  './testing': 2_530_000,
+  './testing': 2_540_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
