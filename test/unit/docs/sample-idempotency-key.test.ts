@@ -42,6 +42,13 @@ describe('the idempotency key sample', () => {
     expect(await pay('n3', 'other', 1)).toEqual({ total: 6 })
   })
 
+  it('refuses a missing key, which all such requests would share, and one above 124 bytes', async () => {
+    const { pay } = await payments()
+    for (const key of [undefined, '']) await expect(pay('n1', key as string, 5)).rejects.toThrow('key is missing')
+    await expect(pay('n1', 'k'.repeat(125), 5)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    expect(await pay('n1', 'k'.repeat(124), 5)).toEqual({ total: 5 })
+  })
+
   it('has the costs that the guide states', async () => {
     const { cluster, pay } = await payments()
     const before = cluster.leader!.status().commitIndex
