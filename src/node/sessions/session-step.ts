@@ -9,6 +9,8 @@ import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pend
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 
+const CHECK_ADVICE = /[;:] check whether it took effect before you retry/
+
 /** What a `SessionStep` (one call on a session) needs from the `SessionQueue` that owns it. */
 export interface SessionStepOwner {
   readonly calls: PendingCalls
@@ -194,10 +196,14 @@ export class SessionStep extends PendingCall<unknown> {
 
   #errorOf(code: RaftErrorCode, message: string, { isInDoubt, cause, retryable }: ErrorOutcome): RaftError {
     const { sequence, isForgotten = false } = this.plan
-    const isRepeatable = isInDoubt && sequence !== null && code !== 'RAFT_SESSION_EXPIRED' && !isForgotten
-    const repeat = isRepeatable ? `; to learn its outcome, propose it again with sequence ${sequence}` : ''
+    const isFinal = code === 'RAFT_SESSION_EXPIRED' || code === 'RAFT_TOO_LARGE' || isForgotten
+    const isRepeatable = isInDoubt && sequence !== null && !isFinal
+    // A retry in a session is safe, so this replaces the advice for plain proposals.
+    const text = isRepeatable
+      ? `${message.replace(CHECK_ADVICE, '')}; to learn its outcome, propose it again with sequence ${sequence}`
+      : message
     const outcome = isInDoubt ? 'unknown' : 'rejected'
-    return new RaftError(code, message + repeat, {
+    return new RaftError(code, text, {
       outcome,
       cause,
       retryable,

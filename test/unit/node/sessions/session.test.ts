@@ -99,12 +99,20 @@ describe('session.propose', () => {
     await cluster.clock.run(60)
     const error = await failed
     expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown', retryable: false, sequence: 1 })
-    expect(error.message).toContain('propose it again with sequence 1')
+    expect(error.message).toMatch(/may or may not be applied; to learn its outcome, propose it again with sequence 1$/)
     cluster.network.heal()
     const { sequence } = error as unknown as { sequence: number }
     const { result } = await cluster.settled(session.propose(bytes(5), { sequence, timeoutMs: 20_000 }), 20_000)
     expect(result).toBe(5)
     await expectTotal(5)
+  })
+
+  it('a session command that is too large is not told to retry', async () => {
+    await started()
+    const session = await open(cluster.leader)
+    const error = await cluster.settled(errorOf(session.propose(new Uint8Array(2 ** 21), { sequence: 1 })))
+    expect(error.code).toBe('RAFT_TOO_LARGE')
+    expect(error.message).not.toContain('propose it again')
   })
 
   it("a session command that times out before it is sent, for lack of a leader, fails as 'rejected' and retryable", async () => {
