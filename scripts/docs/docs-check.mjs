@@ -21,6 +21,7 @@ const TESTS = [
     'guides',
     'learn-raft-chapters',
     'level-guide',
+    'nest-guide',
     'new-version',
     'programs',
     'readme',
