@@ -10,7 +10,7 @@ import { AppliedResults } from './applied-results.js'
 import type { AppendedCalls } from './appended-calls.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
-import { tooLargeError, refusalError } from './proposal-errors.js'
+import { CHECK_ADVICE, tooLargeError, refusalError } from './proposal-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 interface Forward {
@@ -136,7 +136,7 @@ export class Forwards {
           new RaftError(
             'RAFT_LEADERSHIP_LOST',
             `the leader of term ${forward.term} lost its leadership before it answered: the command may or may not be ` +
-              'applied; check whether it took effect before you retry',
+              `applied; ${CHECK_ADVICE}`,
             { outcome: this.#runtime.rules.outcomeOfEnded('forwarded') },
           ),
         )
@@ -174,7 +174,7 @@ export class Forwards {
           new RaftError(
             'RAFT_TIMEOUT',
             `the leader appended the command at index ${index}, but its answer came after this node had applied that ` +
-              'index and dropped the result: check whether it took effect before you retry',
+              `index and dropped the result: ${CHECK_ADVICE}`,
             { outcome: 'unknown' },
           ),
         )

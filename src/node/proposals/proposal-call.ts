@@ -2,6 +2,7 @@
 // report if it fails, which is `rejected` only while none of its commands can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
+import { CHECK_ADVICE } from './proposal-errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { ProposalTraces } from './proposal-traces.js'
@@ -159,7 +160,7 @@ export class ProposalCall extends PendingCall<unknown> {
       case 'waiting':
         return `before the command was appended anywhere${this.#describeLeader()}: it was not applied, and may be proposed again${reason === 'stopped' ? ' on another node' : ''}`
       case 'forwarded':
-        return 'before the leader answered: the command may or may not be applied; check whether it took effect before you retry'
+        return `before the leader answered: the command may or may not be applied; ${CHECK_ADVICE}`
       case 'appended': {
         const { state, applyDelay } = this.#owner.runtime
         const leads = state.role === 'leader' && state.currentTerm === this.term
@@ -167,7 +168,7 @@ export class ProposalCall extends PendingCall<unknown> {
         const stall = applyDelay === null ? '' : `; ${applyDelay}`
         return (
           `while the command waited at index ${this.firstIndex} of term ${this.term} to be applied here${lost}${stall}: ` +
-          'it may or may not be applied; check whether it took effect before you retry'
+          `it may or may not be applied; ${CHECK_ADVICE}`
         )
       }
     }

@@ -3,12 +3,15 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 
+/** Ends the message of a proposal whose outcome is unknown. A session replaces it, because its retries are safe. */
+export const CHECK_ADVICE = 'check whether it took effect before you retry'
+
 /** Returns the error for a call whose entry was covered by an installed snapshot, so that its result is unknown. */
 export function snapshotInstalledError(firstIndex: LogIndex, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_TIMEOUT',
     `the command waited at index ${firstIndex}, and this node installed a snapshot of index ${index}, which does not include ` +
-      'its result: check whether it took effect before you retry',
+      `its result: ${CHECK_ADVICE}`,
     { outcome: 'unknown' },
   )
 }

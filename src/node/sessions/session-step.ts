@@ -7,9 +7,10 @@ import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
+import { CHECK_ADVICE } from '../proposals/proposal-errors.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 
-const CHECK_ADVICE = /[;:] check whether it took effect before you retry/
+const PLAIN_ADVICE = new RegExp(`[;:] ${CHECK_ADVICE}`)
 
 /** What a `SessionStep` (one call on a session) needs from the `SessionQueue` that owns it. */
 export interface SessionStepOwner {
@@ -200,7 +201,7 @@ export class SessionStep extends PendingCall<unknown> {
     const isRepeatable = isInDoubt && sequence !== null && !isFinal
     // A retry in a session is safe, so this replaces the advice for plain proposals.
     const text = isRepeatable
-      ? `${message.replace(CHECK_ADVICE, '')}; to learn its outcome, propose it again with sequence ${sequence}`
+      ? `${message.replace(PLAIN_ADVICE, '')}; to learn its outcome, propose it again with sequence ${sequence}`
       : message
     const outcome = isInDoubt ? 'unknown' : 'rejected'
     return new RaftError(code, text, {
