@@ -3,8 +3,7 @@
 import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../errors.js'
 import type { ApplyContext, StateMachine } from '../interfaces/state-machine.js'
-import { joined } from '../node/platform/peekable-stream.js'
-import { snapshotChunks } from '../node/platform/snapshot-chunks.js'
+import { readAll, snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject } from '../values.js'
 import { fromTable, replaceFields, type StateTable, toTable } from './state-table.js'
@@ -127,14 +126,4 @@ function decode(bytes: Uint8Array, state: object): DecodedState {
     'RAFT_VERSION',
     'the snapshot was not written by createStateMachine, or by a newer release of it: start the program that wrote it',
   )
-}
-
-async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const chunk of chunks) {
-    pieces.push(new Uint8Array(chunk))
-    sizeBytes += chunk.length
-  }
-  return joined(pieces, sizeBytes)
 }

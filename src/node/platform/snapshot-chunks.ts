@@ -1,6 +1,7 @@
-// Turns a snapshot that a state machine returned as bytes into chunks, so that the rest of the node handles only streams.
+// Converts a snapshot between bytes and chunks, so that the rest of the node handles only streams.
 import type { SnapshotData } from '../../interfaces/state-machine.js'
 import { isBytes } from '../../values.js'
+import { joined } from './peekable-stream.js'
 
 /** Maximum size of a chunk that is cut from a snapshot given as bytes. */
 export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
@@ -11,6 +12,17 @@ export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
  */
 export function snapshotChunks(snapshot: SnapshotData): AsyncIterable<Uint8Array> {
   return isBytes(snapshot) ? split(new Uint8Array(snapshot)) : snapshot
+}
+
+/** Concatenates the chunks. Each is copied when it arrives, because its source may reuse the buffer. */
+export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const chunk of chunks) {
+    pieces.push(new Uint8Array(chunk))
+    sizeBytes += chunk.length
+  }
+  return joined(pieces, sizeBytes)
 }
 
 async function* split(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {

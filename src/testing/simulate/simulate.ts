@@ -30,7 +30,7 @@ import { findMutatedResult } from '../states/find-fault.js'
 import { reapplyLog, namedQueriesOf } from './reapply.js'
 import { isPromise } from '../../values.js'
 import type { SnapshotData } from '../../interfaces/state-machine.js'
-import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
+import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 
 /** Defaults of `cluster` and `maxEvents`. */
 const DEFAULTS = Object.freeze({
@@ -253,7 +253,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       if (!isUp || current === null || state === null || !isMember(this.cluster, id)) continue
       const context = { index: state.lastApplied, term: state.currentTerm, signal: new AbortController().signal }
       const bytes = await this.#snapshotOf(id, async () =>
-        collect(snapshotChunks((await current.stateMachine.snapshot(context)) as SnapshotData)),
+        readAll(snapshotChunks((await current.stateMachine.snapshot(context)) as SnapshotData)),
       )
       if (bytes === null) return
       const first = firsts.get(state.lastApplied) ?? { id, bytes }
@@ -338,10 +338,4 @@ function operationOf<SM extends AnyStateMachine, Query, Answer>(
   if (settled !== 'ok') return { ...common, returnedMs, outcome: settled }
   const value = isRead ? output : (output as readonly unknown[])[0]
   return { ...common, returnedMs, outcome: settled, output: value as ResultOf<SM> | Answer }
-}
-
-async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const bytes: number[] = []
-  for await (const chunk of chunks) for (const byte of chunk) bytes.push(byte)
-  return Uint8Array.from(bytes)
 }
