@@ -1,8 +1,9 @@
-// The samples in the guide to replacing Redis work.
+// The samples in the guide to replacing Redis work, and the shop's README quotes its code correctly.
 import express from 'express'
 import { fastify } from 'fastify'
 import type { Cluster } from 'helios-raft/cluster'
 import { afterEach, expect, it } from 'vitest'
+import { read } from '../../unit/docs/references.js'
 import { cleanUp, importSample } from './samples.js'
 import { serveExpress, serveFastify, threeMembers, times, Visitor } from '../cluster/web/site.js'
 
@@ -42,4 +43,12 @@ it("the rate limit code sample in the guide to replacing Redis counts requests, 
     expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')
   const mayTry = sample.loginGuard(members[2]!)
   expect(await Promise.all(times(6, 'ada').map(mayTry))).toEqual([...times(5, true), false])
+})
+
+it("the code that the shop's README quotes exists in shop.mjs", () => {
+  const [table = ''] = /\| the shop has \|\n[^]*?\n\n/.exec(read('examples/shop/README.md')) ?? []
+  const cells = table.split('\n').map((row) => row.split('|')[2] ?? '')
+  const starts = cells.flatMap((cell) => [...cell.matchAll(/`([^`…]+)[^`]*`/g)].map(([, start = '']) => start))
+  expect(starts.length).toBeGreaterThan(7)
+  expect(starts.filter((start) => !read('examples/shop/shop.mjs').includes(start))).toEqual([])
 })
