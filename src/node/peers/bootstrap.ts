@@ -282,13 +282,13 @@ export class Bootstrap {
 /** Returns advice for a node that has no data but may still be a member. */
 export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   const votes = tagsOf(joinAs)?.votes
-  if (votes === 'may') {
-    const text = `If '${id}' was a member with another disk, the leader replaces the old member automatically`
-    return `${text}. That takes a majority of voters that still have their disks: without one, use recoverCluster on a survivor`
-  }
+  const condition =
+    'That takes a majority of voters that still have their disks: without one, use recoverCluster on a survivor'
+  if (votes === 'may')
+    return `If '${id}' was a member with another disk, the leader replaces the old member automatically. ${condition}`
   if (votes !== undefined)
     return `If '${id}' is the id of a voter, give this process another one; otherwise see the log of the member that refuses it`
-  return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
+  return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again. ${condition}`
 }
 
 /**

@@ -301,11 +301,11 @@ export class Identity {
       const advice =
         tagsOf(member) === null
           ? `remove '${peer.nodeId}' from the cluster and add it again`
-          : 'the leader adds it again as a new one, unless a majority of the disks is lost, which takes recoverCluster'
+          : 'the leader adds it again as a new one'
       throw new HelloRefusal(
         'lostStore',
         `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +
-          `or replaced, and its votes are lost with it; ${advice}`,
+          `or replaced, and its votes are lost with it; ${advice}, unless a majority of the disks is lost, which takes recoverCluster`,
       )
     }
     const seemsOlder = isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)

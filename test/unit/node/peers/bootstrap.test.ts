@@ -93,7 +93,7 @@ describe('Bootstrap.explanation', () => {
     up('c')
     expect(founded).toEqual([])
     expect(founding.explanation).toMatch(
-      /^Waiting to be added: .* later belongs to it\. If 'a' is a member already, its disk was lost: remove 'a' .* first, then add it again$/,
+      /^Waiting to be added: .* later belongs to it\. If 'a' is a member already, its disk was lost: remove 'a' .* first, then add it again\. That takes a majority .* use recoverCluster on a survivor$/,
     )
   })
 
