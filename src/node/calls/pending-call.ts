@@ -9,6 +9,9 @@ import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
 
+/** Ends the message of a proposal whose outcome is unknown. A session replaces it, because its retries are safe. */
+export const CHECK_ADVICE = 'check whether it took effect before you retry'
+
 /** Deadline resolution, in ms. Calls that expire within the same interval share a timer. */
 const RESOLUTION_MS = 10
 

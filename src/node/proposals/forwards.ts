@@ -10,7 +10,8 @@ import { AppliedResults } from './applied-results.js'
 import type { AppendedCalls } from './appended-calls.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
-import { CHECK_ADVICE, tooLargeError, refusalError } from './proposal-errors.js'
+import { CHECK_ADVICE } from '../calls/pending-call.js'
+import { tooLargeError, refusalError } from './proposal-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 interface Forward {

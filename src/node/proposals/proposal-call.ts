@@ -2,13 +2,12 @@
 // report if it fails, which is `rejected` only while none of its commands can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import { CHECK_ADVICE } from './proposal-errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { ProposalTraces } from './proposal-traces.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { EndReason, ProposalStage } from '../rules/node-rules.js'
-import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
+import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** The interface between a call and its owner. */

@@ -2,9 +2,7 @@
 import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
-
-/** Ends the message of a proposal whose outcome is unknown. A session replaces it, because its retries are safe. */
-export const CHECK_ADVICE = 'check whether it took effect before you retry'
+import { CHECK_ADVICE } from '../calls/pending-call.js'
 
 /** Returns the error for a call whose entry was covered by an installed snapshot, so that its result is unknown. */
 export function snapshotInstalledError(firstIndex: LogIndex, index: LogIndex): RaftError {

@@ -5,9 +5,8 @@ import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../errors
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'
-import { earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
+import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
-import { CHECK_ADVICE } from '../proposals/proposal-errors.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 
 const PLAIN_ADVICE = new RegExp(`[;:] ${CHECK_ADVICE}`)
