@@ -12,4 +12,12 @@ describe('the sessions profile', () => {
       expect(await runSeed(seed, { profile: 'sessions' })).toMatchObject({ violation: null })
     },
   )
+
+  it('the rejection of an attempt says nothing about a retry that overlaps it', async () => {
+    expect(await runSeed(1000010206n, { profile: 'sessions' })).toMatchObject({ violation: null })
+  })
+
+  it('a replica count may include a voter that was added during the call', async () => {
+    expect(await runSeed(1000010340n, { profile: 'disk' })).toMatchObject({ violation: null })
+  })
 })

@@ -44,8 +44,8 @@ interface Client {
   held: { readonly node: RaftNode<Uint8Array, ChainState>; readonly session: ChainSession } | null
   /** Sequence number of the last settled command. */
   settled: number
-  /** The outstanding command: its session sequence number, its run-wide number, and whether it was already sent. */
-  pending: { readonly sequence: number; readonly number: number; isRepeated: boolean } | null
+  /** The outstanding command: its session sequence number, its run-wide number, and how often it was sent. */
+  pending: { readonly sequence: number; readonly number: number; attempts: number } | null
 }
 
 export class SessionClients {
@@ -136,15 +136,16 @@ export class SessionClients {
     const { pending } = client
     const command = new Uint8Array(4)
     new DataView(command.buffer).setUint32(0, pending.number)
-    const isNext = !pending.isRepeated && session.lastSequence + 1 === pending.sequence
+    const isNext = pending.attempts === 0 && session.lastSequence + 1 === pending.sequence
     const number = isNext ? {} : { sequence: pending.sequence }
-    pending.isRepeated = true
+    pending.attempts += 1
+    const attempt = pending.attempts
     try {
       const answer = await session.propose(command, { ...number, timeoutMs })
       this.#onAnswer(client, pending, answer)
       if (this.#random.chance(COUNT_RATIO)) await this.#countReplicas(node, answer.index, timeoutMs)
     } catch (error) {
-      this.#onError(client, pending, error)
+      this.#onError(client, pending, attempt, error)
     }
   }
 
@@ -153,9 +154,10 @@ export class SessionClients {
    * rollback or a wipe.
    */
   async #countReplicas(node: RaftNode<Uint8Array, ChainState>, index: number, timeoutMs: number): Promise<void> {
-    const { processes, coverage } = this.#cluster
-    const wanted = this.#random.integer(1, processes.length)
+    const wanted = this.#random.integer(1, this.#cluster.processes.length)
     const count = await node.replicas(index, wanted, { timeoutMs })
+    // Members may have been added during the call.
+    const { processes, coverage } = this.#cluster
     coverage.count(count >= wanted ? 'session.replicas' : 'session.fewReplicas')
     const holders = processes.filter(({ disk }) => disk.past.stores.some(({ log }) => log.lastIndex >= index))
     this.#checker.counted({ index, count, holders: holders.length })
@@ -174,7 +176,7 @@ export class SessionClients {
   #nextCommand(client: Client, session: ChainSession): NonNullable<Client['pending']> {
     this.#commands += 1
     const sequence = Math.max(client.settled, session.lastSequence) + 1
-    return { sequence, number: SESSION_COMMANDS + this.#commands, isRepeated: false }
+    return { sequence, number: SESSION_COMMANDS + this.#commands, attempts: 0 }
   }
 
   #onAnswer(
@@ -189,13 +191,13 @@ export class SessionClients {
     this.#settle(client, sequence)
   }
 
-  #onError(client: Client, pending: NonNullable<Client['pending']>, error: unknown): void {
+  #onError(client: Client, pending: NonNullable<Client['pending']>, attempt: number, error: unknown): void {
     if (!isRaftError(error)) return this.#checker.lost(client.name, String(error))
     if (client.pending?.number !== pending.number) return
     const { coverage } = this.#cluster
     coverage.count(`session.${error.outcome}.${error.code}`)
-    // The client trusts a `rejected` outcome, even after a retry.
-    const isRejected = error.outcome === 'rejected'
+    // A `rejected` outcome covers this attempt and all earlier ones, but not a retry that was sent meanwhile.
+    const isRejected = error.outcome === 'rejected' && attempt === pending.attempts
     if (error.code === 'RAFT_SESSION_EXPIRED') {
       if (isRejected) this.#checker.rejected(pending.number)
       return this.#lose(client, error.message)
