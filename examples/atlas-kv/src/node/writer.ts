@@ -10,7 +10,7 @@ import { DataCapacity, NO_LIMITS } from './data-capacity.js'
 import { ForwardSessions } from './forward-sessions.js'
 import { growthOf } from './growth.js'
 import { SharedTurns } from './shared-turns.js'
-import type { WriteHold } from './write-hold.js'
+import type { StartupHold } from './startup-hold.js'
 
 /** Timeout for a write, including all retries, in ms. */
 export const WRITE_MS = 5_000
@@ -26,7 +26,7 @@ interface WriterOptions {
   /** Whether writes join their callers' traces, which adds overhead to each write. @defaultValue false */
   readonly isTraced?: boolean
   /** Delays the first writes. @defaultValue no delay */
-  readonly hold?: Pick<WriteHold, 'opened'> | null
+  readonly hold?: Pick<StartupHold, 'opened'> | null
 }
 
 type Results = readonly Proposed<KvResult>[]

@@ -56,7 +56,7 @@ export interface AtlasServerOptions {
   readonly onCalled: () => void
   /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
   readonly onDiscovered?: (found: Discovered) => void
-  /** How long a single-node cluster that has never been written to delays writes, in ms. @defaultValue 0 */
+  /** How long a single-node cluster that has never been written to delays reads and writes, in ms. @defaultValue 0 */
   readonly holdMs?: number
   /** Called when the node has failed permanently. The caller must close the server and exit. */
   readonly onFatal: (error: RaftError) => void
@@ -94,7 +94,7 @@ export class AtlasServer {
     const client = new NodeClient({ trust: () => this.#clientTls.trustFor('http'), key: () => access.ownKey() })
     this.#admin = new Administration({ node, client })
     const shared = {
-      node,
+      node: this.#atlas.clientNode,
       writer,
       admin: this.#admin,
       access,

@@ -13,7 +13,7 @@ import { leaveCluster, authenticatesLeaders } from './unused-cluster.js'
 
 /** How long to wait for the other cluster to add this node, in ms. */
 const WAITING_MS = 30_000
-/** How long a new single-node cluster delays writes, in ms. Other nodes dial it at least once a second. */
+/** How long a new single-node cluster delays reads and writes, in ms. Other nodes dial it at least once a second. */
 const HOLD_MS = 2_500
 
 type AtlasServiceOptions = Omit<

@@ -10,7 +10,7 @@ import { DataCapacity, limitsOfProcess, limitsText } from '../node/data-capacity
 import { raftState } from '../node/raft-state.js'
 import { listenError, nodeError } from '../node/start-error.js'
 import { type NodeStorage, serverStorage } from '../node/storage.js'
-import { WriteHold } from '../node/write-hold.js'
+import { type ClientNode, StartupHold, withHeldReads } from '../node/startup-hold.js'
 import { Writer } from '../node/writer.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize, kvCommandCodec } from '../state-machine/command-codec.js'
@@ -59,8 +59,8 @@ interface RaftAtlasOptions {
   /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
   readonly onDiscovered?: (found: Discovered) => void
   /**
-   * How long a single-node cluster that has never been written to delays writes after its start, in ms. If `onCalled`
-   * is called meanwhile, they are rejected. @defaultValue 0
+   * How long a single-node cluster that has never been written to delays reads and writes after its start, in ms. If
+   * `onCalled` is called meanwhile, they are rejected. @defaultValue 0
    */
   readonly holdMs?: number
 }
@@ -82,6 +82,7 @@ export class RaftAtlas {
   readonly node: RaftNode<KvCommand, KvResult>
   /** The state machine. This field and the following ones are for use by the server. */
   readonly machine: KvStateMachine = new KvStateMachine()
+  readonly clientNode: ClientNode
   readonly writer: Writer
   readonly clock: LogClock
   readonly #options: AtlasOptions
@@ -90,7 +91,7 @@ export class RaftAtlas {
   readonly #capacity: DataCapacity
   readonly #transport: ObservedTransport
   readonly #discovery: Discovery
-  readonly #hold: WriteHold | null
+  readonly #hold: StartupHold | null
   readonly #holdMs: number
   readonly #ticker: DueTicker
   #limitsText: string
@@ -126,7 +127,7 @@ export class RaftAtlas {
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
     this.#holdMs = more.holdMs ?? 0
-    this.#hold = this.#holdMs > 0 && this.#entry.initialMembers?.length === 1 ? new WriteHold() : null
+    this.#hold = this.#holdMs > 0 && this.#entry.initialMembers?.length === 1 ? new StartupHold() : null
     this.#transport = new ObservedTransport(
       { listen: formatAddress(options.raftListen), ...port },
       this.#transportObserver(onCalled),
@@ -158,6 +159,7 @@ export class RaftAtlas {
     this.#ticker = expiryTicker(this.node, this.machine)
     const { isTraced = false } = more
     this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced, hold: this.#hold })
+    this.clientNode = this.#hold === null ? this.node : withHeldReads(this.node, this.#hold)
     this.#watch()
   }
 

@@ -120,19 +120,19 @@ describe.each([
     expect(await first.ask('GET', 'k')).toBe('kept')
   })
 
-  it('node-1 takes no write after it lost its disk, and returns with the data once it is removed and added', async () => {
+  it('node-1 serves no read or write after it lost its disk, and returns with the data once it is removed and added', async () => {
     const servers = await runningCluster(lists)
     const [first, second] = servers
     const address = /node-1 .*?(127\.0\.0\.1:\d+)/.exec(String(await second.ask('RAFT', 'NODES')))?.[1] ?? ''
     await first.wipe()
-    // Paused, so that the write arrives before the cluster dials the node.
+    // Paused, so that the requests arrive before the cluster dials the node.
     const others = servers.slice(1).map(({ process }) => process.child)
     for (const child of others) child.kill('SIGSTOP')
     await first.start()
-    const answer = first.ask('SET', 'k', 'lost')
+    const answers = Promise.all([first.ask('GET', 'k'), first.ask('SET', 'k', 'lost')])
     if (lists === NONE_ON_FIRST) await poll(async () => (await statusOf(first)).includes('raft_ready:1'))
     for (const child of others) child.kill('SIGCONT')
-    expect(await answer).toMatch(/CLUSTERDOWN/)
+    expect(await answers).toEqual(Array(2).fill(expect.stringMatching(/CLUSTERDOWN/)))
     await first.process.waitForOutput('Send RAFT REMOVE node-1 to a member')
     await poll(async () => (await second.ask('RAFT', 'REMOVE', 'node-1')) === 'OK')
     if (lists === NONE_ON_FIRST) expect(await second.ask('RAFT', 'ADD', 'node-1', address)).toBe('OK')
