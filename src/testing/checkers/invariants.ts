@@ -10,6 +10,7 @@ import { CommittedLog, type ChainedEntry } from './committed-log.js'
 import { ConfigurationChecker, describe, isQuorumOf } from './configuration-checker.js'
 import type { DurableStore } from '../disk/durable-store.js'
 import { SnapshotChecker } from './snapshot-checker.js'
+import { TransferHistory } from './transfer-history.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
@@ -36,6 +37,7 @@ export class Invariants {
   readonly committed: CommittedLog = new CommittedLog()
   readonly snapshots: SnapshotChecker = new SnapshotChecker(this)
   readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
+  readonly transfers: TransferHistory = new TransferHistory()
   /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
   /** Whether the run lowers the limit of the log kept for peers so far that a leader may reach it. */

@@ -185,6 +185,7 @@ export class NodeObserver {
     }
     if (message.type === 'appendEntries') this.#checkLeadership(message.term)
     this.#checkTransfer(this.#transfers.onSend(to, message))
+    this.#invariants.transfers.onSend(this.id, message, this.#state?.transfer ?? null)
     const takenBack = this.#forwards.onSend(to, message)
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk

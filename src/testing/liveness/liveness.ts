@@ -91,7 +91,10 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   const changes = invariants.leadersFrom(term) - leadersBefore
   // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
-  if (changes > pace.maxLeaderChanges + reconfigured)
+  // A node that took a fault for a blocking snapshot transfers leadership before its next one. That snapshot shows it
+  // that none blocks, so each node is allowed one such transfer.
+  const requested = invariants.transfers.requestersFrom(term + leadersBefore)
+  if (changes > pace.maxLeaderChanges + reconfigured + requested)
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
   const known = cluster.history.knownIndex
   const catchUp: CallerAction<Command, SM> = { ...read, consistency: 'local', minIndex: known }

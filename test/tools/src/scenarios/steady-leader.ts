@@ -38,10 +38,16 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   cluster.coverage.count(`steady.${partitionKind}`)
   part(cluster, { leader, outcast }, partitionKind)
   const [changesBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
+  const term = cluster.leader?.current?.observer.state?.currentTerm ?? 0
+  const automaticBefore = invariants.transfers.automaticCount(term)
   await cluster.run(cluster.nowMs + STEADY_TIMEOUTS * electionTimeoutMs)
   const changes = invariants.leaderChanges - changesBefore
   // A delayed membership change may still replace or remove the leader.
   if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
+  // So may a TimeoutNow that the faults delayed, or a transfer before a snapshot: both bypass stickiness by design. The
+  // partition itself is no reason for the leader to start a transfer.
+  if (invariants.transfers.wasAccepted(term) && invariants.transfers.automaticCount(term) === automaticBefore)
+    return cluster.network.heal()
   const trouble = `${outcast} was ${partitionKind}, and all others heard ${leader}`
   if (changes > 0) invariants.fail('leader-changes', `leadership moved ${changes} times while ${trouble} (H9, H14)`)
   // A leader that steps down without a successor doesn't change the count.

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
+import { TransferHistory } from '../../../../src/testing/checkers/transfer-history.js'
 import type { Cluster } from '../../../../src/testing/cluster/cluster.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { expectSteadyLeader } from '../../../tools/src/scenarios/steady-leader.js'
@@ -12,6 +13,7 @@ type AnyCluster = Cluster<unknown, unknown, StateMachine<unknown, unknown>>
 /** Returns the violation, if any, for a cluster led by n1 when `happens` runs while n2 or n3 is partially connected. */
 async function violationAfter(
   happens: (leadership: { leader: string | null; changes: number }) => void,
+  transfers = new TransferHistory(),
 ): Promise<string | null> {
   const leadership = { leader: 'n1' as string | null, changes: 1 }
   let violation: string | null = null
@@ -22,9 +24,12 @@ async function violationAfter(
     process: () => null,
     nowMs: 0,
     get leader() {
-      return leadership.leader === null ? null : { id: leadership.leader }
+      return leadership.leader === null
+        ? null
+        : { id: leadership.leader, current: { observer: { state: { currentTerm: 1 } } } }
     },
     invariants: {
+      transfers,
       configurations: { newest: { index: 0, configuration: bootstrapConfiguration(LIST) }, version: 0 },
       get leaderChanges() {
         return leadership.changes
@@ -62,5 +67,26 @@ describe('expectSteadyLeader', () => {
       leadership.leader = null
     }
     expect(await violationAfter(stepDown)).toMatch(/n1 leads no more, and nobody followed it/)
+  })
+
+  it.each([
+    ['passes if a TimeoutNow from before the partition is accepted', 'before', 0, true, false],
+    ['passes if a requested transfer is accepted', 'during', 1, true, false],
+    ['flags an automatic transfer during the partition', 'during', 0, true, true],
+    ['flags an ordinary election after a TimeoutNow that no node accepted', 'before', 0, false, true],
+  ])('expectSteadyLeader %s', async (_title, sent, id, leadershipTransfer, isFlagged) => {
+    const transfers = new TransferHistory()
+    const sendTimeoutNow = (): void => transfers.onSend('n1', { type: 'timeoutNow', term: 1 }, { id })
+    if (sent === 'before') sendTimeoutNow()
+    const violation = await violationAfter((leadership) => {
+      if (sent === 'during') sendTimeoutNow()
+      transfers.onSend(
+        'n3',
+        { type: 'requestVote', term: 2, lastLogIndex: 1, lastLogTerm: 1, leadershipTransfer },
+        null,
+      )
+      Object.assign(leadership, { leader: 'n3', changes: 2 })
+    }, transfers)
+    expect(violation !== null).toBe(isFlagged)
   })
 })

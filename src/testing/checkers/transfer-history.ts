@@ -1,0 +1,36 @@
+// Records the leadership transfers of a run (thesis §3.10), so that the checks that count leader changes can tell a
+// deliberate change from a disruption. It checks nothing itself: that is the job of `transfer-checker.ts`.
+import type { Message } from '../../core/messages.js'
+import type { Transfer } from '../../core/state.js'
+import type { NodeId, Term } from '../../core/types.js'
+
+export class TransferHistory {
+  /** Term → its leader, if that sent TimeoutNow for a requested transfer: by its user, or before a blocking snapshot. */
+  readonly #requested = new Map<Term, NodeId>()
+  readonly #automaticCounts = new Map<Term, number>()
+  readonly #accepted = new Set<Term>()
+
+  /** Called with each message that a node sends, and that node's transfer in progress. */
+  onSend(from: NodeId, message: Message, transfer: Pick<Transfer, 'id'> | null): void {
+    if (message.type === 'requestVote' && message.leadershipTransfer) this.#accepted.add(message.term - 1)
+    if (message.type !== 'timeoutNow') return
+    if (transfer !== null && transfer.id !== 0) this.#requested.set(message.term, from)
+    else this.#automaticCounts.set(message.term, this.automaticCount(message.term) + 1)
+  }
+
+  /** Returns whether a node has campaigned because of a TimeoutNow of this term. */
+  wasAccepted(term: Term): boolean {
+    return this.#accepted.has(term)
+  }
+
+  /** Returns how many TimeoutNow messages the leader of this term has sent without a request, as after a stall. */
+  automaticCount(term: Term): number {
+    return this.#automaticCounts.get(term) ?? 0
+  }
+
+  /** Returns how many different nodes started an election, for this term or a later one, by a requested transfer. */
+  requestersFrom(term: Term): number {
+    const accepted = [...this.#requested].filter(([each]) => each + 1 >= term && this.wasAccepted(each))
+    return new Set(accepted.map(([, id]) => id)).size
+  }
+}

@@ -1,0 +1,21 @@
+// Runs in which a leadership transfer, and no disruption, replaces the leader after the faults have ended.
+import { describe, expect, it } from 'vitest'
+import { runSeed } from '../tools/src/sim/run-seed.js'
+
+describe('the checks of leader changes', () => {
+  it.each([
+    [1000021832n, 1000021832n],
+    [1000036421n, 1000036406n],
+    [1000039111n, 1000036406n],
+  ])(
+    'accept a delayed TimeoutNow that arrives during a partial partition (seed %s)',
+    async (seed, like) => {
+      expect((await runSeed(seed, { profile: 'liveness', like })).violation).toBeNull()
+    },
+    60_000,
+  )
+
+  it('accept a transfer before a snapshot by a leader that was paused during its last one', async () => {
+    expect((await runSeed(1000030079n, { profile: 'snapshots', like: 1000029856n })).violation).toBeNull()
+  }, 60_000)
+})
