@@ -118,7 +118,14 @@ export function continueMembership(core: Core): boolean {
   const isLeaving = rules.mustDepart(isVoter(state.quorum, options.id))
   // Append nothing once TimeoutNow has been sent. If the log grew now, the target of the leadership transfer would lack
   // entries and could not win.
-  if (!isLeaving && state.transfer !== null && state.transfer.toldAt !== null) return false
+  if (state.transfer !== null && state.transfer.toldAt !== null) {
+    if (isLeaving && configuration.votersOutgoing.length === 0) {
+      dropRemovedPeers(core)
+      // Any other phase may append. Its client retries with the next leader.
+      if (state.change?.phase === 'voting') finishChange(core, state.change)
+    }
+    return isLeaving && transferBeforeLeaving(core)
+  }
   if (configuration.votersOutgoing.length > 0) {
     appendConfiguration(core, { members: configuration.members, votersOutgoing: [] })
     return false

@@ -278,6 +278,31 @@ describe('leadership transfer during a membership change', () => {
     },
   )
 
+  it('H20: a removed leader appends no configuration after TimeoutNow, and leaves a waiting change to its successor', () => {
+    const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
+    const leader = cluster.elect('a')
+    leader.change('remove', ['a'])
+    // As after a re-election: the removal is in the log, but is not this leader's change.
+    leader.state.change = null
+    const id = leader.change('add', ['d'])
+    const { lastIndex } = leader.state.log
+    leader.transfer('c')
+    cluster.settle()
+    expect(leader.state.log.lastIndex).toBe(lastIndex)
+    expect(leader.changes.at(-1)).toMatchObject({ type: 'ended', id, reason: 'steppedDown' })
+    expect(leaderOf(cluster).id).toBe('c')
+  })
+
+  it('H20: a leader that hands over while it removes itself still reports the removal as done', () => {
+    const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
+    const leader = cluster.elect('a')
+    const id = leader.change('remove', ['a'])
+    leader.transfer('c')
+    cluster.settle()
+    expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id })
+    expect(leaderOf(cluster).id).toBe('c')
+  })
+
   it('after a leadership transfer in the middle of a joint-consensus membership change, the new leader completes the change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
