@@ -1,6 +1,6 @@
 // Checks a node that stalled for longer than an election timeout (H16, H105). Its timers fire late and prove nothing,
 // so it must not campaign or step down until its peers have had a full timeout to reach it.
-import type { CoreEvent, CoreView } from '../../core/index.js'
+import { type CoreEvent, type CoreView, isVoter, type NodeId } from '../../core/index.js'
 
 export class StallChecker {
   #electionTimeoutMs: number
@@ -8,7 +8,8 @@ export class StallChecker {
   #now = Number.NEGATIVE_INFINITY
   #wokeAt = Number.NEGATIVE_INFINITY
   #preVoteRound = 0
-  #wasLeader = false
+  /** The node's own id if it was the leader after the last event. */
+  #ledAs: NodeId | null = null
 
   constructor(electionTimeoutMs: number) {
     this.#electionTimeoutMs = electionTimeoutMs
@@ -23,10 +24,10 @@ export class StallChecker {
     // the peer is really gone.
     if (event?.type === 'peerStatus' && event.status === 'reset') this.#wokeAt = Number.NEGATIVE_INFINITY
     const campaigns = state.preVoteRound > this.#preVoteRound
-    const stepsDown = this.#wasLeader && state.role !== 'leader'
+    const stepsDown = this.#ledAs !== null && state.role !== 'leader' && !hasLostVote(state, this.#ledAs)
     this.#now = now
     this.#preVoteRound = state.preVoteRound
-    this.#wasLeader = state.role === 'leader'
+    this.#ledAs = state.role === 'leader' ? state.leaderId : null
     const sinceMs = now - this.#wokeAt
     const isAlone = state.quorum.incoming.length === 1
     if (event?.type !== 'tick' || isAlone || sinceMs >= this.#electionTimeoutMs || !(campaigns || stepsDown))
@@ -34,4 +35,12 @@ export class StallChecker {
     const what = campaigns ? 'campaigned' : 'gave its leadership up'
     return `it ${what} ${Math.round(sinceMs)} ms after it had stood still, on what its late timers said (H105)`
   }
+}
+
+/**
+ * Returns whether a committed configuration has removed the node's vote. Such a leader must step down whatever its
+ * timers say (thesis §4.2.2), and may do so on any event.
+ */
+function hasLostVote({ quorum, log, commitIndex }: CoreView, id: NodeId): boolean {
+  return !isVoter(quorum, id) && (log.configurations.at(-1)?.index ?? 0) <= commitIndex
 }

@@ -164,6 +164,7 @@ describe('StallChecker', () => {
     ] as const) {
       const { state, watch } = setUp()
       state.role = 'leader'
+      state.leaderId = 'a'
       expect(watch.observe(state, tick(50))).toBeNull()
       expect(watch.observe(state, tick(500))).toBeNull()
       state.role = 'follower'
@@ -171,6 +172,19 @@ describe('StallChecker', () => {
       if (problem === null) expect(said).toBeNull()
       else expect(said).toMatch(problem)
     }
+  })
+
+  it.each([
+    ['allows it once its removal is committed', ['b', 'c'], 1, false],
+    ['flags it while its removal is not committed', ['b', 'c'], 0, true],
+    ['flags it if it is still a voter', ['a', 'b'], 1, true],
+  ])('when a leader steps down right after a process pause, StallChecker %s', (_, voters, commitIndex, isFlagged) => {
+    const { state, watch } = setUp()
+    const configurations = [{ index: 1, configuration: { members: [], votersOutgoing: [] } }]
+    const changed = { ...state, commitIndex, quorum: { incoming: voters, outgoing: [] } }
+    Object.assign(changed.log, { configurations })
+    expect(watch.observe({ ...changed, role: 'leader', leaderId: 'a' }, tick(50))).toBeNull()
+    expect(watch.observe(changed, tick(500)) !== null).toBe(isFlagged)
   })
 
   it('StallChecker allows an election right after a process pause if a connection was reset or the node is the only voter', () => {
