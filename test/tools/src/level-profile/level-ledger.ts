@@ -16,14 +16,20 @@ import type { Trace } from '../../../../dist/testing/trace/trace.js'
 import {
   type Contents,
   type Input,
-  LEVEL_MODEL,
+  isChange,
+  logOrderModel,
+  type LogStep,
   type Output,
   outcomeOf,
   type OwnCommand,
   type Pair,
+  signatureOf,
   withWrites,
   type Write,
 } from './level-model.js'
+
+/** Time limit for checking one history, in real ms. */
+const SEARCH_TIMEOUT_MS = 60_000
 
 export type LevelCommand = WriteCommand | OwnCommand
 type Call = { -readonly [Field in keyof Operation<Input, Output>]: Operation<Input, Output>[Field] }
@@ -57,6 +63,8 @@ export class LevelLedger {
   /** The calls of writes and commands, by `signatureOf`. */
   readonly #changeCalls = new Map<string, Call[]>()
   readonly #changes = new Map<string, Change[]>()
+  /** By database. Unlike `#changes`, it has each batch of an entry, even one whose conditions failed. */
+  readonly #steps = new Map<string, LogStep[]>()
   /** By `signatureOf`. */
   readonly #applied = new Map<string, Applied[]>()
   /** The outputs of each entry's command, or of its batches. */
@@ -120,8 +128,11 @@ export class LevelLedger {
     const history = this.#readCalls.filter(({ outcome }) => outcome === 'ok')
     for (const [signature, calls] of this.#changeCalls) history.push(...this.#checkCount(signature, calls))
     if (invariants.violation !== null) return
-    const { verdict, failure } = checkLinearizability(LEVEL_MODEL, history)
-    if (verdict !== 'ok') invariants.fail('linearizability', `the history is ${verdict}: ${failure?.text ?? ''}`)
+    const model = logOrderModel(this.#steps)
+    const { verdict, failure } = checkLinearizability(model, history, { timeoutMs: SEARCH_TIMEOUT_MS })
+    if (verdict === 'ok') return
+    const reason = failure?.text ?? `the search of its ${history.length} calls timed out after ${SEARCH_TIMEOUT_MS} ms`
+    invariants.fail('linearizability', `the history is ${verdict}, with its writes in the order of the log: ${reason}`)
   }
 
   /** The conditions come from the call, because the log holds only their fingerprints. */
@@ -152,11 +163,13 @@ export class LevelLedger {
     const before = this.contentsAt(database, index)
     const { output, writes } = outcomeOf(before, input)
     append(this.#applied, signatureOf(input), { index, atMs: this.#world.timeline.nowMs, output })
+    const contents = withWrites(before, writes)
+    append(this.#steps, database, { signature: signatureOf(input), contents })
     if (writes.length === 0) return output
     const changes = this.#changes.get(database)
     const earlier = changes?.at(-1)?.index === index ? (changes.pop()?.writes ?? []) : []
     const merged = [...new Map([...earlier, ...writes])]
-    append(this.#changes, database, { index, writes: merged, contents: withWrites(before, writes) })
+    append(this.#changes, database, { index, writes: merged, contents })
     return output
   }
 
@@ -179,15 +192,6 @@ export class LevelLedger {
     const [{ atMs, output }] = applied as [Applied]
     return unknown.map((call) => ({ ...call, outcome: 'ok', returnedMs: atMs, output }))
   }
-}
-
-function isChange(input: Input): input is Write | OwnCommand {
-  return input.type === 'write' || input.type === 'command'
-}
-
-/** Identifies a call in the log. Values are unique, so only plain deletions of one key share a signature. */
-function signatureOf(input: Write | OwnCommand): string {
-  return JSON.stringify([input.database, input.type === 'write' ? input.writes : input.value])
 }
 
 function append<T>(lists: Map<string, T[]>, key: string, item: T): void {

@@ -41,14 +41,41 @@ export type Input =
 /** What was read, or whether a write's conditions held. */
 export type Output = readonly Pair[] | boolean
 
-export const LEVEL_MODEL: LinearizabilityModel<Contents, Input, Output> = {
-  init: () => ({}),
-  key: ({ database }) => database,
-  step: (contents, input, output) => {
-    const due = outcomeOf(contents, input)
-    return output === undefined || isSame(output, due.output) ? withWrites(contents, due.writes) : null
-  },
-  effect: ({ type }, output) => (type === 'read' || type === 'range' || output === false ? 'none' : 'depends'),
+/** A write or a command in the log, and the contents of its database afterwards. */
+export interface LogStep {
+  readonly signature: string
+  readonly contents: Contents
+}
+
+/**
+ * Returns a model that takes each database's writes and commands only in the order of the log. Its state is the number
+ * of steps taken. A history that is legal here is linearizable, and the search need not try the orders of concurrent
+ * writes, whose number grows factorially.
+ */
+export function logOrderModel(
+  stepsByDatabase: ReadonlyMap<string, readonly LogStep[]>,
+): LinearizabilityModel<number, Input, Output> {
+  return {
+    init: () => 0,
+    key: ({ database }) => database,
+    step: (taken, input, output) => {
+      const steps = stepsByDatabase.get(input.database) ?? []
+      if (isChange(input) && steps[taken]?.signature !== signatureOf(input)) return null
+      const due = outcomeOf(steps[taken - 1]?.contents ?? {}, input)
+      if (output !== undefined && !isSame(output, due.output)) return null
+      return isChange(input) ? taken + 1 : taken
+    },
+    effect: (input) => (isChange(input) ? 'depends' : 'none'),
+  }
+}
+
+export function isChange(input: Input): input is Write | OwnCommand {
+  return input.type === 'write' || input.type === 'command'
+}
+
+/** Identifies a call in the log. Values are unique, so only plain deletions of one key share a signature. */
+export function signatureOf(input: Write | OwnCommand): string {
+  return JSON.stringify([input.database, input.type === 'write' ? input.writes : input.value])
 }
 
 export function outcomeOf(contents: Contents, input: Input): { output: Output; writes: readonly Pair[] } {
