@@ -160,8 +160,8 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
   const { cluster, nodes = cluster.soundIds } = options
-  // Messages that a `clog` fault held back still arrive late after healing, so the time limit starts only once they
-  // have been delivered.
+  // Messages that a fault delayed still arrive after healing, even over a link that is now cut, and make a lost leader
+  // or quorum appear alive. The time limit starts only once they have been delivered.
   const untilMs = cluster.network.clearAtMs + boundMs
   const waiting = new Set(nodes)
   let isOver = false

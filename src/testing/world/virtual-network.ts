@@ -85,6 +85,7 @@ export class VirtualNetwork {
   keepAliveMs: number | null = null
   #links: LinkFaults = HEALTHY_LINKS
   #inFlight = 0
+  #lastStragglerAtMs = 0
 
   constructor(options: VirtualNetworkOptions) {
     this.lines = new BandwidthLimits(options.timeline)
@@ -170,11 +171,11 @@ export class VirtualNetwork {
   }
 
   /**
-   * The time by which every in-flight message on an order-preserving link has arrived. Later messages can't overtake
-   * them.
+   * The time by which every straggler has arrived, and every message on an order-preserving link, which later messages
+   * can't overtake. Until then, delays from before `heal` still affect the nodes.
    */
   get clearAtMs(): number {
-    return Math.max(this.#options.timeline.nowMs, ...this.#lastArrivalMs.values())
+    return Math.max(this.#options.timeline.nowMs, this.#lastStragglerAtMs, ...this.#lastArrivalMs.values())
   }
 
   isCut(from: NodeId, to: NodeId, sent: Message | number = 0): boolean {
@@ -274,7 +275,9 @@ export class VirtualNetwork {
     const drawn = Math.max(timeline.nowMs, clearsAtMs) + random.between(...latencyMs)
     if (random.chance(isAnswer ? Math.max(straggleRatio, answerStraggleRatio) : straggleRatio)) {
       this.#fault('straggle')
-      return drawn + random.between(0, straggleMs)
+      const lateMs = drawn + random.between(0, straggleMs)
+      this.#lastStragglerAtMs = Math.max(this.#lastStragglerAtMs, lateMs)
+      return lateMs
     }
     if (!keepsOrder || isCopy) return drawn
     const arrival = Math.max(drawn, this.#lastArrivalMs.get(link) ?? 0)

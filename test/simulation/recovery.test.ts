@@ -1,0 +1,13 @@
+// Runs in which a fault has effects after it has ended. The cluster must still recover, and the checks must allow it.
+import { describe, expect, it } from 'vitest'
+import { runSeed } from '../tools/src/sim/run-seed.js'
+
+describe('recovery after the faults', () => {
+  it('has its full time limit after the last delayed response reaches a leader that can no longer receive', async () => {
+    expect((await runSeed(1000043332n, { profile: 'divergence' })).violation).toBeNull()
+  })
+
+  it('has its full time limit after the last delayed message of an isolated leader reaches its followers', async () => {
+    expect((await runSeed(1000015612n, { profile: 'divergence' })).violation).toBeNull()
+  })
+})
