@@ -10,4 +10,8 @@ describe('recovery after the faults', () => {
   it('has its full time limit after the last delayed message of an isolated leader reaches its followers', async () => {
     expect((await runSeed(1000015612n, { profile: 'divergence' })).violation).toBeNull()
   })
+
+  it('elects a node whose log was truncated after it had caught up from a disk rollback', async () => {
+    expect((await runSeed(1000001671n, { profile: 'tcp', like: 1000001598n })).violation).toBeNull()
+  })
 })

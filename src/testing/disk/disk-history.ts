@@ -21,6 +21,8 @@ export class DiskHistory {
   readonly #lost: DurableStore[] = []
   /** Number of items in `#lost` that date from before the last wipe. */
   #wipedCount = 0
+  /** Whether the disk has caught up, at any time, with what it held before its last rollback. */
+  #hasCaughtUp = false
 
   constructor(disk: { readonly held: DurableStore }) {
     this.#disk = disk
@@ -29,6 +31,15 @@ export class DiskHistory {
   /** Saves the contents that the disk held before a wipe or rollback. */
   add(lost: DurableStore): void {
     this.#lost.push(lost)
+    this.#hasCaughtUp = false
+  }
+
+  /**
+   * Called before each write takes effect. A disk that has caught up stays so, even if a leader then replaces its
+   * uncommitted entries with a shorter log or one of an earlier term.
+   */
+  beforeWrite(): void {
+    this.#hasCaughtUp = this.forgotten === null
   }
 
   /** Records that the disk now holds an empty store. */
@@ -59,6 +70,7 @@ export class DiskHistory {
    * What the disk held just before its last rollback. Null if it was not rolled back, or has caught up with that state.
    */
   get forgotten(): DurableStore | null {
+    if (this.#hasCaughtUp) return null
     const last = this.#lost.length > this.#wipedCount ? this.#lost.at(-1) : undefined
     return last !== undefined && this.#disk.held.isBehind(last) ? last : null
   }

@@ -433,6 +433,7 @@ export class VirtualDisk {
     const first = entries?.[0]
     const isReplaced = first !== undefined && this.#rottenFrom !== null && this.#rottenFrom >= first.index
     if (isReplaced || batch.resetTo !== undefined) this.#rottenFrom = null
+    this.past.beforeWrite()
     this.#held.apply(batch)
     this.#options.watch?.onDurable?.(batch)
   }
