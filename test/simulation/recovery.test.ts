@@ -14,4 +14,8 @@ describe('recovery after the faults', () => {
   it('elects a node whose log was truncated after it had caught up from a disk rollback', async () => {
     expect((await runSeed(1000001671n, { profile: 'tcp', like: 1000001598n })).violation).toBeNull()
   })
+
+  it('bootstraps although the reset of an old connection is reported after the new one is up', async () => {
+    expect((await runSeed(1000044161n, { like: 1000034460n })).violation).toBeNull()
+  })
 })

@@ -3,7 +3,7 @@
 // Ends when this node has a configuration, from any source.
 import { findMember } from '../../core/configuration.js'
 import { votersOf } from '../../core/membership-change.js'
-import type { Message } from '../../core/messages.js'
+import type { Message, PreVoteResponse } from '../../core/messages.js'
 import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
@@ -25,7 +25,11 @@ interface Context {
 }
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
-const CONNECT_PROBE: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
+const CONNECT_PROBE: PreVoteResponse = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
+/** The response to repeated probes. Its round distinguishes it from a probe, and it is a no-op for the core too. */
+const PROBE_RESPONSE: PreVoteResponse = { ...CONNECT_PROBE, round: 1 }
+/** Number of probes that a peer must send over one connection to get a response. The first few may just be delayed. */
+const PROBES_PER_RESPONSE = 8
 /** Interval between probes of the `join` addresses, in ms. */
 const PROBE_INTERVAL_MS = 1_000
 /** Interval between new handshakes with connected initial members that had no cluster, in ms. */
@@ -39,6 +43,8 @@ export class Bootstrap {
   readonly #identity: Identity
   readonly #context: Context
   readonly #connected = new Set<NodeId>()
+  /** Number of probes from each peer since its connection last changed, or it last got a response. */
+  readonly #probeCounts = new Map<NodeId, number>()
   #timer: Timer | undefined
   #hasBootstrapped = false
   /** The result of the last probe of the `join` addresses; null until the first has ended. */
@@ -72,7 +78,18 @@ export class Bootstrap {
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (status === 'up') this.#connected.add(peer)
     else this.#connected.delete(peer)
+    this.#probeCounts.delete(peer)
     if (!this.#isClosed) this.#bootstrapOrWait()
+  }
+
+  /**
+   * Counts probes and handles their responses. A transport may report the end of an old connection after its
+   * replacement is up, and then never reports `up` again. Only a response shows that such a peer is present.
+   */
+  onMessage(from: NodeId, message: Message): void {
+    if (message.type !== 'preVoteResponse' || message.term !== 0) return
+    if (message.round === PROBE_RESPONSE.round) this.#connected.add(from)
+    else if (message.round === CONNECT_PROBE.round) this.#onProbe(from)
   }
 
   /** A description of the nodes that this one is waiting for; null if it isn't waiting for a cluster to be created. */
@@ -214,6 +231,18 @@ export class Bootstrap {
     const isListening = clock.now() < this.#listensUntil
     this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
     this.#bootstrapOrWait()
+  }
+
+  /** Responds to a peer that keeps probing although it is connected. This needs no bootstrap list. */
+  #onProbe(id: NodeId): void {
+    const { clock, transport } = this.#runtime.options
+    const count = ((this.#probeCounts.get(id) ?? 0) + 1) % PROBES_PER_RESPONSE
+    this.#probeCounts.set(id, count)
+    if (count > 0) return
+    // The transport must never be called from inside one of its own callbacks (H99).
+    clock.schedule(clock.now(), () => {
+      if (!this.#isClosed) transport.send({ id }, PROBE_RESPONSE)
+    })
   }
 
   /**

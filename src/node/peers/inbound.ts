@@ -35,7 +35,7 @@ interface InboundContext {
   readonly adoption: Pick<Adoption, 'nonceOf'>
   readonly guard: Pick<SplitBrainGuard, 'onPeerUp'>
   readonly addresses: Pick<AddressBook, 'heard'>
-  readonly founding: Pick<Bootstrap, 'onPeerStatus'>
+  readonly founding: Pick<Bootstrap, 'onPeerStatus' | 'onMessage'>
   readonly joining: Pick<Joining, 'intercepts'>
   readonly claims: Pick<AddressClaims, 'intercepts'>
   readonly log: Pick<NodeLog, 'writeIdentity'>
@@ -94,11 +94,12 @@ export class Inbound {
 
   #receive(from: NodeId, message: Message): void {
     const { nodeLogger, state, isClosed } = this.#runtime
-    const { identity, adoption, addresses, traced, log } = this.#context
+    const { identity, adoption, addresses, founding, traced, log } = this.#context
     const counts = isVoteOrAck(message)
     if (isClosed || identity.isFromOtherCluster(from, counts || isJoinRequest(from, message))) return
     identity.cloneGuard.heard(from)
     addresses.heard(from, message)
+    founding.onMessage(from, message)
     traced?.received(from, message)
     if (!identity.isFounded && isFromLeader(message) && !this.#isBootstrapping) {
       const nonce = adoption.nonceOf(from)

@@ -114,6 +114,33 @@ describe('Bootstrap.explanation', () => {
 })
 
 describe('the bootstrapping node', () => {
+  test.each([
+    ['with', LIST],
+    ['without', null],
+  ])(
+    'finds a member %s a bootstrap list whose old connection was reported reset after the new one was up',
+    async (_, list) => {
+      const [a, b] = [createBootstrap('a'), createBootstrap('b', list)]
+      for (const { founding } of [a, b]) founding.begin()
+      b.up('a')
+      a.up('b')
+      a.founding.onPeerStatus('b', 'reset')
+      a.up('c')
+      const exchangeProbe = async () => {
+        for (const { to, message } of a.sent.splice(0)) if (to === 'b') b.founding.onMessage('a', message)
+        await b.clock.run(50)
+        for (const { to, message } of b.sent.splice(0)) if (to === 'a') a.founding.onMessage('b', message)
+        await a.clock.run(50)
+      }
+      a.sent.length = b.sent.length = 0
+      await a.clock.run(50)
+      for (let probes = 0; probes < 7; probes++) await exchangeProbe()
+      expect(a.founded).toEqual([])
+      await exchangeProbe()
+      expect(a.founded).toHaveLength(1)
+    },
+  )
+
   test('the cluster is bootstrapped once, when all members are present with empty stores, recording their store ids', () => {
     const { founding, founded, up } = createBootstrap('a')
     founding.begin()

@@ -23,7 +23,13 @@ function createNodeWithPeer(transport: object = {}) {
     transport: { ...NO_TRANSPORT, answersAt, whoIsAt, ...transport },
   })
   runtime.configuration = voters('a', 'b')
-  const nobody = { heard: () => {}, onPeerUp: () => {}, onPeerStatus: () => {}, intercepts: () => false }
+  const nobody = {
+    heard: () => {},
+    onPeerUp: () => {},
+    onPeerStatus: () => {},
+    onMessage: () => {},
+    intercepts: () => false,
+  }
   const identity = new Identity(runtime, memberIdentity)
   const handshakes = { accept: (hello: Uint8Array) => identity.accept(hello), onRefused: () => {} }
   const { local: node } = new Inbound(runtime, {

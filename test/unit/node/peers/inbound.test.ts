@@ -13,7 +13,12 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
   const told = { isFounded: true, isFromOtherCluster: () => false, hasOtherStore: () => false }
   const runtime = new FakeRuntime()
   runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
-  const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
+  const nobody = {
+    heard: () => undefined,
+    onPeerStatus: () => undefined,
+    onMessage: () => undefined,
+    intercepts: () => false,
+  }
   const { local } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
