@@ -40,6 +40,8 @@ export class MemoryTransport implements Transport {
   readonly #id: NodeId
   readonly #exchange: Exchange
   readonly #links = new Map<NodeId, Link>()
+  /** Peers whose old connection has not been reported as reset yet. */
+  readonly #pendingResets = new Set<NodeId>()
   #local: TransportLocal | null = null
   #isStopped = false
 
@@ -120,18 +122,20 @@ export class MemoryTransport implements Transport {
     if (known?.peer === peer) return known
     // The peer has restarted, and this node missed its stop because it was unreachable then. Report the connection
     // reset now.
-    if (known?.state === 'met') this.#reportLater(peer.#id, 'reset')
+    if (known?.state === 'met') this.#reportResetLater(peer.#id)
     const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, lastDueMs: { control: 0, bulk: 0 } }
     this.#links.set(peer.#id, link)
     return link
   }
 
-  /** Reports a peer status asynchronously, never from within the node's own call. */
-  #reportLater(id: NodeId, status: 'reset'): void {
-    const deliver = (): void => {
-      if (this.#isRunning) this.#local?.peerStatus(id, status)
-    }
-    this.#exchange.mailbox.post('control', { dueAtMs: 0, deliver })
+  /** Reports a reset asynchronously, never from within the node's own call. */
+  #reportResetLater(id: NodeId): void {
+    this.#pendingResets.add(id)
+    this.#exchange.mailbox.post('control', { dueAtMs: 0, deliver: () => this.#flushReset(id) })
+  }
+
+  #flushReset(id: NodeId): void {
+    if (this.#pendingResets.delete(id) && this.#isRunning) this.#local?.peerStatus(id, 'reset')
   }
 
   #arrive(sender: MemoryTransport, bytes: Uint8Array): void {
@@ -154,6 +158,9 @@ export class MemoryTransport implements Transport {
       end.retryAtMs = now + REFUSED_RETRY_MS
     }
     if (isAccepted) {
+      // A reset reported after `up` would make the node regard a connected peer as disconnected.
+      this.#flushReset(sender.#id)
+      sender.#flushReset(this.#id)
       this.#local?.peerStatus(sender.#id, 'up')
       sender.#local?.peerStatus(this.#id, 'up')
     }

@@ -212,6 +212,20 @@ describe('MemoryNetwork', () => {
     expect(a.told).toEqual(['b up', 'b reset', 'b up'])
   })
 
+  it('if a peer restarts during a partition and then sends first, MemoryNetwork reports the reset before the new connection', async () => {
+    const [network, a, b] = await threeNodes()
+    a.send('b', 1)
+    await turn()
+    network.partition(['a'], ['b'])
+    await b.transport.stop()
+    network.heal()
+    const restarted = await start(network, 'b')
+    restarted.send('a', 2)
+    await turn()
+    await turn()
+    expect(a.told).toEqual(['b up', 'b reset', 'b up', 2])
+  })
+
   it("MemoryNetwork rejects a duplicate node id, a reused transport and another node's transport", async () => {
     const [network, a] = await threeNodes()
     await expect(start(network, 'a')).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
