@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config'
+import { COMPILED, compiledForSources } from './scripts/test/compiled-modules.mjs'
 import { GroupSequencer } from './scripts/test/test-groups.mjs'
 
 const inProject = (path: string) => fileURLToPath(new URL(`./${path}`, import.meta.url))
@@ -21,12 +22,16 @@ const REAL = `${TEST}/integration/**/*.test.ts`
  * running or had loaded, and which those are differs from run to run. The BullMQ tests do it through a helper.
  */
 const MOCKS = /\bvi\s*\.(?:useFakeTimers|setSystemTime|spyOn|stub|mock|doMock|resetModules)|\/bullmq-cluster\.js'/
-const mocking = ['test', 'examples/atlas-kv/test']
-  .flatMap((folder) =>
+const filesWith = (pattern: RegExp, files: readonly string[]) =>
+  files.filter((file) => file.endsWith('.test.ts') && pattern.test(readFileSync(inProject(file), 'utf8')))
+const mocking = filesWith(
+  MOCKS,
+  ['test', 'examples/atlas-kv/test'].flatMap((folder) =>
     readdirSync(inProject(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
-  )
-  .filter((file) => file.endsWith('.test.ts') && MOCKS.test(readFileSync(inProject(file), 'utf8')))
-  .map((file) => file.replaceAll(sep, '/'))
+  ),
+).map((file) => file.replaceAll(sep, '/'))
+/** Vitest can replace a module only for importers that it loads itself, so these always run on the sources. */
+const mockingModules = filesWith(/\bvi\s*\.(?:mock|doMock|resetModules)\(/, mocking)
 const isReal = (file: string) => file.includes('test/integration/')
 /** `npx vitest run -t TestRaft` is for readers of the tutorial. The four names are here; to look for them everywhere takes minutes. */
 const TUTORIAL = 'test/learn-raft/*.test.ts'
@@ -45,10 +50,20 @@ const schedule = isScheduledByHand ? {} : { maxWorkers, sequence: { sequencer: G
 /** Real tests often wait for timers and processes, so they get a worker more. They run last, so that no simulation starves them. */
 const realSchedule = isScheduledByHand ? {} : { maxWorkers: maxWorkers + 1, sequence: { groupOrder: 1 } }
 
+/** Set by a whole `npm test`, which has just built everything. */
+const isBuilt = process.env['TEST_COMPILED'] === '1'
+
 /** A part of `npm test`. */
-const project = (name: string, test: NonNullable<ViteUserConfig['test']>) => ({
+const project = (name: string, test: NonNullable<ViteUserConfig['test']>, isCompiled = isBuilt) => ({
+  plugins: [...(isCompiled ? [compiledForSources] : []), sourcesForCompiled],
   extends: true as const,
-  test: { name, env, ...test, exclude: [...exclude, LONG, ...(test.exclude ?? [])] },
+  test: {
+    name,
+    env,
+    ...(isCompiled ? { server: { deps: { external: [COMPILED] } } } : {}),
+    ...test,
+    exclude: [...exclude, LONG, ...(test.exclude ?? [])],
+  },
 })
 
 /** The fuzzer and the chaos run are compiled, and import what is compiled. In a test they get its sources. */
@@ -62,7 +77,7 @@ const sourcesForCompiled: Plugin = {
   },
 }
 
-// Everything but the package tests runs on the sources, so that a mutant of src is what runs.
+// Outside a whole `npm test`, everything but the package tests runs on the sources, so that a mutant of src is what runs.
 export default defineConfig({
   test: {
     // Only a test that hangs takes so long, also on a slow machine.
@@ -73,17 +88,17 @@ export default defineConfig({
     setupFiles: ['test/support/same-inputs.ts', 'test/support/temp-directory-setup.ts'],
     // Each file belongs to one of them. `npm test` runs all but the last, `.ci/run` a part of that, too.
     projects: isForTutorial
-      ? [{ extends: true, test: { name: 'quick', include: [TUTORIAL] } }]
+      ? [{ extends: true, plugins: [sourcesForCompiled], test: { name: 'quick', include: [TUTORIAL] } }]
       : [
-          project('mocking', { include: mocking.filter((file) => !isReal(file)) }),
+          project('mocking', { include: mocking.filter((file) => !isReal(file)), exclude: mockingModules }),
+          project('mocking-modules', { include: mockingModules }, false),
           project('real-mocking', { include: mocking.filter(isReal), ...realSchedule }),
           // These two share their modules: loading them again for each file took half of the time.
           project('quick', { include: [ALL], exclude: [REAL, ...mocking], isolate: false }),
           project('real', { include: [REAL], exclude: mocking, isolate: false, ...realSchedule }),
-          { extends: true, test: { name: 'long', include: [LONG] } },
+          { extends: true, plugins: [sourcesForCompiled], test: { name: 'long', include: [LONG] } },
         ],
   },
-  plugins: [sourcesForCompiled],
   resolve: {
     alias: [
       ...otherBullmq,

@@ -7,6 +7,7 @@ import { parseCLI } from 'vitest/node'
 const args = process.argv.slice(2)
 const { filter, options } = parseCLI(['vitest', 'run', ...args])
 const isChosen = filter.length > 0 || options.testNamePattern !== undefined || options.project !== undefined
+if (!isChosen) process.env.TEST_COMPILED ??= '1'
 process.argv.splice(2, args.length, 'run', ...(isChosen ? [] : defaults()), ...args)
 await import('../../node_modules/vitest/vitest.mjs')
 
