@@ -121,8 +121,8 @@ export function continueMembership(core: Core): boolean {
   if (state.transfer !== null && state.transfer.toldAt !== null) {
     if (isLeaving && configuration.votersOutgoing.length === 0) {
       dropRemovedPeers(core)
-      // Any other phase may append. Its client retries with the next leader.
-      if (state.change?.phase === 'voting') finishChange(core, state.change)
+      // Any other change may append. Its client retries with the next leader.
+      if (state.change !== null && isComplete(state.change, configuration)) finishChange(core, state.change)
     }
     return isLeaving && transferBeforeLeaving(core)
   }
@@ -196,6 +196,13 @@ function continueChange(core: Core, change: Change, current: Configuration): voi
     case 'voting':
       return finishChange(core, change)
   }
+}
+
+/** Returns whether the committed configuration is already the one that the change asks for. */
+function isComplete({ phase, asked }: Change, current: Configuration): boolean {
+  if (phase !== 'waiting') return phase === 'voting'
+  const wanted = wantedMembers(current, asked)
+  return 'members' in wanted && isSameMembers(current.members, wanted.members)
 }
 
 function startChange(core: Core, change: Change, current: Configuration): void {

@@ -303,6 +303,19 @@ describe('leadership transfer during a membership change', () => {
     expect(leaderOf(cluster).id).toBe('c')
   })
 
+  it('H20: a removed leader that has sent TimeoutNow reports a retry of its own removal as done', () => {
+    const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
+    const leader = cluster.elect('a')
+    leader.change('remove', ['a'])
+    // As after a re-election: the removal is in the log, and its client asks again.
+    leader.state.change = null
+    const id = leader.change('remove', ['a'])
+    leader.transfer('c')
+    cluster.settle()
+    expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id })
+    expect(leaderOf(cluster).id).toBe('c')
+  })
+
   it('after a leadership transfer in the middle of a joint-consensus membership change, the new leader completes the change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
