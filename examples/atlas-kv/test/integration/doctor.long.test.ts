@@ -1,6 +1,6 @@
 // Breaks clusters of real processes in nine ways, and checks what `atlasctl doctor` reports for each.
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { DoctorFinding } from '../../src/tools/doctor.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
@@ -40,18 +40,21 @@ async function waitForFinding(kind: DoctorFinding['kind'], cause: RegExp, ...mor
 
 async function write(resp: number): Promise<void> {
   const client = await cluster.connect(resp)
-  await client.call('SET', 'a', '1')
+  expect(await client.call('SET', 'a', '1')).toBe('OK')
   client.close()
 }
 
-/** Starts a single-node cluster with data, on either a member's ports or its own. */
+/**
+ * Starts a single-node cluster with data, on either a member's ports or its own. Without `--raft=false`, a node on a
+ * member's ports would find out that it has lost its disk, and refuse the write.
+ */
 async function startStandalone(
   id: string,
   ports: { readonly resp: number; readonly raft: number; readonly http: number },
 ) {
   const process = new AtlasProcess('helios-atlasd.js', [
     ...[`--raft-node-id=${id}`, `--data-dir=${tempDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
-    ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`],
+    ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`, '--raft=false'],
   ])
   // The directory is removed when the test ends, so the process must not outlive a failed test.
   onTestFinished(async () => void (await process.kill()))
