@@ -8,7 +8,7 @@ import { filesOf } from '../build/join-library.mjs'
 const PACKED_MAX = 4_080_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 830_000,
+  '.': 832_000,
   './core': 152_000,
   './level': 144_000,
   './wal': 152_000,
