@@ -129,9 +129,14 @@ describe('socketIoAdapter', () => {
   it("the Socket.IO adapter emits a 'missed' event when a broadcast from another process is lost in a network partition", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
-    // The adapters announce themselves at each configuration change, and such a message must not be lost along with
-    // the packet. The last change of a startup records the state version, and the round trip flushes the replies.
-    await poll(() => [a, b].every(({ cluster }) => cluster.node.status().configuration?.stateVersion !== undefined))
+    // The adapters announce themselves when a configuration commits, and such a message must not be lost along with the
+    // packet. The last change of a startup records the state version; `status()` shows it before it commits. The round
+    // trip flushes the replies.
+    const hasSettled = ({ cluster }: typeof a): boolean => {
+      const { configuration, lastApplied, lastIndex } = cluster.node.status()
+      return configuration.stateVersion !== undefined && lastApplied === lastIndex
+    }
+    await poll(() => hasSettled(a) && hasSettled(b))
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])
     a.io.emit('news', 1)
