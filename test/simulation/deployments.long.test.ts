@@ -54,4 +54,14 @@ describe('the deployments profile', () => {
       expect(check).toBe(expected)
     },
   )
+
+  it('a simulated deployment, in which processes are replaced and the voters change, violates no invariant and is deterministic', async () => {
+    let result = await runSeed(1n, { profile: 'deployments' })
+    const hasAll = (): boolean =>
+      ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
+    while (result.violation === null && !hasAll() && result.seed < 50n)
+      result = await runSeed(result.seed + 1n, { profile: 'deployments' })
+    expect([result.violation, hasAll()]).toEqual([null, true])
+    expect(await runSeed(result.seed, { profile: 'deployments' })).toMatchObject({ traceHash: result.traceHash })
+  })
 })

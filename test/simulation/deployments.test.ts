@@ -5,19 +5,8 @@ import { Fleet } from '../tools/src/deployments/fleet.js'
 import { isReady } from '../tools/src/deployments/pod.js'
 import { drawDeployments } from '../tools/src/deployments/settings.js'
 import { VotesChecker } from '../tools/src/deployments/votes-checker.js'
-import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the deployments profile', () => {
-  it('a simulated deployment, in which processes are replaced and the voters change, violates no invariant and is deterministic', async () => {
-    let result = await runSeed(1n, { profile: 'deployments' })
-    const hasAll = (): boolean =>
-      ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
-    while (result.violation === null && !hasAll() && result.seed < 50n)
-      result = await runSeed(result.seed + 1n, { profile: 'deployments' })
-    expect([result.violation, hasAll()]).toEqual([null, true])
-    expect(await runSeed(result.seed, { profile: 'deployments' })).toMatchObject({ traceHash: result.traceHash })
-  })
-
   it('a process that shuts down gives up its voter role even if a running task delays the shutdown beyond the liveness timeout (aliveMs)', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }

@@ -25,4 +25,24 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     for (const text of commands) expect(text).toMatch(/^propose\(\{"add":1\}\) on n[123]$/)
     expect(String(errorInstance)).toMatch(/propose\(\{"add":1\}\) returned 6, but the model gives 5/)
   })
+
+  it("the model-based test (raftCommands) runs the `check` callback at the end, catching a wrong state that no command's result reveals", async () => {
+    class Secretive extends Counter {
+      override readonly apply = ({ add }: Add): number => {
+        this.sum += add === 7 ? 8 : add
+        return 0
+      }
+    }
+    const silent = (model: Model, add: Add): number => apply(model, add) * 0
+    const commands = raftCommands<Add, number, Model>({ command, check, apply: silent })
+    // With only proposals, the states are compared only at the end.
+    const { counterexample, errorInstance } = await run(() => new Secretive(), { commands: commands.slice(0, 2) })
+    // fast-check always keeps the last command when shrinking.
+    const shrunk = [...(counterexample?.[0] ?? [])].map(String)
+    expect(shrunk[0]).toMatch(/^propose\(\{"add":7\}\) on/)
+    expect(shrunk.length).toBeLessThanOrEqual(2)
+    expect(String(errorInstance)).toMatch(
+      /n\d has applied all that is committed, but the sum is (8|9), the model says (7|8)/,
+    )
+  })
 })
