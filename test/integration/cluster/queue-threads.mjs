@@ -1,4 +1,4 @@
-// The job handler for queue-threads.long.test.ts. A job's data selects its behaviour.
+// The job handler for queue-threads.test.ts. A job's data selects its behaviour.
 import { isMainThread } from 'node:worker_threads'
 import { JobError, openCluster } from 'helios-raft/cluster'
 
