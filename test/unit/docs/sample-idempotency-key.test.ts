@@ -42,6 +42,17 @@ describe('the idempotency key sample', () => {
     expect(await pay('n3', 'other', 1)).toEqual({ total: 6 })
   })
 
+  it('reports an unknown outcome for a retry without a quorum, because an earlier attempt may have run', async () => {
+    const { cluster, pay } = await payments()
+    await pay('n1', 'k', 5)
+    for (const node of ['n2', 'n3']) await cluster.inject({ type: 'crash', node })
+    await cluster.advance(5_000)
+    await expect(pay('n1', 'k', 5)).rejects.toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'unknown' })
+
+    await cluster.inject({ type: 'restart', node: 'n2' })
+    expect(await pay('n1', 'k', 5)).toEqual({ total: 5 })
+  })
+
   it('refuses a missing key, which all such requests would share, and one above 124 bytes', async () => {
     const { pay } = await payments()
     for (const key of [undefined, '']) await expect(pay('n1', key as string, 5)).rejects.toThrow('key is missing')
