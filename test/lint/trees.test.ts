@@ -1,4 +1,4 @@
-// The layer rule is switched on for every source tree. `zones.test.ts` tests the rule itself, and `arrows.test.ts` its table.
+// The layer rule is switched on for every source tree. `zones.long.test.ts` tests the rule itself, and `arrows.test.ts` its table.
 import { fileURLToPath } from 'node:url'
 import { ESLint } from 'eslint'
 import tseslint from 'typescript-eslint'

@@ -1,4 +1,4 @@
-// A process with a Socket.IO server, for socket-io.test.ts. After a `doom` event, it kills itself when asked for its
+// A process with a Socket.IO server, for socket-io.long.test.ts. After a `doom` event, it kills itself when asked for its
 // sockets.
 import { createServer } from 'node:http'
 import { consoleLogger } from 'helios-raft'
