@@ -3,7 +3,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { Registry } from 'prom-client'
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
@@ -20,7 +19,7 @@ import { runOperatorCommand } from '../../src/tools/operator.js'
 import { fillDirectory } from '../../../certificates/src/directory.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, OPEN } from './access.js'
-import { SingleNode } from './single-node.js'
+import { httpOptionsOf, SingleNode } from './single-node.js'
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
 const ends: (() => unknown)[] = []
@@ -44,14 +43,6 @@ afterEach(async () => {
 async function atlas({ tls = false } = {}): Promise<string> {
   const node = new SingleNode()
   const access = await accessOf({ passwordFile: file('password'), usersFile: file('users') })
-  const parts = { node: node as never, writer: node.writer, machine: node.machine, admin: node.admin, access }
-  const rest = {
-    version: '0.1.0',
-    readConsistency: 'linearizable' as const,
-    commandBytes: 1024,
-    report: () => {},
-    metrics: new Registry(),
-  }
   const files = { cert: file('node-1.crt'), key: file('node-1.key'), ca: file('ca.crt') }
   const refusal = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nthis port takes TLS only\n'
   const faults = new ClientFaults({ logger, now: () => 0 })
@@ -62,7 +53,7 @@ async function atlas({ tls = false } = {}): Promise<string> {
     faults,
   })
   const address = { host: '127.0.0.1', port: 0 }
-  const server = new HttpServer({ ...parts, ...rest, address }, tls ? door : null)
+  const server = new HttpServer({ ...httpOptionsOf(node, access), address }, tls ? door : null)
   await server.listen()
   ends.push(() => server.close())
   return `127.0.0.1:${server.port}`

@@ -2,16 +2,14 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
-import { Registry } from 'prom-client'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { ClientFaults } from '../../src/net/client-faults.js'
 import { HttpServer } from '../../src/http/http-server.js'
 import type { RespServer } from '../../src/resp/resp-server.js'
 import { AdminClient } from '../../src/tools/admin-client.js'
 import { askForNodes } from '../../src/tools/node-response.js'
-import { OPEN } from './access.js'
 import { respServerOf } from './resp-socket.js'
-import { SingleNode } from './single-node.js'
+import { httpOptionsOf, SingleNode } from './single-node.js'
 
 const lines: { fields: object; message: string }[] = []
 const sockets: Socket[] = []
@@ -26,8 +24,8 @@ beforeEach(async () => {
   const node = new SingleNode()
   resp = respServerOf(node, { faults })
   http = new HttpServer({
-    ...{ node: node as never, writer: node.writer, machine: node.machine, admin: node.admin, access: OPEN },
-    ...{ version: '0.1.0', readConsistency: 'linearizable', commandBytes: 1024, metrics: new Registry(), faults },
+    ...httpOptionsOf(node),
+    faults,
     address: { host: '127.0.0.1', port: 0 },
     report: (error) => {
       throw error

@@ -140,6 +140,22 @@ export class SingleNode {
   }
 }
 
+/** Returns the options of an HTTP server or app for the node, without an address. */
+export function httpOptionsOf(node: SingleNode, access: Access = OPEN) {
+  return {
+    node: node as never,
+    writer: node.writer,
+    machine: node.machine,
+    admin: node.admin,
+    access,
+    version: '0.1.0',
+    readConsistency: 'linearizable' as const,
+    commandBytes: 1024,
+    metrics: new Registry(),
+    report: () => {},
+  }
+}
+
 /** Creates the HTTP app for the node. `report` receives unexpected errors. */
 export function httpAppOf(
   node: SingleNode,
@@ -148,20 +164,12 @@ export function httpAppOf(
   more: Partial<HttpAppOptions> = {},
 ): Hono {
   return createHttpApp({
-    metrics: new Registry(),
+    ...httpOptionsOf(node, access),
     ...more,
-    node: node as never,
-    writer: node.writer,
-    machine: node.machine,
-    admin: node.admin,
-    access,
-    version: '0.1.0',
-    readConsistency: 'linearizable',
     get followerWrites() {
       return node.followerWrites
     },
     address: { host: '127.0.0.1', port: 8080 },
-    commandBytes: 1024,
     report,
   })
 }

@@ -2,7 +2,6 @@
 // is gone.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Registry } from 'prom-client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Hono } from 'hono'
 import fc from 'fast-check'
@@ -20,7 +19,7 @@ import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, OPEN } from './access.js'
 import { applyAll, arbLog, META } from './commands.js'
 import { EventReader } from './event-reader.js'
-import { httpAppOf, SingleNode } from './single-node.js'
+import { httpAppOf, httpOptionsOf, SingleNode } from './single-node.js'
 
 const readers: EventReader[] = []
 let node: SingleNode
@@ -156,15 +155,7 @@ describe('GET /watch', () => {
     const usersFile = join(directory, 'users')
     writeFileSync(usersFile, 'root admin of root\nann read of ann\n', { mode: 0o600 })
     const access = await accessOf({ usersFile })
-    const parts = { node: node as never, writer: node.writer, machine: node.machine, admin: node.admin, access }
-    const rest = {
-      version: '0.1.0',
-      readConsistency: 'linearizable' as const,
-      commandBytes: 1024,
-      report: () => {},
-      metrics: new Registry(),
-    }
-    const server = new HttpServer({ ...parts, ...rest, address: { host: '127.0.0.1', port: 0 } })
+    const server = new HttpServer({ ...httpOptionsOf(node, access), address: { host: '127.0.0.1', port: 0 } })
     await server.listen()
     try {
       const get = (headers: Record<string, string>) => fetch(`http://127.0.0.1:${server.port}/watch`, { headers })
