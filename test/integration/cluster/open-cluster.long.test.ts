@@ -42,10 +42,10 @@ describe('openCluster', () => {
     await Promise.all([a, b, c].map(({ node }) => node.ready()))
     await stop(c)
     await rm(join(directory, 'node-c'), { recursive: true })
-    const anew = await start({ id: 'c', members })
-    await anew.node.waitFor(({ suffrage }) => suffrage === 'voter', { timeoutMs: 20_000 })
-    await anew.sync()
-    expect(votersOf(anew)).toBe('abc')
+    const restarted = await start({ id: 'c', members })
+    await restarted.node.waitFor(({ suffrage }) => suffrage === 'voter', { timeoutMs: 20_000 })
+    await restarted.sync()
+    expect(votersOf(restarted)).toBe('abc')
   })
 
   it('the node that bootstrapped a cluster rejoins that cluster after losing its disk, instead of bootstrapping a second cluster', async () => {

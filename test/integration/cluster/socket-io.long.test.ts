@@ -132,11 +132,11 @@ describe('socketIoAdapter', () => {
     // The adapters announce themselves when a configuration commits, and such a message must not be lost along with the
     // packet. The last change of a startup records the state version; `status()` shows it before it commits. The round
     // trip flushes the replies.
-    const hasSettled = ({ cluster }: typeof a): boolean => {
-      const { configuration, lastApplied, lastIndex } = cluster.node.status()
-      return configuration.stateVersion !== undefined && lastApplied === lastIndex
-    }
-    await poll(() => hasSettled(a) && hasSettled(b))
+    for (const { cluster } of [a, b])
+      await cluster.node.waitFor(
+        ({ configuration, lastApplied, lastIndex }) =>
+          configuration.stateVersion !== undefined && lastApplied === lastIndex,
+      )
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])
     a.io.emit('news', 1)

@@ -122,7 +122,7 @@ class Flood {
   }
 }
 
-const seeds = Array.from({ length: sized({ quick: 1, long: 40 }) }, (_, at) => at + 1)
+const seeds = Array.from({ length: sized({ quick: 3, long: 40 }) }, (_, at) => at + 1)
 
 it.each(seeds)(
   'rate limiters never hand out the same slot of a window twice under random faults, seed %i',
