@@ -12,13 +12,14 @@ import {
 } from './append-codec.js'
 import { ByteReader, ByteWriter } from './binary.js'
 import { refuse, throwUnencodable } from './field.js'
-import { layoutsByNumber, layoutsByType, type MessageLayout } from './message-layout.js'
+import { EXTENSIONS_SINCE, layoutsByNumber, layoutsByType, type MessageLayout } from './message-layout.js'
 
 /** The version of the wire format that this library writes. */
 const MESSAGE_VERSION = 1
 const HEADER_BYTES = 8
-/** Flags and groups are reserved for later versions, in which many groups may share one connection. */
 const NO_FLAGS = 0
+const HAS_EXTENSION = 1
+/** Groups are reserved for later versions, in which many groups may share one connection. */
 const ONLY_GROUP = 0
 
 /**
@@ -49,10 +50,12 @@ export function encodeMessageWithPrefix(
   const writer = new ByteWriter(allocate(prefixBytes + sizeBy(layout, message)), prefixBytes)
   writer.uint8(MESSAGE_VERSION)
   writer.uint8(layout.number)
-  writer.uint8(NO_FLAGS)
+  const extra = layout.extension?.valueOf(message)
+  writer.uint8(extra === undefined ? NO_FLAGS : HAS_EXTENSION)
   writer.uint8(0)
   writer.uint32(ONLY_GROUP)
   for (const [name, field] of layout.fields) field.write(writer, valueOf(message, name), name)
+  if (extra !== undefined) layout.extension?.field.write(writer, extra, layout.extension.name)
   return writer.bytes
 }
 
@@ -84,15 +87,17 @@ function decodeByTable(bytes: Uint8Array): Message {
   const number = reader.uint8('the type')
   const layout = layoutsByNumber.get(number) ?? reader.fail(`its type ${number} is unknown`)
   const flags = reader.uint8('the flags')
-  if (flags !== NO_FLAGS) reader.fail(`its flags are ${flags}, but no flags are defined`)
+  const extension = flags === HAS_EXTENSION ? layout.extension : undefined
+  if (flags !== NO_FLAGS && extension === undefined) reader.fail(`its flags are ${flags}, which its type doesn't have`)
   if (reader.uint8('the reserved byte') !== 0) reader.fail('its reserved byte is not zero')
   const group = reader.uint32('the group id')
   if (group !== ONLY_GROUP) reader.fail(`its group id is ${group}; there is only group ${ONLY_GROUP}`)
   const message: Record<string, unknown> = { type: layout.type }
   for (const [name, field] of layout.fields) message[name] = field.read(reader, name)
-  reader.end()
   // The cast is safe: the layout of this type has read all of its fields.
-  const decoded = message as unknown as Message
+  const plain = message as unknown as Message
+  const decoded = extension?.attach(plain, extension.field.read(reader, extension.name)) ?? plain
+  reader.end()
   const problem = layout.check(decoded)
   if (problem !== null) reader.fail(problem)
   return decoded
@@ -110,7 +115,8 @@ export function messageLane(message: Message): 'control' | 'bulk' {
 
 /** Returns the lowest protocol version that a peer must support to decode the message. */
 export function protocolOf(message: Message): number {
-  return layoutOf(message).since
+  const { since, extension } = layoutOf(message)
+  return extension?.valueOf(message) === undefined ? since : EXTENSIONS_SINCE
 }
 
 function zeros(size: number): Uint8Array<ArrayBuffer> {
@@ -119,7 +125,8 @@ function zeros(size: number): Uint8Array<ArrayBuffer> {
 
 /** Encodes a message with the fast path. Returns null if it needs the generic layout table. */
 function encodeFastPath(message: Message, prefixBytes: number, allocate: Allocate): Uint8Array<ArrayBuffer> | null {
-  if (message.type === 'appendEntries') return encodeAppend(message, prefixBytes, allocate)
+  if (message.type === 'appendEntries')
+    return message.prevTermTimestamp === undefined ? encodeAppend(message, prefixBytes, allocate) : null
   return message.type === 'appendEntriesResponse' ? encodeAppendResponse(message, prefixBytes, allocate) : null
 }
 
@@ -128,7 +135,10 @@ function layoutOf(message: Message): MessageLayout {
 }
 
 function sizeBy(layout: MessageLayout, message: Message): number {
-  return layout.fields.reduce((size, [name, field]) => size + field.sizeOf(valueOf(message, name)), HEADER_BYTES)
+  const { fields, extension } = layout
+  const extra = extension?.valueOf(message)
+  const fixed = HEADER_BYTES + (extra === undefined ? 0 : (extension?.field.sizeOf(extra) ?? 0))
+  return fields.reduce((size, [name, field]) => size + field.sizeOf(valueOf(message, name)), fixed)
 }
 
 function valueOf(message: Message, name: string): unknown {

@@ -1,9 +1,10 @@
 // The wire fields of each message type, in order (figure 2, thesis §6.4 and §9.6). Sizing, encoding and decoding are
 // all driven by this one table, so they can't disagree. A type number never changes its meaning.
 import type { ChannelBatch } from '../core/channel-messages.js'
-import type { Message } from '../core/messages.js'
+import type { AppendEntries, InstallSnapshot, Message } from '../core/messages.js'
+import type { TermStart } from '../core/types.js'
 import { checkEntries, entryList } from './entries-field.js'
-import { checkSnapshot, digest, snapshotMeta } from './snapshot-field.js'
+import { checkSnapshot, digest, snapshotMeta, termHistory } from './snapshot-field.js'
 import {
   boolean,
   byteList,
@@ -18,7 +19,15 @@ import {
 } from './field.js'
 import { changeOrNone, configurationOrNone, text } from './membership-fields.js'
 
-type Fields<M extends Message> = { readonly [Name in Exclude<keyof M, 'type'>]: Field<M[Name]> }
+type Fields<M extends Message> = { readonly [Name in Exclude<keyof M, 'type' | 'prevTermTimestamp'>]: Field<M[Name]> }
+
+/** An optional last field, which a flag in the header announces. A sender omits it for peers below `EXTENSIONS_SINCE`. */
+export interface Extension<M extends Message = Message, T = unknown> {
+  readonly name: string
+  readonly field: Field<T>
+  valueOf(message: M): T | undefined
+  attach(message: M, value: T): M
+}
 
 /** The layout of one type of message. */
 export interface MessageLayout {
@@ -27,12 +36,29 @@ export interface MessageLayout {
   /** Protocol version that introduced this message type. An older peer would close the connection on receiving it. */
   readonly since: number
   readonly fields: readonly (readonly [name: string, field: Field<unknown>])[]
+  readonly extension: Extension | undefined
   /** Cross-field validation. Returns a description of the problem, or null. */
   readonly check: (message: Message) => string | null
 }
 
 /** The version of the protocol that introduced channels. */
 export const CHANNELS_SINCE = 5
+/** The version of the protocol that introduced extensions. */
+export const EXTENSIONS_SINCE = 6
+
+const prevTermTimestamp: Extension<AppendEntries, number> = {
+  name: 'prevTermTimestamp',
+  field: milliseconds,
+  valueOf: (message) => message.prevTermTimestamp,
+  attach: (message, value) => ({ ...message, prevTermTimestamp: value }),
+}
+
+const snapshotHistory: Extension<InstallSnapshot, readonly TermStart[]> = {
+  name: 'termHistory',
+  field: termHistory,
+  valueOf: ({ meta }) => meta.termHistory,
+  attach: (message, value) => ({ ...message, meta: { ...message.meta, termHistory: value } }),
+}
 
 const forwarded = { term: integer, boot: integer, number: integer }
 const sessionFields = { term: integer, addedAt: integer }
@@ -44,6 +70,7 @@ const LAYOUTS: {
     readonly number: number
     readonly since?: 2 | 3 | 4 | 5
     readonly fields: Fields<M>
+    readonly extension?: Extension<M>
   }
 } = {
   preVote: {
@@ -56,7 +83,11 @@ const LAYOUTS: {
     fields: { term: integer, lastLogIndex: integer, lastLogTerm: integer, leadershipTransfer: boolean },
   },
   requestVoteResponse: { number: 4, fields: { term: integer, voteGranted: boolean } },
-  appendEntries: { number: 5, fields: { ...sessionFields, ...previous, entries: entryList } },
+  appendEntries: {
+    number: 5,
+    fields: { ...sessionFields, ...previous, entries: entryList },
+    extension: prevTermTimestamp,
+  },
   appendEntriesResponse: {
     number: 6,
     fields: {
@@ -120,6 +151,7 @@ const LAYOUTS: {
       chunk: bytes,
       chunkCrc: uint32,
     },
+    extension: snapshotHistory,
   },
   installSnapshotResponse: {
     number: 15,
@@ -185,13 +217,14 @@ function checkBatch({ confirmed, first, items }: ChannelBatch): string | null {
 
 /** Message layouts, keyed by type name. */
 export const layoutsByType: ReadonlyMap<string, MessageLayout> = new Map(
-  Object.entries(LAYOUTS).map(([type, { number, since = 1, fields }]) => [
+  Object.entries(LAYOUTS).map(([type, { number, since = 1, fields, extension }]) => [
     type,
     {
       type: type as Message['type'],
       number,
       since,
       fields: Object.entries(fields as Readonly<Record<string, Field<unknown>>>),
+      extension,
       check: checkMessage,
     },
   ]),

@@ -1,7 +1,8 @@
 // Wire format of snapshot metadata (§7): log position, log time and configuration. Both sender and receiver call
 // `checkSnapshot` to verify that the fields of an InstallSnapshot are consistent.
 import type { InstallSnapshot } from '../core/messages.js'
-import type { SnapshotMeta } from '../core/types.js'
+import { isHistoryOf, MAX_TERM_HISTORY } from '../core/term-history.js'
+import type { SnapshotMeta, TermStart } from '../core/types.js'
 import type { ByteReader, ByteWriter } from './binary.js'
 import { type Field, integer, milliseconds, refuse } from './field.js'
 import { configuration } from './membership-fields.js'
@@ -19,7 +20,7 @@ export const digest: Field<Uint8Array> = {
   read: (reader, name) => reader.copy(DIGEST_BYTES, name),
 }
 
-const META: { readonly [Name in keyof SnapshotMeta]: Field<SnapshotMeta[Name]> } = {
+const META: { readonly [Name in Exclude<keyof SnapshotMeta, 'termHistory'>]: Field<SnapshotMeta[Name]> } = {
   lastIncludedIndex: integer,
   lastIncludedTerm: integer,
   lastIncludedTimestamp: milliseconds,
@@ -38,6 +39,33 @@ export const snapshotMeta: Field<SnapshotMeta> = {
     Object.fromEntries(META_FIELDS.map(([name, field]) => [name, field.read(reader, name)])) as unknown as SnapshotMeta,
 }
 
+/** Encoded size of one term of a history, in bytes. */
+export const TERM_START_BYTES = 24
+
+/** Field codec for a term history: a count, then the first index, term and timestamp of each term. */
+export const termHistory: Field<readonly TermStart[]> = {
+  sizeOf: (history) => 4 + history.length * TERM_START_BYTES,
+  write(writer, history, name) {
+    if (history.length > MAX_TERM_HISTORY)
+      refuse(`the length of ${name}`, history.length, `at most ${MAX_TERM_HISTORY}`)
+    writer.uint32(history.length)
+    for (const { first, term, timestamp } of history) {
+      integer.write(writer, first, name)
+      integer.write(writer, term, name)
+      milliseconds.write(writer, timestamp, name)
+    }
+  },
+  read(reader, name) {
+    const length = reader.uint32(`the length of ${name}`)
+    if (length > MAX_TERM_HISTORY) reader.fail(`${name} has ${length} items, more than ${MAX_TERM_HISTORY}`)
+    return Array.from({ length }, () => ({
+      first: integer.read(reader, name),
+      term: integer.read(reader, name),
+      timestamp: milliseconds.read(reader, name),
+    }))
+  },
+}
+
 /** Validates the fields of an InstallSnapshot against each other. Returns a description of the problem, or null. */
 export function checkSnapshot({ term, meta, sizeBytes, offset, chunk }: InstallSnapshot): string | null {
   const { lastIncludedIndex, lastIncludedTerm, configurationIndex } = meta
@@ -46,6 +74,7 @@ export function checkSnapshot({ term, meta, sizeBytes, offset, chunk }: InstallS
   if (configurationIndex > lastIncludedIndex) {
     return `the configuration of its snapshot has index ${configurationIndex}, after its last entry ${lastIncludedIndex}`
   }
+  if (!isHistoryOf(meta)) return 'the term history of its snapshot does not lead up to its last entry'
   const end = offset + chunk.byteLength
   return end > sizeBytes ? `its chunk ends at ${end} of ${sizeBytes} bytes` : null
 }

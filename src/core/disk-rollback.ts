@@ -48,7 +48,9 @@ export function holdsKnownCommit(
   { state, rules }: { readonly state: CoreView; readonly rules: Core['rules'] },
   log: Pick<RequestVote, 'lastLogIndex' | 'lastLogTerm'>,
 ): boolean {
-  return rules.holdsKnownCommit(log, { index: state.knownCommitIndex, term: state.knownCommitTerm })
+  // A former leader or a restarted node knows more than any leader has reported to it.
+  const index = Math.max(state.knownCommitIndex, state.commitIndex)
+  return rules.holdsKnownCommit(log, { index, term: state.knownCommitTerm })
 }
 
 /**

@@ -2,12 +2,13 @@
 // so entries that it already has are never replaced (H54). No index changes during an installation. A snapshot's
 // content is committed, so a change of leader, term or vote in the meantime can't invalidate it.
 import { followLeader } from './append-entries.js'
-import { assert, assertSameHistory } from './assert.js'
+import { assert } from './assert.js'
 import { configurationProblem } from './configuration.js'
 import type { Core } from './core.js'
 import type { SnapshotInstalledEvent, SnapshotReceivedEvent, SnapshotWrittenEvent } from './event.js'
+import { checkSnapshot } from './history-conflict.js'
 import { raiseLogTime } from './log-time.js'
-import { resetTo, termAt } from './log-trail.js'
+import { resetTo } from './log-trail.js'
 import { adoptConfiguration } from './members.js'
 import type { InstallSnapshot, InstallSnapshotResponse } from './messages.js'
 import { settleFreshness } from './read-index.js'
@@ -77,6 +78,7 @@ export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEv
     return
   }
   install(core, meta)
+  state.matchedTerm = source.term
   respond(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
 }
 
@@ -112,22 +114,11 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
  */
 function isCoveredByLog(core: Core, meta: SnapshotMeta): boolean {
   const { state, rules } = core
-  checkAgainstCommitted(core, meta)
+  checkSnapshot(state, meta)
   if (!rules.holdsSnapshot(meta, state.log, state.commitIndex)) return false
   const advancesCommit = meta.lastIncludedIndex > state.commitIndex && state.installing === null
   if (advancesCommit) setCommitIndex(core, meta.lastIncludedIndex)
   return true
-}
-
-/**
- * Asserts that the snapshot agrees with the locally committed log. It may not if the cluster lost more disks than it
- * can tolerate. Skipping the snapshot would then leave this node serving reads from a history that differs from the
- * leader's.
- */
-function checkAgainstCommitted({ state }: Core, { lastIncludedIndex: index, lastIncludedTerm }: SnapshotMeta): void {
-  const term = index <= state.commitIndex ? termAt(state.log, index) : null
-  const rule = 'the snapshot of % ends with the entry that is committed here, of term %, not %'
-  assertSameHistory(term === null || term === lastIncludedTerm, rule, index, term, lastIncludedTerm)
 }
 
 function install(core: Core, meta: SnapshotMeta): void {
@@ -137,6 +128,7 @@ function install(core: Core, meta: SnapshotMeta): void {
   assert(index > state.commitIndex, 'the snapshot of % is beyond what is committed, %', index, state.commitIndex)
   assert(term <= state.currentTerm, 'the snapshot of term % is not of a later one than %', term, state.currentTerm)
   resetTo(state.log, { index, term })
+  state.log.termHistory = meta.termHistory
   state.log.configurations.push({ index: configurationIndex, configuration })
   adoptConfiguration(core)
   // Start a new epoch, so that writes still in progress, which belong to the replaced log, are ignored when they

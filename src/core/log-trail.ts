@@ -1,7 +1,8 @@
 // The core's view of the log, without payloads: its bounds, the first index of each term, and its configurations. That
 // is enough for log matching (§5.3). Its size grows with the number of terms, not entries.
 import { assert } from './assert.js'
-import type { Configuration, LogEntry, LogIndex, Term } from './types.js'
+import { historyUpTo, withTermStart } from './term-history.js'
+import type { Configuration, LogEntry, LogIndex, Term, TermStart } from './types.js'
 import type { DeepReadonly } from './view.js'
 
 /** A run of entries of one term, from `first` to the next run or the end of the log. */
@@ -19,6 +20,8 @@ export interface LogTrail {
   baseTerm: Term
   lastIndex: LogIndex
   readonly runs: TermRun[]
+  /** The latest terms of the log, including compacted ones. Immutable. @defaultValue none are known */
+  termHistory?: readonly TermStart[] | undefined
   /** Known configurations in ascending index order; the last one is current. Empty if none is known. */
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[]
 }
@@ -54,14 +57,14 @@ export function hasEntry(log: LogView, index: LogIndex, term: Term): boolean {
 
 /**
  * Returns whether this log matches the leader's log up to (`index`, `term`). An index below `baseIndex` always matches,
- * because compacted entries are committed and every later leader has them (Leader Completeness).
+ * because compacted entries are committed, and `history-conflict.ts` has stopped a node whose leader lacks them.
  */
 export function matchesLeader(log: LogView, index: LogIndex, term: Term): boolean {
   return index < log.baseIndex || hasEntry(log, index, term)
 }
 
-/** Appends entries `first..last` of one term. */
-export function appendRun(log: LogTrail, run: { first: LogIndex; last: LogIndex; term: Term }): void {
+/** Appends entries `first..last` of one term. `timestamp` is that of the first. */
+export function appendRun(log: LogTrail, run: TermStart & { readonly last: LogIndex }): void {
   assert(
     run.first === log.lastIndex + 1 && run.last >= run.first,
     'entries %..% follow %',
@@ -70,7 +73,10 @@ export function appendRun(log: LogTrail, run: { first: LogIndex; last: LogIndex;
     log.lastIndex,
   )
   assert(run.term >= lastTerm(log), 'terms never fall along the log: % after %', run.term, lastTerm(log))
-  if (log.runs.length === 0 || run.term !== lastTerm(log)) log.runs.push({ first: run.first, term: run.term })
+  const { first, term, timestamp } = run
+  const beginsTerm = term !== lastTerm(log)
+  if (beginsTerm) log.termHistory = withTermStart(log.termHistory ?? [], { first, term, timestamp })
+  if (log.runs.length === 0 || beginsTerm) log.runs.push({ first, term })
   log.lastIndex = run.last
 }
 
@@ -79,6 +85,7 @@ export function truncateFrom(log: LogTrail, index: LogIndex): void {
   assert(index > log.baseIndex && index <= log.lastIndex, 'entry % is in the log that ends at %', index, log.lastIndex)
   while ((log.runs.at(-1)?.first ?? 0) >= index) log.runs.pop()
   while ((log.configurations.at(-1)?.index ?? 0) >= index) log.configurations.pop()
+  log.termHistory &&= historyUpTo(log.termHistory, index - 1)
   log.lastIndex = index - 1
 }
 

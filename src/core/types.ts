@@ -81,6 +81,15 @@ export interface LogEntry {
   readonly data: Uint8Array
 }
 
+/** The first log entry of a term. */
+export interface TermStart {
+  /** Index of the entry. */
+  readonly first: LogIndex
+  readonly term: Term
+  /** Its timestamp, which tells apart two leaders that a rolled-back disk has elected in the same term. */
+  readonly timestamp: number
+}
+
 /** The log position and configuration that a snapshot represents (§7). */
 export interface SnapshotMeta {
   /** Index of the last entry that the snapshot covers. */
@@ -95,6 +104,12 @@ export interface SnapshotMeta {
   readonly configuration: Configuration
   /** The index of the entry that introduced `configuration`. */
   readonly configurationIndex: LogIndex
+  /**
+   * The latest terms up to `lastIncludedIndex`, oldest first. With them, a receiver checks that the snapshot includes its
+   * own committed entries. A store should keep them with the other fields.
+   * @defaultValue unknown, as in a backup or a snapshot of an older release
+   */
+  readonly termHistory?: readonly TermStart[] | undefined
 }
 
 /** The state machine version that a member last announced through the log. It counts while the member can't answer. */

@@ -1,7 +1,7 @@
 // Validation and errors shared by all snapshot stores: invalid metadata or sources, more bytes than announced, and
 // content that differs from what the source announced. Pure. Sources: H56, H60, H91.
 import { RaftError } from '../errors.js'
-import type { Member } from '../core/types.js'
+import type { Member, TermStart } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { equalBytes } from '../values.js'
 
@@ -23,10 +23,17 @@ export function metaProblem(meta: SnapshotMeta): string | null {
     if (!Number.isSafeInteger(value) || value < 0) return `${name} is ${value}`
   }
   if (!Number.isFinite(lastIncludedTimestamp)) return `lastIncludedTimestamp is ${lastIncludedTimestamp}`
+  const { termHistory = [] } = meta
+  if (!Array.isArray(termHistory) || !termHistory.every(isTermStart)) return 'its term history is malformed'
   if (!Array.isArray(configuration?.members)) return 'it has no list of members'
   if (!Array.isArray(configuration.votersOutgoing)) return 'it has no list of outgoing voters'
   const all: readonly unknown[] = [...configuration.members, ...configuration.votersOutgoing]
   return all.every(isMember) ? null : 'a member lacks its id or its address, or has a field of the wrong type'
+}
+
+function isTermStart(value: unknown): boolean {
+  const { first, term, timestamp } = (value ?? {}) as Partial<Record<keyof TermStart, unknown>>
+  return Number.isSafeInteger(first) && Number.isSafeInteger(term) && Number.isFinite(timestamp)
 }
 
 /** Returns whether a member's fields have the right types. The node validates their values. */

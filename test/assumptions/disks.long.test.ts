@@ -2,6 +2,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { MAX_TERM_HISTORY } from '../../src/core/term-history.js'
 import { stampBatch, sizeOfBatch } from '../../src/stores/wal/batch.js'
 import { SEGMENT_HEADER_BYTES } from '../../src/stores/wal/segment-header.js'
 import { SETTLE_MS, ListWithDigest, IDS, WalCluster } from './wal-cluster.js'
@@ -42,6 +43,14 @@ describe('old-disk', () => {
     return cluster
   }
 
+  /** Makes b and c compact all that a has, so that a needs a snapshot. */
+  async function compact(cluster: WalCluster): Promise<void> {
+    const snapshot = { everyEntries: 2, trailingEntries: 0 }
+    for (const id of ['b', 'c']) await cluster.start(id, { disk: await cluster.powerOff(id), snapshot })
+    for (let count = 0; count < 6; count++) await cluster.write('b', `write ${count}`)
+    await cluster.run(SETTLE_MS)
+  }
+
   it("an acknowledged write is lost if a follower's disk is rolled back while the leader is partitioned, and only the old leader detects the loss", async () => {
     const cluster = await failTwice({ isPutBack: true })
     expect(await cluster.read('c')).toEqual(['later'])
@@ -60,6 +69,53 @@ describe('old-disk', () => {
     await expect(cluster.start('a', { disk: await cluster.powerOff('a') })).rejects.toThrow(/stays off/)
     await cluster.restartOverwriting('a')
     expect(await cluster.read('a')).toEqual(['later'])
+  })
+
+  it('the last copy of an acknowledged write is kept although the others have compacted their logs', async () => {
+    const cluster = await failTwice({ isPutBack: true })
+    await compact(cluster)
+    cluster.heal()
+    await cluster.until(() => cluster.at('a').fatal !== null)
+    expect(cluster.at('a').fatal?.message).toMatch(/is committed and never dropped/)
+    expect(cluster.at('a').list.items).toEqual(['confirmed'])
+    expect(await cluster.read('c')).toContain('later')
+  })
+
+  it('control: a node that only lags installs the snapshot without a warning', async () => {
+    const cluster = await failTwice({ isPutBack: false })
+    await compact(cluster)
+    cluster.heal()
+    expect(await cluster.read('a')).toEqual(await cluster.read('b'))
+    expect(cluster.at('a').node.status().snapshotIndex).toBeGreaterThan(0)
+    expect(cluster.warnings).not.toContainEqual(expect.stringMatching(/snapshot/i))
+  })
+
+  it('a node warns if a snapshot replaces entries that it does not know to be committed', async () => {
+    const cluster = await WalCluster.ofThree()
+    cluster.partition(['b', 'c'])
+    await cluster.settle(
+      cluster
+        .at('a')
+        .node.propose('unconfirmed')
+        .catch(() => null),
+    )
+    await compact(cluster)
+    cluster.heal()
+    expect(await cluster.read('a')).not.toContain('unconfirmed')
+    expect(cluster.warnings).toContainEqual(expect.stringMatching(/Log truncated by a snapshot/))
+  })
+
+  it('a node warns if so many elections have passed that it can no longer compare a snapshot with its log', async () => {
+    const cluster = await failTwice({ isPutBack: false })
+    for (let count = 0; count <= MAX_TERM_HISTORY; count++) {
+      await cluster.read('b')
+      const [from, to] = cluster.at('b').node.isLeader ? ['b', 'c'] : ['c', 'b']
+      await cluster.settle(cluster.at(from).node.transferLeadership(to))
+    }
+    await compact(cluster)
+    cluster.heal()
+    expect(await cluster.read('a')).toEqual(await cluster.read('b'))
+    expect(cluster.warnings).toContainEqual(expect.stringMatching(/can't be compared with it/))
   })
 
   it('control: a partition plus a restart on an intact disk loses no write', async () => {

@@ -31,8 +31,11 @@ describe('§7: log compaction', () => {
     const node = compactedFollower()
     node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 2, entries: entriesOf(4, 2, 3) }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 5 })
-    node.receive('b', append({ term: 3, prevLogIndex: 4, prevLogTerm: 1 }))
-    expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'mismatch', hintIndex: 3, hintTerm: 2 })
+    node.receive('b', append({ term: 3, prevLogIndex: 4, prevLogTerm: 3 }))
+    expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'mismatch', hintIndex: 4, hintTerm: 2 })
+    expect(() => node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 1 }))).toThrow(
+      /entry 3 is committed/,
+    )
   })
 
   it('a follower accepts an AppendEntries whose first entries are already covered by its snapshot, and appends the rest', () => {

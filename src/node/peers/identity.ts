@@ -27,7 +27,7 @@ import { tagsOf } from '../rules/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Versions of the wire format that this version of the library speaks. */
-const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
+const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 6 })
 
 /** The contents of a peer's latest hello. */
 export interface PeerHello extends Run, PeerTraits {

@@ -4,7 +4,9 @@
 // dropped silently.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes, protocolOf } from '../../codec/message-codec.js'
+import { EXTENSIONS_SINCE } from '../../codec/message-layout.js'
 import type { AppendEntries, AppendRange, Envelope, InstallSnapshot, Message } from '../../core/messages.js'
+import { termStartOf } from '../../core/term-history.js'
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { MessageSpans } from './message-spans.js'
@@ -290,7 +292,14 @@ export class Outbound {
       leaderCommit,
       entries,
     }
-    this.#transmit(lane.peer, message)
+    this.#transmit(lane.peer, this.#isReplicating(lane) ? message : this.#withTermStart(lane.peer, message))
+  }
+
+  /** Lets a probed peer check that its entries of `prevLogTerm` are from the same leader as these (H131). */
+  #withTermStart(peer: NodeId, message: AppendEntries): AppendEntries {
+    const start = termStartOf(this.#runtime.state.log.termHistory ?? [], message.prevLogTerm)
+    const isSupported = (this.#context.identity.heardOf(peer)?.maxVersion ?? 1) >= EXTENSIONS_SINCE
+    return start !== null && isSupported ? { ...message, prevTermTimestamp: start.timestamp } : message
   }
 
   /** Whether the byte window has capacity. An empty window accepts a message of any size. */

@@ -33,6 +33,7 @@ import { isCoveredBySnapshot, reportRepair } from '../snapshots/log-repair.js'
 import { restore } from '../snapshots/restore-state.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
 import type { RunningOptions } from '../runtime/runtime.js'
+import { storedTermHistory } from './stored-terms.js'
 import { closeStates, commitRestored, openStates, settleStates } from './stored-states.js'
 
 export interface Recovered {
@@ -88,6 +89,7 @@ export async function recover(options: RunningOptions, internals: Internals, hoo
     if (disks !== null) await commitRestored(disks, identity, snapshot)
     const log = resetTo === null ? opened : logAfterReset(opened, resetTo)
     const logTime = await lastTimestamp(options, log, snapshot)
+    const termHistory = await storedTermHistory(logStore, log, snapshot)
     const knownCommit = await unlessRecovered(recorded, options, log)
     check()
     const founding = isStillBootstrapping(identity, known, options.bootstrap)
@@ -99,6 +101,7 @@ export async function recover(options: RunningOptions, internals: Internals, hoo
       ...stored,
       ...(disks && { commitIndex: disks.rules.commitIndexAtStart(stored.commitIndex ?? 0, disks.index) }),
       logTime,
+      termHistory,
       configuration: base,
       leasePromiseMs,
       founding,

@@ -1,6 +1,7 @@
 // Checks whether a stored log, its snapshot and its configurations can belong together. A node whose stores fail a check doesn't
 // start.
 import { configurationProblem } from '../../core/configuration.js'
+import { isHistoryOf } from '../../core/term-history.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
@@ -37,7 +38,7 @@ export function checkMeta({ hardState }: RestoredLog, meta: SnapshotMeta): void 
   const problem =
     lastIncludedTerm > hardState.currentTerm
       ? `its term is ${lastIncludedTerm}, and currentTerm is only ${hardState.currentTerm}`
-      : configurationProblem(configuration)
+      : (configurationProblem(configuration) ?? (isHistoryOf(meta) ? null : 'its term history ends elsewhere'))
   if (problem === null) return
   throw new RaftError(
     'RAFT_CORRUPTION',

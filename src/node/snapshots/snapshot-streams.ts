@@ -1,13 +1,11 @@
 // The snapshots that this node sends as leader: at most one to each peer, started and ended by the core. Keeps the stores open for streams
 // that are still reading when they are ended.
-import type { InstallSnapshot } from '../../core/messages.js'
 import type { Output, SendSnapshot, SnapshotAnswer } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { NO_PARENT, type Span } from '../options/spans.js'
-import { encodedSize, messageOverheadBytes } from '../../codec/message-codec.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import { RoundTrip } from '../peers/round-trip.js'
 import { ChunkPace } from './chunk-pace.js'
@@ -15,6 +13,7 @@ import { ChunkReader } from './chunk-reader.js'
 import { storeError } from '../rules/failures.js'
 import type { Peers } from '../peers/peers.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
+import { type SnapshotHead, snapshotHead } from './snapshot-head.js'
 import type { SnapshotTransfer } from './snapshot-progress.js'
 import type { Snapshotter } from './snapshotter.js'
 
@@ -133,9 +132,11 @@ class SnapshotStream {
   readonly #runtime: SnapshotsRuntime
   readonly #context: SnapshotStreamContext
   /** Everything in a message except its chunk. */
-  #head: Omit<InstallSnapshot, 'offset' | 'chunk' | 'chunkCrc'> | null = null
+  #head: SnapshotHead | null = null
   /** Header bytes of a snapshot message beyond the standard message overhead. */
   #extraBytes = 0
+  /** Bytes that the largest message to this peer has left for a chunk. */
+  #spareBytes = 0
   /** Bytes that the peer is known to have, and bytes that were sent. */
   #acknowledged = 0
   #sent = 0
@@ -253,10 +254,18 @@ class SnapshotStream {
 
   #open(snapshot: StoredSnapshot): void {
     const { meta, digest, sizeBytes } = snapshot
-    const { term, addedAt, transfer } = this.asked
-    this.#head = { type: 'installSnapshot', term, addedAt, transfer, meta, digest, sizeBytes }
-    const headBytes = encodedSize({ ...this.#head, offset: 0, chunk: NOTHING, chunkCrc: 0 })
-    this.#extraBytes = Math.max(0, headBytes - messageOverheadBytes)
+    const { to, term, addedAt, transfer } = this.asked
+    const { peers } = this.#context
+    const { head, extraBytes, spareBytes } = snapshotHead(
+      { type: 'installSnapshot', term, addedAt, transfer, meta, digest, sizeBytes },
+      {
+        protocol: peers.protocolOf(to) ?? 1,
+        messageBytes: Math.min(peers.maxMessageBytesOf(to), this.#runtime.options.transport.maxMessageBytes),
+      },
+    )
+    this.#head = head
+    this.#extraBytes = extraBytes
+    this.#spareBytes = spareBytes
     this.#runtime.nodeLogger.onSendingSnapshot(this.asked.to, meta, sizeBytes)
   }
 
@@ -265,8 +274,8 @@ class SnapshotStream {
    * peer accepts. It may vary during a transfer, because chunks are identified by offset.
    */
   get #chunkBytes(): number {
-    const mostBytes = Math.max(1, this.#runtime.settings.limits.snapshotChunkBytes - this.#extraBytes)
-    return Math.min(mostBytes, this.#pace.nextBytes)
+    const mostBytes = this.#runtime.settings.limits.snapshotChunkBytes - this.#extraBytes
+    return Math.max(1, Math.min(mostBytes, this.#spareBytes, this.#pace.nextBytes))
   }
 
   /** Waits until a chunk may be sent. Returns false if the stream is over. */

@@ -1,4 +1,5 @@
 // Seeded bugs in the log, replication and commitment (§5.3, §5.4.2).
+import type { AppendEntries, Heartbeat } from '../../core/messages.js'
 import { termAt, truncateFrom } from '../../core/log-trail.js'
 import type { Quorum } from '../../core/quorum.js'
 import type { CoreState } from '../../core/state.js'
@@ -52,7 +53,7 @@ export const REPLICATION_BUGS: BugTable = {
       before: (event) => {
         const message = received(event, 'appendEntries') ?? received(event, 'heartbeat')
         const held = message === null ? null : termAt(state.log, message.prevLogIndex)
-        return message === null || held === null ? event : withMessage(event, { ...message, prevLogTerm: held })
+        return message === null || held === null ? event : withMessage(event, withPreviousTerm(message, held))
       },
     })),
   },
@@ -226,4 +227,10 @@ function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['r
 function upperMedian({ incoming }: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex {
   const indexes = incoming.map(matchIndexOf).sort((one, other) => other - one)
   return indexes[Math.ceil(indexes.length / 2) - 1] ?? 0
+}
+
+function withPreviousTerm(message: AppendEntries | Heartbeat, prevLogTerm: number): AppendEntries | Heartbeat {
+  return message.type === 'heartbeat'
+    ? { ...message, prevLogTerm }
+    : { ...message, prevLogTerm, prevTermTimestamp: undefined }
 }

@@ -19,7 +19,7 @@ import { coreOptions, isReported, keptTimes, NodeRun, type StepResult } from './
 import type { NodeState } from './node-state.js'
 import { secondFailureOfStep } from './rollback-checks.js'
 import { deadFromTerm, type Packet } from './packet.js'
-import { recovered } from './snapshots.js'
+import { recovered, termHistoryOf } from './snapshots.js'
 import { NO_REPORTED_VERSIONS } from './versions.js'
 import { EMPTY_GHOST_STATE, ghostAfterRollback, ghostAfterRestart, ghostAfterStep } from './ghost-state.js'
 
@@ -217,7 +217,8 @@ export class Environment {
     const { hardState, leasePromiseMs, terms, configurations, baseIndex, snapshot, isWiped } = disk
     const termRuns = termRunsOf(terms.map((term, at) => ({ index: at + 1, term })).slice(baseIndex))
     const previousTerm = terms[baseIndex - 1] ?? 0
-    const log = { firstIndex: baseIndex + 1, lastIndex: terms.length, previousTerm, termRuns, logTime: 0 }
+    const termHistory = termHistoryOf(terms)
+    const log = { firstIndex: baseIndex + 1, lastIndex: terms.length, previousTerm, termRuns, termHistory, logTime: 0 }
     const { lastIncludedIndex = 0, configurationIndex: index = 0, configuration: held } = snapshot?.meta ?? {}
     const isUnknown = isWiped && this.#guard.listIsConfiguration !== true
     const base = held ?? (isUnknown ? null : this.#configuration)

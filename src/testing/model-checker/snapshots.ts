@@ -4,7 +4,7 @@ import { assert } from '../../core/assert.js'
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { SendSnapshot } from '../../core/output.js'
 import type { CoreState } from '../../core/state.js'
-import type { LogIndex, Term } from '../../core/types.js'
+import type { LogIndex, Term, TermStart } from '../../core/types.js'
 import { configurationText, type NameOf } from './configurations.js'
 import type { Disk, Snapshot } from './disk.js'
 
@@ -17,7 +17,12 @@ export function snapshotOf({ lastApplied: index, log }: CoreState, disk: Disk): 
   assert(held !== undefined, 'every node knows the configuration that it applied last')
   const { index: configurationIndex, configuration } = held
   const position = { lastIncludedIndex: index, lastIncludedTerm: terms.at(-1) ?? 0, lastIncludedTimestamp: 0 }
-  return { meta: { ...position, configuration, configurationIndex }, terms }
+  return { meta: { ...position, configuration, configurationIndex, termHistory: termHistoryOf(terms) }, terms }
+}
+
+/** Returns the term history of a log with these terms, starting at index 1. */
+export function termHistoryOf(terms: readonly Term[]): readonly TermStart[] {
+  return terms.flatMap((term, at) => (term === terms[at - 1] ? [] : { first: at + 1, term, timestamp: 0 }))
 }
 
 /** Returns a single message that carries the whole snapshot, instead of a stream of chunks. */

@@ -239,7 +239,7 @@ describe('message codec, hostile input', () => {
     ['version', 0, 2, /its version is 2/],
     ['type', 1, 99, /its type 99 is unknown/],
     ['type 0', 1, 0, /its type 0 is unknown/],
-    ['flags', 2, 1, /its flags are 1/],
+    ['flags', 2, 2, /its flags are 2/],
     ['reserved byte', 3, 1, /reserved byte is not zero/],
     ['group', 7, 1, /its group id is 1/],
   ])('decodeMessage rejects a header with an invalid %s', (_, offset, value, reason) => {

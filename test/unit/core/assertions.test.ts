@@ -76,7 +76,7 @@ describe('peers that violate the Raft protocol', () => {
       () => follower().receive('b', append({ term: 2, entries: entriesOf(1, 2) })),
     ],
     [
-      'the snapshot of 1 ends with the entry that is committed here, of term 1, not 2',
+      "entry 1 is committed and never dropped, and is not of the leader's term 2",
       () => follower().step(received(snapshotOf(1, 2))),
     ],
     [

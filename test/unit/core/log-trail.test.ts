@@ -50,7 +50,7 @@ describe('LogTrail', () => {
         const last = model.baseIndex + model.terms.length
         if (step.type === 'append') {
           const term = (model.terms.at(-1) ?? model.baseTerm) + step.raise
-          appendRun(trail, { first: last + 1, last: last + step.count, term })
+          appendRun(trail, { first: last + 1, last: last + step.count, term, timestamp: 0 })
           for (let count = 0; count < step.count; count++) model.terms.push(term)
         } else if (step.type === 'compact' && last - step.back > model.baseIndex) {
           const index = last - step.back
@@ -72,7 +72,7 @@ describe('LogTrail', () => {
   it('the in-memory index of log terms (LogTrail) stores one record per term, not one per log entry', () => {
     const trail = emptyTrail(0, 0)
     for (let index = 1; index <= 1_000; index++)
-      appendRun(trail, { first: index, last: index, term: Math.ceil(index / 250) })
+      appendRun(trail, { first: index, last: index, term: Math.ceil(index / 250), timestamp: 0 })
     expect(trail.runs).toEqual([
       { first: 1, term: 1 },
       { first: 251, term: 2 },
@@ -83,11 +83,11 @@ describe('LogTrail', () => {
 
   it('LogTrail rejects gaps, overlaps, decreasing terms, and truncation outside the log', () => {
     const trail = emptyTrail(5, 2)
-    appendRun(trail, { first: 6, last: 8, term: 3 })
-    expect(() => appendRun(trail, { first: 10, last: 10, term: 3 })).toThrow(/follow 8/)
-    expect(() => appendRun(trail, { first: 8, last: 9, term: 3 })).toThrow(/follow 8/)
-    expect(() => appendRun(trail, { first: 9, last: 8, term: 3 })).toThrow(/follow 8/)
-    expect(() => appendRun(trail, { first: 9, last: 9, term: 2 })).toThrow(/terms never fall/)
+    appendRun(trail, { first: 6, last: 8, term: 3, timestamp: 0 })
+    expect(() => appendRun(trail, { first: 10, last: 10, term: 3, timestamp: 0 })).toThrow(/follow 8/)
+    expect(() => appendRun(trail, { first: 8, last: 9, term: 3, timestamp: 0 })).toThrow(/follow 8/)
+    expect(() => appendRun(trail, { first: 9, last: 8, term: 3, timestamp: 0 })).toThrow(/follow 8/)
+    expect(() => appendRun(trail, { first: 9, last: 9, term: 2, timestamp: 0 })).toThrow(/terms never fall/)
     expect(() => truncateFrom(trail, 9)).toThrow(/log that ends at 8/)
     expect(() => truncateFrom(trail, 5)).toThrow(/log that ends at 8/)
     truncateFrom(trail, 6)
@@ -99,7 +99,7 @@ describe('LogTrail', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4]) trail.configurations.push({ index, configuration })
-    appendRun(trail, { first: 1, last: 5, term: 1 })
+    appendRun(trail, { first: 1, last: 5, term: 1, timestamp: 0 })
     truncateFrom(trail, 4)
     expect(trail.configurations.map(({ index }) => index)).toEqual([0, 2])
     truncateFrom(trail, 1)
@@ -110,7 +110,7 @@ describe('LogTrail', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4, 6]) trail.configurations.push({ index, configuration })
-    appendRun(trail, { first: 1, last: 7, term: 1 })
+    appendRun(trail, { first: 1, last: 7, term: 1, timestamp: 0 })
     compactUpTo(trail, 1)
     expect(trail.configurations.map(({ index }) => index)).toEqual([0, 2, 4, 6])
     compactUpTo(trail, 5)
@@ -121,7 +121,7 @@ describe('LogTrail', () => {
 
   it('compactUpTo accepts the last index, and rejects an index that is beyond it or already compacted', () => {
     const trail = emptyTrail(0, 0)
-    appendRun(trail, { first: 1, last: 3, term: 2 })
+    appendRun(trail, { first: 1, last: 3, term: 2, timestamp: 0 })
     expect(() => compactUpTo(trail, 4)).toThrow(/entry 4 is in the log 1\.\.3/)
     compactUpTo(trail, 3)
     expect(trail).toMatchObject({ baseIndex: 3, baseTerm: 2, lastIndex: 3, runs: [] })
@@ -130,8 +130,8 @@ describe('LogTrail', () => {
 
   it('incoming entries conflict with the log only if the log has an entry with the same index and a different term', () => {
     const trail = emptyTrail(0, 0)
-    appendRun(trail, { first: 1, last: 2, term: 1 })
-    appendRun(trail, { first: 3, last: 4, term: 2 })
+    appendRun(trail, { first: 1, last: 2, term: 1, timestamp: 0 })
+    appendRun(trail, { first: 3, last: 4, term: 2, timestamp: 0 })
     expect(hasConflict(trail, entriesOf(3, 2, 2, 3))).toBe(false)
     expect(hasConflict(trail, entriesOf(5, 3))).toBe(false)
     expect(hasConflict(trail, entriesOf(3, 2, 3))).toBe(true)

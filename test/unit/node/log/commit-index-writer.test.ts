@@ -112,7 +112,10 @@ describe('a node that rejoins a cluster that has lost committed entries', () => 
     await cluster.clock.run(1_000)
 
     await start('c')
-    expect(cluster.node('c').status()).toMatchObject({ role: 'failed', explanation: expect.stringMatching(/snapshot/) })
+    expect(cluster.node('c').status()).toMatchObject({
+      role: 'failed',
+      explanation: expect.stringMatching(/is committed and never dropped/),
+    })
     await expect(start('c')).rejects.toMatchObject({ code: 'RAFT_INVARIANT' })
     await disks.c.logStore.markers!.write('history-conflict', null)
     await start('c')

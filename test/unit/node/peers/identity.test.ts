@@ -18,7 +18,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 5,
+  maxVersion: 6,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -73,7 +73,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
+    ['only newer protocol versions', { minVersion: 7, maxVersion: 8 }, 'RAFT_VERSION', /7 to 8/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)

@@ -1,0 +1,79 @@
+// Checks what a leader sends against this node's committed log (H131). Raft takes two things for granted that a
+// rolled-back disk can break: that every leader has all committed entries (§5.4), and that a term has one leader, so
+// that an index and a term identify an entry (§5.3). A contradicted node stops before it changes or acknowledges
+// anything, because it may hold the last copy of those entries.
+import { assertSameHistory } from './assert.js'
+import { termAt } from './log-trail.js'
+import type { AppendEntries } from './messages.js'
+import type { CoreState, CoreView } from './state.js'
+import { termInHistory, termStartOf } from './term-history.js'
+import type { LogIndex, SnapshotMeta, Term } from './types.js'
+
+/** Checks the entry before an AppendEntries, and those of its entries whose indexes this log has too. */
+export function checkAppend(state: CoreView, message: AppendEntries): void {
+  const { prevLogIndex, prevLogTerm, prevTermTimestamp, entries } = message
+  checkLeaderEntry(state, prevLogIndex, prevLogTerm)
+  if (prevTermTimestamp !== undefined) checkTermStart(state, { term: prevLogTerm, timestamp: prevTermTimestamp })
+  let term = prevLogTerm
+  for (const entry of entries) {
+    if (entry.index > state.log.lastIndex) return
+    checkLeaderEntry(state, entry.index, entry.term)
+    if (entry.term !== term) checkTermStart(state, entry)
+    term = entry.term
+  }
+}
+
+/** Checks a snapshot's last entry, and that its history includes this node's last committed entry. */
+export function checkSnapshot(state: CoreView, meta: SnapshotMeta): void {
+  const { lastIncludedIndex, lastIncludedTerm, termHistory = [] } = meta
+  checkLeaderEntry(state, lastIncludedIndex, lastIncludedTerm)
+  for (const start of termHistory) checkTermStart(state, start)
+  const term = state.commitIndex < lastIncludedIndex ? termInHistory(termHistory, state.commitIndex) : null
+  if (term !== null) checkLeaderEntry(state, state.commitIndex, term)
+}
+
+/**
+ * Returns the entries that a snapshot which has passed `checkSnapshot` replaces without including them: `none`, only
+ * `uncommitted` ones, or `unknown` if it is from an older release or its term history begins too late to tell.
+ */
+export function entriesLostTo({ log, commitIndex }: CoreView, meta: SnapshotMeta): 'none' | 'uncommitted' | 'unknown' {
+  const includes = (index: LogIndex): boolean =>
+    index === 0 ||
+    (index <= meta.lastIncludedIndex && termInHistory(meta.termHistory ?? [], index) === termAt(log, index))
+  if (includes(log.lastIndex)) return 'none'
+  return includes(commitIndex) ? 'uncommitted' : 'unknown'
+}
+
+/** Checks the term that the leader's log has at `index`. */
+export function checkLeaderEntry({ log, commitIndex }: CoreView, index: LogIndex, term: Term): void {
+  // Terms never fall along a log, which bounds the term of an entry that this node doesn't know.
+  if (index > commitIndex) {
+    const committed = termAt(log, commitIndex) ?? 0
+    const rule = "entry % is committed in term %, so the leader's later entry % is not of term %"
+    assertSameHistory(term >= committed, rule, commitIndex, committed, index, term)
+    return
+  }
+  const own = termAt(log, index) ?? termInHistory(log.termHistory ?? [], index)
+  const rule = "entry % is committed and never dropped, and is not of the leader's term %"
+  assertSameHistory(own === null ? term <= log.baseTerm : term === own, rule, index, term)
+}
+
+/** Records that the current leader's log matches this one up to `index`. */
+export function recordLeaderMatch(state: CoreState, index: LogIndex): void {
+  if (index >= state.commitIndex) state.matchedTerm = state.currentTerm
+}
+
+/**
+ * Returns whether an index from the current leader means the same entry here. A higher index than commitIndex always
+ * does, because this node gets there only by matching that leader's log.
+ */
+export function isIndexVerified({ commitIndex, matchedTerm, currentTerm }: CoreView, index: LogIndex): boolean {
+  return index > commitIndex || matchedTerm === currentTerm
+}
+
+/** Two elections in one term leave entries with equal indexes and terms, but their first timestamps differ. */
+function checkTermStart({ log }: CoreView, { term, timestamp }: { term: Term; timestamp: number }): void {
+  const own = termStartOf(log.termHistory ?? [], term)?.timestamp ?? timestamp
+  const rule = "term % has one leader, but it began at log time % here and at % in the leader's log"
+  assertSameHistory(own === timestamp, rule, term, own, timestamp)
+}

@@ -1,0 +1,62 @@
+// The optional fields of protocol version 6, and how a snapshot's head is fitted to its receiver.
+import { describe, expect, it } from 'vitest'
+import { decodeMessage, encodedSize, encodeMessage, protocolOf } from '../../../src/codec/message-codec.js'
+import type { AppendEntries, InstallSnapshot } from '../../../src/core/messages.js'
+import { MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
+import { snapshotHead } from '../../../src/node/snapshots/snapshot-head.js'
+import { configurationOf } from '../../support/core-cluster.js'
+import { append, entriesOf } from '../../support/solo-core.js'
+
+const probe: AppendEntries = append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2) })
+
+function snapshotWith(termCount: number): InstallSnapshot {
+  const termHistory = Array.from({ length: termCount }, (_, at) => ({ first: at + 1, term: at + 1, timestamp: 0.5 }))
+  const position = { lastIncludedIndex: 500, lastIncludedTerm: termCount, lastIncludedTimestamp: 1 }
+  const meta = { ...position, configurationIndex: 1, configuration: configurationOf(['a']), termHistory }
+  const content = { digest: new Uint8Array(32), sizeBytes: 9, offset: 0, chunk: new Uint8Array(0), chunkCrc: 0 }
+  return { type: 'installSnapshot', term: 500, addedAt: 0, transfer: 1, meta, ...content }
+}
+
+describe('message extensions', () => {
+  it.each([{ ...probe, prevTermTimestamp: 0 }, snapshotWith(1), snapshotWith(MAX_TERM_HISTORY)])(
+    'an $type with an extension round-trips, and needs protocol version 6',
+    (message) => {
+      const bytes = encodeMessage(message)
+      expect(decodeMessage(bytes)).toEqual(message)
+      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 6])
+    },
+  )
+
+  it('an extension only sets a flag and appends its field', () => {
+    const expected = [...encodeMessage(probe).with(2, 1), 0x3f, 0xf0, 0, 0, 0, 0, 0, 0]
+    expect([...encodeMessage({ ...probe, prevTermTimestamp: 1 })]).toEqual(expected)
+  })
+
+  it('a message of a type without extensions is rejected if it has their flag', () => {
+    expect(() => decodeMessage(encodeMessage({ type: 'timeoutNow', term: 1 }).with(2, 1))).toThrow(/its flags are 1/)
+  })
+
+  it('a term history is rejected if it is too long, or does not lead up to the last entry of its snapshot', () => {
+    expect(() => encodeMessage(snapshotWith(MAX_TERM_HISTORY + 1))).toThrow(/at most 128/)
+    const bytes = encodeMessage(snapshotWith(2))
+    expect(() => decodeMessage(bytes.with(-49, 200))).toThrow(/has 200 items/)
+    expect(() => decodeMessage(bytes.with(-9, 3))).toThrow(/does not lead up to its last entry/)
+    expect(() => decodeMessage(bytes.with(-17, 1))).toThrow(/does not lead up to its last entry/)
+  })
+})
+
+describe('snapshotHead', () => {
+  const whole = snapshotWith(MAX_TERM_HISTORY)
+
+  it('a peer of protocol version 5 is sent a snapshot without its term history', () => {
+    const { head } = snapshotHead(whole, { protocol: 5, messageBytes: 1e6 })
+    expect(protocolOf({ ...whole, ...head })).toBe(1)
+    expect(snapshotHead(whole, { protocol: 6, messageBytes: 1e6 }).head.meta).toEqual(whole.meta)
+  })
+
+  it('a peer with small messages is sent the latest terms, and the largest chunk still fits', () => {
+    const { head, spareBytes } = snapshotHead(whole, { protocol: 6, messageBytes: 4_096 })
+    expect(head.meta.termHistory).toEqual(whole.meta.termHistory!.slice(-82))
+    expect(encodedSize({ ...whole, ...head, chunk: new Uint8Array(spareBytes) })).toBe(4_096)
+  })
+})

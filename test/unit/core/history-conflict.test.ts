@@ -1,0 +1,157 @@
+// H131: a leader whose history contradicts this node's, which takes a rolled-back disk and a second failure.
+import { describe, expect, it } from 'vitest'
+import type { LogEntry, SnapshotMeta, Term, TermStart } from 'helios-raft/core'
+import { HistoryConflict } from '../../../src/core/assert.js'
+import { entriesLostTo } from '../../../src/core/history-conflict.js'
+import { MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
+import { configurationOf } from '../../support/core-cluster.js'
+import { append, entriesOf, heartbeat, preVote, SoloCore } from '../../support/solo-core.js'
+
+/** Entries whose timestamps are a hundred times their terms, plus `offset`. */
+const timed = (first: number, terms: readonly Term[], offset = 0): LogEntry[] =>
+  entriesOf(first, ...terms).map((entry) => ({ ...entry, timestamp: 100 * entry.term + offset }))
+const start = (first: number, term: Term, offset = 0): TermStart => ({ first, term, timestamp: 100 * term + offset })
+
+/** A follower of `b` in term 3 with entries of the terms 1, 1, 3, 3, 3, of which four are committed. */
+function follower({ isCompacted = false } = {}): SoloCore {
+  const node = new SoloCore()
+  node.receive('b', append({ term: 3, entries: timed(1, [1, 1, 3, 3, 3]), leaderCommit: 4 }))
+  if (isCompacted) node.takeSnapshot()
+  expect(node.state.log.baseIndex).toBe(isCompacted ? 4 : 0)
+  return node
+}
+
+function snapshotOf(lastIncludedIndex: number, termHistory: readonly TermStart[] | undefined): SnapshotMeta {
+  const configuration = configurationOf(['a', 'b', 'c'])
+  const position = { lastIncludedIndex, lastIncludedTerm: termHistory?.at(-1)?.term ?? 4, lastIncludedTimestamp: 0 }
+  return { ...position, configuration, configurationIndex: 0, termHistory }
+}
+
+function offer(node: SoloCore, meta: SnapshotMeta): number {
+  const content = { digest: new Uint8Array(32), sizeBytes: 1, offset: 0, chunk: new Uint8Array(0), chunkCrc: 0 }
+  return node.receive('c', { type: 'installSnapshot', term: 4, addedAt: 0, transfer: 1, meta, ...content }).chunks
+    .length
+}
+
+describe.each([{ isCompacted: false }, { isCompacted: true }])('AppendEntries, compacted: $isCompacted', (log) => {
+  it.each([
+    ['a probe names another term at a committed index', { prevLogIndex: 3, prevLogTerm: 1 }],
+    ['an entry has another term at a committed index', { prevLogIndex: 1, prevLogTerm: 1, entries: timed(2, [2]) }],
+    ['an entry after the committed ones has an earlier term', { prevLogIndex: 9, prevLogTerm: 2 }],
+    ['the term of a probe began at another time', { prevLogIndex: 3, prevLogTerm: 3, prevTermTimestamp: 301 }],
+    ['a term begins with another timestamp', { prevLogIndex: 2, prevLogTerm: 1, entries: timed(3, [3], 1) }],
+  ])('a follower stops if %s', (_, fields) => {
+    expect(() => follower(log).receive('c', append({ term: 4, ...fields }))).toThrow(HistoryConflict)
+  })
+
+  it('a follower accepts its own history again, and replaces the entries that are not committed', () => {
+    const node = follower(log)
+    const entries = timed(2, [1, 3, 3, 4])
+    node.receive('c', append({ term: 4, prevLogIndex: 1, prevLogTerm: 1, prevTermTimestamp: 100, entries }))
+    expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 5 })
+    expect(node.state.log.termHistory).toEqual([start(1, 1), start(3, 3), start(5, 4)])
+  })
+})
+
+describe('a follower without a term history', () => {
+  it('a follower without a term history stops if a compacted entry has a later term than its snapshot', () => {
+    const node = follower({ isCompacted: true })
+    node.state.log.termHistory = undefined
+    node.receive('c', append({ term: 4, prevLogIndex: 2, prevLogTerm: 1 }))
+    expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success' })
+    const conflicting = append({ term: 4, prevLogIndex: 2, prevLogTerm: 1, entries: timed(3, [4]) })
+    expect(() => node.receive('c', conflicting)).toThrow(HistoryConflict)
+  })
+})
+
+describe('a snapshot that ends after the log', () => {
+  it.each([
+    ['has another term at its commit index', [start(1, 1), start(3, 3), start(4, 4)]],
+    ['has a term that began at another time', [start(1, 1), start(3, 3, 1), start(9, 4)]],
+  ])('a follower stops at the first chunk of a snapshot that %s', (_, history) => {
+    expect(() => offer(follower(), snapshotOf(20, history))).toThrow(HistoryConflict)
+  })
+
+  it.each([
+    ['none', [start(1, 1), start(3, 3), start(6, 4)]],
+    ['uncommitted', [start(1, 1), start(3, 3), start(5, 4)]],
+    ['unknown', [start(6, 4)]],
+    ['unknown', undefined],
+  ])('a follower receives a snapshot that does not contradict it; the lost entries are %s', (lost, history) => {
+    const [node, meta] = [follower(), snapshotOf(20, history)]
+    expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
+  })
+})
+
+describe('before the logs are compared', () => {
+  function withNewLeader(): SoloCore {
+    const node = follower()
+    node.receive('c', heartbeat({ term: 4 }))
+    return node
+  }
+  const match = (node: SoloCore) => node.receive('c', append({ term: 4, prevLogIndex: 4, prevLogTerm: 3 }))
+
+  it("a follower serves a read from its own committed entries only once they match its new leader's", () => {
+    const node = withNewLeader()
+    const read = (readIndex: number) =>
+      node.receive('c', { type: 'readIndexResponse', term: 4, boot: node.boot, number: node.read(), readIndex })
+        .reads[0]
+    expect([read(4)?.type, read(5)?.type]).toEqual(['retry', 'ready'])
+    match(node)
+    expect(read(4)?.type).toBe('ready')
+  })
+
+  it("a follower counts as fresh only once its committed entries match its new leader's", () => {
+    const node = withNewLeader()
+    const echo = heartbeat({ term: 4, leaderCommit: 4, echoMs: 0, echoBoot: node.boot })
+    node.receive('c', echo)
+    expect(node.state.freshAt).toBe(Number.NEGATIVE_INFINITY)
+    match(node)
+    node.receive('c', echo)
+    expect(node.state.freshAt).toBe(0)
+  })
+
+  it('a follower does not take an entry that it committed under another leader for its forwarded proposal', () => {
+    const node = withNewLeader()
+    const response = {
+      type: 'proposeResponse',
+      term: 4,
+      boot: node.boot,
+      number: 1,
+      refusal: null,
+      entryTerm: 4,
+    } as const
+    expect(node.receive('c', { ...response, firstIndex: 4 }).results).toEqual([])
+    expect(node.receive('c', { ...response, firstIndex: 5 }).results).toMatchObject([{ type: 'accepted' }])
+  })
+})
+
+describe('votes', () => {
+  it('a former leader votes for no log that ends before its own commit index', () => {
+    const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
+    node.becomeLeader()
+    node.acknowledge('b', 4)
+    node.receive('b', { type: 'requestVoteResponse', term: 9, voteGranted: false })
+    const grants = (lastLogIndex: number): boolean => {
+      node.receive('c', preVote({ term: 10, lastLogIndex, lastLogTerm: 9 }))
+      return node.last('preVoteResponse').voteGranted
+    }
+    expect([node.state.commitIndex, grants(3), grants(4)]).toEqual([4, false, true])
+  })
+})
+
+describe('the term history', () => {
+  it.each([-1, 0, 1])('the term history keeps the latest MAX_TERM_HISTORY terms of a log with %i more', (excess) => {
+    const terms = Array.from({ length: MAX_TERM_HISTORY + excess }, (_, at) => at + 1)
+    const node = new SoloCore()
+    node.receive('b', append({ term: terms.length, entries: timed(1, terms) }))
+    expect(node.state.log.termHistory).toEqual(terms.slice(-MAX_TERM_HISTORY).map((term) => start(term, term)))
+  })
+
+  it('the term history drops a term whose entries are truncated', () => {
+    const node = new SoloCore()
+    node.receive('b', append({ term: 2, entries: timed(1, [1, 2]) }))
+    node.receive('c', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: timed(2, [1, 3]) }))
+    expect(node.state.log.termHistory).toEqual([start(1, 1), start(3, 3)])
+  })
+})
