@@ -35,6 +35,10 @@ export type Check =
   | 'counted-is-durable'
   /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'
+  /** Two nodes with conflicting histories both served, or both kept running after they had met (H131). */
+  | 'one-history'
+  /** The only node that had a confirmed write replaced it with another history (H131). */
+  | 'last-copy-is-kept'
   | 'log-time'
   /**
    * The timestamps in log entries followed a change of the wall clock: they jumped ahead with it, or stopped advancing

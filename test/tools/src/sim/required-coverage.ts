@@ -392,10 +392,13 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   ],
 }
 
-/** Disk rollback buckets, required in every profile. */
+const CONFLICT_BUCKETS = ['compacted', 'laterTerm', 'noticed', 'removed', 'sameTerm'].map((name) => `conflict.${name}`)
+
+/** Disk rollback buckets, required in every profile that survives a rollback. */
 const ROLLBACK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
 
 /** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
+  if (profile === 'conflicts') return CONFLICT_BUCKETS
   return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...ROLLBACK_BUCKETS]
 }

@@ -24,6 +24,7 @@ import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.j
 import { runChurn, runDeployments } from '../deployments/run-deployments.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import { runLayer } from '../cluster-profile/run-layer.js'
+import { type ConflictCluster, runConflicts } from '../conflict-profile/run-conflicts.js'
 import { runData } from '../data-profile/run-data.js'
 import { DiskRun } from '../disk-profile/disk-run.js'
 import { LAST_SEED_WITHOUT_STATES, STATES_RATIO } from '../disk-profile/disk-settings.js'
@@ -104,7 +105,14 @@ interface Actor {
   end(): void
 }
 
-const LAYER_RUNS = { cluster: runLayer, data: runData, deployments: runDeployments, churn: runChurn, level: runLevel }
+const LAYER_RUNS = {
+  cluster: runLayer,
+  data: runData,
+  deployments: runDeployments,
+  churn: runChurn,
+  level: runLevel,
+  conflicts: runConflicts,
+}
 
 const queryState = (machine: ChainMachine): ChainState => machine.state
 
@@ -215,7 +223,7 @@ function drawFaultInjectors(
 /** Runs a seed of a cluster layer profile. */
 async function runLayerSeed(
   seed: bigint,
-  run: typeof runLayer | typeof runLevel,
+  run: (typeof LAYER_RUNS)[keyof typeof LAYER_RUNS],
   options: SeedOptions,
 ): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
@@ -374,7 +382,7 @@ async function bootstrapWithoutFaults(
   cluster.setDisks(settings.disk)
 }
 
-function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster | LevelCluster): SeedResult {
+function resultOf(seed: bigint, cluster: ChainCluster | LayerCluster | LevelCluster | ConflictCluster): SeedResult {
   const { eventCount: events, nowMs: simulatedMs, faultCount: faults, history, trace, invariants } = cluster
   trace.writer?.end(simulatedMs, { violation: invariants.violation, traceHash: trace.hash })
   const coverage = cluster.coverage.toRecord()

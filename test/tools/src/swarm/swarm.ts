@@ -16,10 +16,10 @@ const MAX_EVENTS = 4_000
 export type SwarmProfile = 'default' | Bias
 
 /**
- * Profiles that test `helios-raft/cluster` and `helios-raft/abstract-level`. They don't support plans; see
- * `cluster-profile/`, `data-profile/`, `deployments/` and `level-profile/`.
+ * Profiles with a runner of their own, most of them for a layer above the node. They don't support plans; see
+ * `cluster-profile/`, `data-profile/`, `deployments/`, `level-profile/` and `conflict-profile/`.
  */
-const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn', 'level'] as const
+const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn', 'level', 'conflicts'] as const
 
 type LayerProfile = (typeof LAYER_PROFILES)[number]
 
