@@ -7,7 +7,7 @@ import type { Logger } from '../interfaces/logger.js'
 import type { Transport } from '../interfaces/transport.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
-import { AbandonedError, HEALING } from '../node/options/healing.js'
+import { HEALING } from '../node/options/healing.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { ignore } from '../node/platform/promises.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
@@ -100,12 +100,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   try {
     await node.start()
   } catch (error) {
-    if (disk === null) throw error
-    if (error instanceof AbandonedError) await disk.setAbandonedAside()
-    else if (isRaftError(error, 'RAFT_CORRUPTION')) {
-      const aside = await disk.setAside(error, membership)
-      if (wasRestored() && Object.keys(states).length > 0) throw restartRequiredError(error, aside)
-    } else throw error
+    if (disk === null || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
+    const aside = await disk.setAside(error, membership)
+    if (wasRestored() && Object.keys(states).length > 0) throw restartRequiredError(error, aside)
     // The stores are opened before the transport starts, so the transport is still unused and can be reused.
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, startupLogger)
   }

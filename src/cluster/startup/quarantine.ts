@@ -1,7 +1,7 @@
 // Quarantines a folder with a corrupt log or snapshot; the process then rejoins as if it had lost its disk (H88).
 // Nothing is ever deleted. A process with a quarantined folder never bootstraps a cluster, because if every member's
-// folder were corrupt, the new cluster would be empty. The folder of an abandoned second cluster is set aside in the
-// same way (H49).
+// folder were corrupt, the new cluster would be empty. The same holds after the operator has set aside the folder of an
+// abandoned cluster (H49). That is never done automatically, because the other cluster may be the outdated one.
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
@@ -59,11 +59,12 @@ export class Quarantine {
    * is removed, so that the node can't start a new cluster; the members' addresses are kept.
    */
   adjustMembership(membership: MembershipOptions): MembershipOptions {
+    const rejoinSteps = `rename '${this.folder}' to '${this.folder}${ABANDONED_MARK}1' and start it again`
     const healing = {
       ...membership,
       [HEALING]: {
         ...membership[HEALING],
-        ...{ checksLog: membership.join !== undefined, hasLostData: this.#aside !== null, setsAside: true },
+        ...{ checksLog: membership.join !== undefined, hasLostData: this.#aside !== null, rejoinSteps },
       },
     }
     const { bootstrap, ...rest } = healing
@@ -113,24 +114,6 @@ export class Quarantine {
       return await this.#folders.holding(this.folder, () => this.#rename(damage))
     } catch (error) {
       throw fileFailure(`The damaged folder '${this.folder}' can't be set aside`, error)
-    }
-  }
-
-  /**
-   * Durably renames the folder after a start has found that its cluster was abandoned.
-   * @throws RaftError RAFT_LOCKED if another process now holds the folder, RAFT_STORAGE
-   */
-  async setAbandonedAside(): Promise<void> {
-    const rename = async (): Promise<void> => {
-      const names = await this.#folders.namesIn(dirname(this.folder))
-      let number = 1
-      while (names.includes(basename(this.folder) + ABANDONED_MARK + number)) number += 1
-      await this.#folders.rename(this.folder, this.folder + ABANDONED_MARK + number)
-    }
-    try {
-      await this.#folders.holding(this.folder, rename)
-    } catch (error) {
-      throw fileFailure(`The folder '${this.folder}' of an abandoned cluster can't be set aside`, error)
     }
   }
 

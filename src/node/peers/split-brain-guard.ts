@@ -1,24 +1,21 @@
-// Handles a meeting with another cluster that has the same id (H49). Both sides log it as an error. If this node created
-// its cluster from an empty store and is still its only member with a disk, it was the one that lost its disk: it
-// abandons that cluster, durably, and stops. Nothing is deleted. A recovered or restored cluster is never abandoned,
-// because the members that it left behind are expected to call (H120).
+// Handles a meeting with another cluster that has the same id (H49). A hello can't show which of the two the operator
+// wants: the other may be the real one, or one that was given up. So only a cluster that this run of the node created a
+// moment ago, and that has no other member with a disk, gives way: the node abandons it, durably, and stops. Nothing is
+// deleted. Any other cluster, including a recovered or restored one (H120), logs the meeting and keeps serving.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
-import { AbandonedError } from '../options/healing.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { EarlierCluster } from './earlier-cluster.js'
 import type { Identity } from './identity.js'
 import type { ForeignNode } from './refusal-hint.js'
-import { isCreatorOf, storeCreatedAt } from './store-identity.js'
+import { abandonedError, isCreatorOf } from './store-identity.js'
 
 /** How often the meeting with one cluster is logged, in ms. */
 const REPEAT_MS = 60_000
 const MAX_TRACKED = 16
-/** For this long after its creation, a cluster counts as the newer one whatever the wall clocks say, in ms. */
-const NEW_FOR_MS = 3_600_000
 /** Interval between probes of the `join` addresses after the cluster was created, in ms. */
 const PROBE_INTERVAL_MS = 5_000
 
@@ -28,11 +25,19 @@ interface Context {
   readonly log: Pick<NodeLog, 'writeIdentityAndWait'>
 }
 
+/** The meetings with one other cluster. */
+interface Meetings {
+  /** Handshakes that either side has refused. */
+  refusalCount: number
+  loggedAt: number
+}
+
 export class SplitBrainGuard {
   readonly #runtime: NodeRuntime
   readonly #context: Context
-  readonly #loggedAt = new BoundedMap<string, number>(MAX_TRACKED)
-  /** When this run of the node created its cluster; null if it didn't. */
+  /** Keyed by the other cluster's nonce. */
+  readonly #meetings = new BoundedMap<string, Meetings>(MAX_TRACKED)
+  /** When this run of the node created its cluster, on the monotonic clock; null if it didn't. */
   #createdAt: number | null = null
   /** Whether any other node has joined since then. */
   #hadOthers = false
@@ -42,11 +47,6 @@ export class SplitBrainGuard {
   constructor(runtime: NodeRuntime, context: Context) {
     this.#runtime = runtime
     this.#context = context
-  }
-
-  /** Call it when the node starts. */
-  begin(): void {
-    if (this.#mayAbandon) this.#probeLater()
   }
 
   /** Call it when this node has created its cluster. */
@@ -64,16 +64,16 @@ export class SplitBrainGuard {
   onForeignNode(peer: ForeignNode): void {
     // A diskless process left over from an earlier cluster holds nothing to go back to, and ends by itself.
     if (!peer.hasSameClusterId || peer.isDiskless) return
-    if (this.#mayAbandon && this.#isNewerThan(peer)) void this.#abandon(`'${peer.nodeId}' belongs to an older one`)
+    if (this.#mayAbandon && this.#ranksAfter(peer)) void this.#abandon(`'${peer.nodeId}' belongs to an older one`)
     else this.#logMeeting(peer)
   }
 
   /**
-   * Call it when a peer that has quarantined its data connects. Returns whether that data is from an earlier cluster,
-   * in which case this node abandons its own.
+   * Call it when a peer that has quarantined its data connects. Returns whether this node abandons its own cluster,
+   * because that data is from an earlier one.
    */
   onLostData(peer: NodeId): boolean {
-    if (!this.#isNew || this.#hadOthers || !this.#mayAbandon) return false
+    if (this.#hadOthers || !this.#mayAbandon) return false
     void this.#abandon(`'${peer}' has set the damaged data of an older one aside`)
     return true
   }
@@ -83,21 +83,20 @@ export class SplitBrainGuard {
   }
 
   get #isNew(): boolean {
-    return this.#createdAt !== null && this.#runtime.clock.now() - this.#createdAt < NEW_FOR_MS
+    const { clock, rules } = this.#runtime
+    return rules.isNewCluster(this.#createdAt === null ? null : clock.now() - this.#createdAt)
   }
 
   get #mayAbandon(): boolean {
     const { configuration, options, rules } = this.#runtime
     if (configuration === null) return false
-    const { storeId, bootstrapId: nonce } = this.#context.identity
-    const [isCreator, isAlone] = [isCreatorOf({ storeId, nonce }), !hasOtherDisks(configuration, options.id)]
-    return rules.abandonsCluster({ isCreator, isAlone })
+    return rules.abandonsCluster({ isNew: this.#isNew, isAlone: !hasOtherDisks(configuration, options.id) })
   }
 
-  #isNewerThan(peer: ForeignNode): boolean {
-    // Between two creators only the stores' ages count, so that both never abandon their clusters.
-    if (this.#isNew && !isCreatorOf(peer)) return true
-    return storeCreatedAt(this.#context.identity) > storeCreatedAt(peer)
+  /** A peer that created its cluster may be about to give way too, so the two need an order that both agree on. */
+  #ranksAfter(peer: ForeignNode): boolean {
+    const { storeId: own } = this.#context.identity
+    return !isCreatorOf(peer) || this.#runtime.rules.losesTieBreak({ own, other: peer.storeId })
   }
 
   async #abandon(evidence: string): Promise<void> {
@@ -106,7 +105,7 @@ export class SplitBrainGuard {
     const { identity, log } = this.#context
     const { options, clock, settings } = this.#runtime
     const text = `This node started with an empty store and created a second cluster '${identity.clusterId}': ${evidence}`
-    const fail = (): void => this.#runtime.fail(new AbandonedError(text, options))
+    const fail = (): void => this.#runtime.fail(abandonedError(text, options))
     // Record the decision first, or a supervisor's restart would revive the cluster. Don't wait long for a hung disk.
     this.#timer?.cancel()
     this.#timer = clock.schedule(clock.now() + settings.electionTimeoutMs, fail)
@@ -117,25 +116,27 @@ export class SplitBrainGuard {
   #logMeeting({ nodeId: peer, nonce }: ForeignNode): void {
     const { options, clock } = this.#runtime
     const { clusterId, bootstrapId } = this.#context.identity
-    if (clock.now() - (this.#loggedAt.get(nonce) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return
-    this.#loggedAt.set(nonce, clock.now())
+    const meetings = this.#meetings.get(nonce) ?? { refusalCount: 0, loggedAt: Number.NEGATIVE_INFINITY }
+    this.#meetings.set(nonce, meetings)
+    meetings.refusalCount += 1
+    if (clock.now() - meetings.loggedAt < REPEAT_MS) return
+    meetings.loggedAt = clock.now()
     options.logger.error(
-      { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce },
-      `Two clusters with the same id have met: '${peer}' belongs to the other one. One of them was created from empty stores, or is left over from ` +
-        'before a recovery. Unless it stops by itself, check which of the two has your data, by lastIndex in the status and by when each ' +
-        "logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
+      { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: meetings.refusalCount },
+      `Two clusters with the same id have met: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
+        'created from empty stores, or is left over from an earlier cluster or a recovery. Check which has your data, by lastIndex in the status ' +
+        "and by when each logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
     )
   }
 
   /**
-   * Keeps probing the `join` addresses until all of them answer as this cluster. An earlier cluster that was down during
-   * the bootstrap may no longer list this node, and would then never dial it.
+   * Keeps probing the `join` addresses while the cluster is new. An earlier cluster that was down during the bootstrap
+   * may no longer list this node, and would then never dial it.
    */
   #probeLater(): void {
     const { clock, isClosed } = this.#runtime
     const { earlier } = this.#context
     if (isClosed || this.#isAbandoning || earlier.unlistedJoinNames.length === 0) return
-    this.#timer?.cancel()
     this.#timer = clock.schedule(clock.now() + PROBE_INTERVAL_MS, () => {
       void earlier.probeJoinAddresses().then((findings) => {
         const isOpen = findings.some(({ type }) => type !== 'node')

@@ -5,7 +5,6 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { isSameMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
-import { AbandonedError } from '../options/healing.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 
@@ -100,12 +99,21 @@ export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 
 /** Prefix of the stored nonce of an abandoned cluster. It is kept in the nonce because every log store persists that. */
 export const ABANDONED = 'abandoned-'
 
-/** @throws AbandonedError if the store's cluster was abandoned */
+/** @throws RaftError RAFT_IDENTITY if the store's cluster was abandoned */
 export function checkNotAbandoned(identity: StoreIdentity | null, options: FixedOptions): void {
   if (identity?.nonce.startsWith(ABANDONED) !== true) return
-  throw new AbandonedError(
-    `This node had created a second cluster '${identity.clusterId}' beside an older one`,
-    options,
+  throw abandonedError(`This node had created a second cluster '${identity.clusterId}' beside an older one`, options)
+}
+
+/**
+ * Returns the error for an abandoned cluster. Each cluster may have acknowledged writes that the other lacks, so only
+ * the operator can choose between them.
+ */
+export function abandonedError(cause: string, { healing }: Pick<FixedOptions, 'healing'>): RaftError {
+  return identityError(
+    `${cause}. It has stopped serving the second one, whose writes remain in its store, and won't start until you choose. ` +
+      'To keep this cluster, stop the nodes of the older one and run recoverCluster on this store. ' +
+      `To join the older one without those writes, ${healing.rejoinSteps}`,
   )
 }
 

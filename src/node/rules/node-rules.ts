@@ -6,6 +6,9 @@ import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
 import { DISK_RULES, type DiskRules } from './disk-rules.js'
 
+/** How long a cluster counts as new, in ms: long enough for the other machines to boot after a common outage. */
+const NEW_CLUSTER_MS = 300_000
+
 /**
  * Why a call ends early. `innerCall` means that the call was made from inside an `apply` that is now hung, possibly
  * because it is awaiting that call.
@@ -97,8 +100,18 @@ export interface NodeRules extends DiskRules {
   showsAbsence(finding: 'absent' | 'refused' | 'unknown'): boolean
   /** Whether a node with an empty store may take its cluster's nonce from a peer other than the leader (H49). */
   trustsBystanders(): boolean
-  /** Whether a node abandons its cluster when it meets an older one with the same id (H49, H120). */
-  abandonsCluster(node: { readonly isCreator: boolean; readonly isAlone: boolean }): boolean
+  /**
+   * Whether a cluster was created a moment ago, and so isn't established yet (H49).
+   * @param ageMs - monotonic time since this run of the node created the cluster; null if it didn't
+   */
+  isNewCluster(ageMs: number | null): boolean
+  /** Whether a node abandons its cluster when it meets another one with the same id (H49, H120). */
+  abandonsCluster(cluster: { readonly isNew: boolean; readonly isAlone: boolean }): boolean
+  /**
+   * Of two stores that each created a cluster, whether this one may give way. Never true for both. A store id begins
+   * with its creation time, so it is the later one unless the clocks disagree.
+   */
+  losesTieBreak(storeIds: { readonly own: string; readonly other: string }): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
   checksForOriginal(): boolean
   /**
@@ -155,7 +168,9 @@ export const NODE_RULES: NodeRules = Object.freeze({
   bootstrapDelayMs: (configuredMs: number) => configuredMs,
   showsAbsence: (finding: string) => finding === 'absent',
   trustsBystanders: () => false,
-  abandonsCluster: ({ isCreator, isAlone }: { isCreator: boolean; isAlone: boolean }) => isCreator && isAlone,
+  isNewCluster: (ageMs: number | null) => ageMs !== null && ageMs < NEW_CLUSTER_MS,
+  abandonsCluster: ({ isNew, isAlone }: { isNew: boolean; isAlone: boolean }) => isNew && isAlone,
+  losesTieBreak: ({ own, other }: { own: string; other: string }) => own > other,
   checksForOriginal: () => true,
   keepsToEarlierRun: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,

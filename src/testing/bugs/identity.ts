@@ -56,7 +56,25 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'the creator of a cluster abandons it for a bystander, although it has other members',
     hazard: 'H49',
     profile: 'deployments',
-    internals: { nodeRules: { abandonsCluster: ({ isCreator }) => isCreator } },
+    internals: { nodeRules: { abandonsCluster: ({ isNew }) => isNew } },
+  },
+  'established-cluster-abandoned': {
+    description: 'a cluster of one gives way to an old member at any age, also after a restart',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { isNewCluster: () => true } },
+  },
+  'cluster-stays-new': {
+    description: 'a cluster of one gives way to an old member for as long as the process that created it runs',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { isNewCluster: (ageMs) => ageMs !== null } },
+  },
+  'both-clusters-abandoned': {
+    description: 'two new clusters that meet both give way',
+    hazard: 'H49',
+    profile: 'deployments',
+    internals: { nodeRules: { losesTieBreak: () => true } },
   },
   'founded-twice': {
     description: 'an initial member bootstraps a cluster although other stores already belong to one',

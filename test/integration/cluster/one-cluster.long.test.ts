@@ -1,10 +1,11 @@
 // A process that returns with an empty disk, over TCP and with real files (H49).
 import dns from 'node:dns'
-import { readdir, rm, truncate } from 'node:fs/promises'
+import { readdir, rename, rm, truncate } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import type { RaftError } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { walStorage } from 'helios-raft/wal'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { poll } from '../../support/poll.mjs'
@@ -77,7 +78,7 @@ test('a first process that restarts empty, without join, is dialled by its clust
   expect([failures, logged.filter((line) => line.includes('the whole cluster'))]).toEqual([[], []])
 })
 
-test('a second cluster, created while the first was down, stops when that returns; after a restart its folder is kept and it rejoins', async () => {
+test('a second cluster, created while the first was down, stops when that returns, and rejoins it only after its folder is renamed', async () => {
   await growFromOne()
   await kill('a', 'b', 'c')
   await wipe('a')
@@ -85,11 +86,34 @@ test('a second cluster, created while the first was down, stops when that return
   await start('b', { listen: at.b, join: at.a })
   await start('c', { listen: at.c, join: at.a })
   await poll(() => failures.length > 0, PATIENT)
-  expect(failures[0]?.message).toContain('At its next start it sets its folder aside')
+  const folder = join(directory, 'node-a')
+  const advice = `rename '${folder}' to '${folder}.abandoned-1' and start it again`
+  expect(failures[0]?.message).toContain(advice)
   await poll(() => logged.some((line) => /^[bc]: Two clusters with the same id have met/.test(line)), PATIENT)
   await kill('a')
+  await expect(start('a', { listen: at.a })).rejects.toThrow(advice)
+  expect((await readdir(directory)).sort()).toEqual(['node-a', 'node-b', 'node-c'])
+  await rename(folder, `${folder}.abandoned-1`)
   await expectRejoined(await start('a', { listen: at.a }))
-  expect((await readdir(directory)).sort()).toEqual(['node-a', 'node-a.abandoned-1', 'node-b', 'node-c'])
+})
+
+test('a restarted cluster of one keeps serving its own data beside the last voter of a cluster that was given up', async () => {
+  await (await start('a', { listen: at.a })).map('m').set('colour', 'green')
+  await kill('a')
+  await rename(join(directory, 'node-a'), join(directory, 'given-up'))
+  await (await start('a', { listen: at.a })).map('m').set('colour', 'red')
+  await kill('a')
+  const a = await start('a', { listen: at.a })
+  const storage = walStorage({ directory: join(directory, 'given-up') })
+  const stale = await start('stale', { id: 'a', listen: at.b, directory: undefined, storage })
+  await stale.node.ready()
+  await expect(stale.node.addMember({ id: 'other', address: at.a })).rejects.toThrow()
+  expect(logged.filter((line) => line.startsWith('a: Two clusters with the same id have met'))).toHaveLength(1)
+  await a.map('m').set('size', 'large')
+  await kill('a')
+  const again = await start('a', { listen: at.a })
+  await again.sync(PATIENT)
+  expect([failures, again.map('m').get('colour')]).toEqual([[], 'red'])
 })
 
 test('an empty initial member at a new address waits while the lookup of join fails temporarily, and then rejoins', async () => {
