@@ -1,31 +1,15 @@
-// Meetings with another cluster of the same id (H49). Its nodes run outside the checkers, which know only one history,
-// and exchange nothing but hellos with the processes of the run.
+// Meetings of a new cluster with another one of the same id (H49).
 import { decodeHello, encodeHello } from '../../../../dist/codec/hello.js'
-import { isRaftError } from '../../../../dist/errors.js'
-import type { TransportLocal } from '../../../../dist/interfaces/transport.js'
-import { consoleLogger } from '../../../../dist/node/platform/console-logger.js'
-import { RaftNode } from '../../../../dist/node/raft-node.js'
-import { INTERNALS } from '../../../../dist/node/rules/internals.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
-import { ProcessGate } from '../../../../dist/testing/world/process-gate.js'
-import { VirtualNetwork } from '../../../../dist/testing/world/virtual-network.js'
-import { LayerMachine } from '../cluster-profile/layer-machine.js'
 import type { Fleet } from './fleet.js'
-
-/** The id of the initial member that creates the cluster. */
-const CREATOR = 'n1'
+import { CREATOR, dial, greet, LoneNode } from './lone-node.js'
 
 /** Has a node of an earlier cluster greet a process, if that process is running. Returns whether it was running. */
 export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean {
   const local = cluster.network.listenerAt(id)?.local ?? null
   if (local === null) return false
   const earlier = { nodeId: 'bystander', storeId: '0', nonce: 'earlier', bootstrapDigest: '' }
-  try {
-    local.accept(encodeHello({ ...decodeHello(local.hello), ...earlier }))
-  } catch (error) {
-    if (!isRaftError(error, 'RAFT_IDENTITY')) throw error
-  }
+  greet(local, encodeHello({ ...decodeHello(local.hello), ...earlier }))
   return true
 }
 
@@ -36,55 +20,32 @@ export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean
 export async function meetSecondCluster(fleet: Fleet, random: SimulationRandom): Promise<void> {
   const { cluster, settings } = fleet
   const member = fleet.running.find(({ id, tags }) => id !== CREATOR && tags.votes !== 'diskless')
-  const hello = cluster.network.listenerAt(member?.id ?? '')?.local?.hello
-  if (settings.shape.voters !== 1 || hello === undefined) return
+  const local = cluster.network.listenerAt(member?.id ?? '')?.local ?? null
+  if (settings.shape.voters !== 1 || local === null) return
   fleet.recordEvent('world', 'secondCluster')
   greetFromEarlierCluster(fleet, CREATOR)
-  const disk = new VirtualDisk({ timeline: cluster.timeline, random })
-  const second = startAlone(fleet, disk, random)
-  await fleet.poll(1, () => second.node.isLeader)
-  second.greet(hello)
-  const hasStopped = await fleet.poll(1, () => second.node.status().role === 'failed')
-  second.gate.kill()
-  const again = startAlone(fleet, disk, random)
-  const staysStopped = await fleet.poll(1, () => again.node.status().role === 'failed')
-  again.gate.kill()
+  const second = new LoneNode(fleet, local.clusterId, random)
+  await second.write()
+  greet(second.local, local.hello)
+  const hasStopped = await fleet.poll(1, () => second.hasFailed)
+  second.restart()
+  const staysStopped = await fleet.poll(1, () => second.hasFailed)
+  second.kill()
   cluster.coverage.count('deployments.secondCluster')
-  if (hasStopped && staysStopped) return
+  if (hasStopped && staysStopped) return meetNewClusters(fleet, local.clusterId, random)
   cluster.invariants.fail(
     'one-cluster',
     `a second cluster runs on ${hasStopped ? 'after a restart' : 'beside the first'}`,
   )
 }
 
-interface LoneNode {
-  readonly node: Pick<RaftNode, 'isLeader' | 'status'>
-  readonly gate: ProcessGate
-  greet(hello: Uint8Array): void
-}
-
-function startAlone({ cluster, settings, internals }: Fleet, disk: VirtualDisk, random: SimulationRandom): LoneNode {
-  const gate = new ProcessGate(cluster.timeline)
-  let local: TransportLocal | null = null
-  const start = async (given: TransportLocal): Promise<void> => void (local = given)
-  const options = {
-    ...{ id: CREATOR, bootstrap: [{ id: CREATOR, address: VirtualNetwork.addressOf(CREATOR) }] },
-    ...{ logStore: disk.attach(gate), snapshotStore: disk.attachSnapshots(gate), ...settings.shape.options },
-    transport: { maxMessageBytes: 16 * 1024 * 1024, start, send: () => {}, stop: async () => {} },
-    stateMachine: new LayerMachine(() => {}),
-    clock: cluster.process(CREATOR)?.clocks.create(cluster.timeline, gate, random),
-    seed: random.uint32(),
-    logger: consoleLogger('silent'),
-    [INTERNALS]: { makeId: () => String(random.uint32()), nodeRules: internals?.nodeRules },
-  }
-  const node = new RaftNode(options)
-  node.start().catch(() => {})
-  const greet = (hello: Uint8Array): void => {
-    try {
-      local?.accept(hello)
-    } catch (error) {
-      if (!isRaftError(error, 'RAFT_IDENTITY')) throw error
-    }
-  }
-  return { node, gate, greet }
+/** Lets two new clusters of one meet. Exactly one of them must give way. */
+async function meetNewClusters(fleet: Fleet, clusterId: string, random: SimulationRandom): Promise<void> {
+  const [one, other] = [new LoneNode(fleet, clusterId, random), new LoneNode(fleet, clusterId, random)]
+  for (const each of [one, other]) await each.write()
+  dial({ from: one.local, to: other.local })
+  await fleet.run(1)
+  const stoppedCount = [one, other].filter(({ hasFailed }) => hasFailed).length
+  for (const each of [one, other]) each.kill()
+  if (stoppedCount !== 1) fleet.cluster.invariants.fail('one-cluster', `${stoppedCount} of two new clusters gave way`)
 }
