@@ -13,6 +13,7 @@ import { FaultBudget } from './fault-budget.js'
 import { Fleet } from './fleet.js'
 import { DeploymentFaults } from './faults.js'
 import { watchHang } from './hang-faults.js'
+import { returnOldMembers } from './old-members.js'
 import { Operator } from './operator.js'
 import { greetFromEarlierCluster, meetSecondCluster } from './other-clusters.js'
 import { isReady } from './pod.js'
@@ -39,6 +40,8 @@ const TOTAL_LOSS_RATIO = 0.15
 const EMPTY_FOUNDERS_RATIO = 0.25
 /** Fraction of the remaining runs that end with a damaged old entry on the leader. */
 const COVERED_DAMAGE_RATIO = 0.15
+/** Fraction of the rest that end with old members that return to a new cluster. */
+const OLD_MEMBERS_RATIO = 0.2
 /** Fraction of runs in which a node of an earlier cluster greets an initial member during the bootstrap. */
 const BYSTANDER_RATIO = 0.1
 
@@ -88,6 +91,7 @@ async function injectFinalFault(fleet: Fleet, random: SimulationRandom): Promise
   if (random.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, random)
   else if (random.chance(EMPTY_FOUNDERS_RATIO)) await emptyFounders(fleet, random)
   else if (random.chance(COVERED_DAMAGE_RATIO)) await damageCoveredEntry(fleet, random)
+  else if (random.chance(OLD_MEMBERS_RATIO)) await returnOldMembers(fleet, random)
   else await meetSecondCluster(fleet, random)
 }
 

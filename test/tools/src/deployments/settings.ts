@@ -30,7 +30,7 @@ export const DEPLOYMENT_BUCKETS: readonly string[] = [
   ...['excluded', 'hungApply', 'hungDisk', 'stalledReplaced', 'zoneOutage'],
   ...['small.grown', 'small.replaced', 'small.restarted', 'small.shrunk'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
-  ...['bystander', 'logRepaired', 'secondCluster'],
+  ...['bystander', 'logRepaired', 'secondCluster', 'oldMembers.aged', 'oldMembers.restarted'],
   ...['failingDns', 'rejoined', 'slowCluster', 'withoutJoin'].map((name) => `emptyFounders.${name}`),
 ].map((name) => `deployments.${name}`)
 
