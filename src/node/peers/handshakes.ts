@@ -80,7 +80,7 @@ export class Handshakes {
       joining.onRedirect()
     } else if (hint?.type === 'otherCluster' && identity.bootstrapId !== '') {
       guard.onForeignNode(hint)
-      if (hint.hasLeader && address !== undefined) joining.onOtherCluster(address)
+      if (hint.hasLeader && address !== undefined) joining.onOtherCluster(address, hint)
     }
   }
 
@@ -95,7 +95,9 @@ export class Handshakes {
     const { nodeId, storeId } = hello
     const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
     const why = error instanceof HelloRefusal ? error.why : null
-    const isEmpty = nonce === '' && why !== 'idTaken'
+    // The leader evicts a member whose disk is lost. An empty store that is refused for any other reason, such as another
+    // cluster id, is a stranger with the same node id, and shows nothing about the member's disk.
+    const isEmpty = why === 'lostStore'
     this.#refusals.set(nodeId, { error, storeId, isEmpty, at: this.#runtime.clock.now() })
     if (!(error instanceof HelloRefusal) || this.#runtime.isClosed) return
     const hasSameClusterId = hello.clusterId === identity.clusterId

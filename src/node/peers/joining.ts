@@ -15,7 +15,8 @@ import { rejoinAdvice } from './bootstrap.js'
 import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity, PeerHello } from './identity.js'
-import { identityError } from './store-identity.js'
+import type { ForeignNode } from './refusal-hint.js'
+import { identityError, storeCreatedAt } from './store-identity.js'
 import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
 
 const FIRST_PAUSE_MS = 250
@@ -80,7 +81,7 @@ export class Joining {
   #problem: string | null = null
   /** The addresses in `join` during the current attempt, with each name resolved. */
   #joinAddresses: readonly string[] = []
-  /** One of those at which another cluster has answered, with a leader; null if none has. */
+  /** One of those at which a successor of this node's cluster has answered, with a leader; null if none has. */
   #otherClusterAt: string | null = null
 
   constructor(runtime: NodeRuntime, { identity, earlier, boot }: Context) {
@@ -131,8 +132,13 @@ export class Joining {
   }
 
   /** Called when a node of another cluster, which has a leader, has refused this node at `address`. */
-  onOtherCluster(address: string): void {
-    if (this.#joinAddresses.includes(address)) this.#otherClusterAt = address
+  onOtherCluster(address: string, peer: ForeignNode): void {
+    const { configuration, rules } = this.#runtime
+    // The store of a diskless peer is as young as its process, whatever the age of its cluster.
+    if (peer.isDiskless || !this.#joinAddresses.includes(address)) return
+    const wasMember = findMember(configuration, peer.nodeId)?.storeId === peer.storeId
+    const isLater = storeCreatedAt(peer) > storeCreatedAt(this.#identity)
+    if (rules.isSuccessor({ wasMember, isLater })) this.#otherClusterAt = address
   }
 
   /** Handles the response to the pending join request. Returns false for any other message. */

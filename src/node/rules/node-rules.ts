@@ -112,6 +112,12 @@ export interface NodeRules extends DiskRules {
    * with its creation time, so it is the later one unless the clocks disagree.
    */
   losesTieBreak(storeIds: { readonly own: string; readonly other: string }): boolean
+  /**
+   * Whether a member of another cluster shows that the cluster of a diskless process was replaced: its store belonged to
+   * that cluster, as after a recovery, or was created after the process started, as by a restore. Any other may be left
+   * over from an earlier cluster, whose old data the process would serve after a restart (H120).
+   */
+  isSuccessor(store: { readonly wasMember: boolean; readonly isLater: boolean }): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
   checksForOriginal(): boolean
   /**
@@ -171,6 +177,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   isNewCluster: (ageMs: number | null) => ageMs !== null && ageMs < NEW_CLUSTER_MS,
   abandonsCluster: ({ isNew, isAlone }: { isNew: boolean; isAlone: boolean }) => isNew && isAlone,
   losesTieBreak: ({ own, other }: { own: string; other: string }) => own > other,
+  isSuccessor: ({ wasMember, isLater }: { wasMember: boolean; isLater: boolean }) => wasMember || isLater,
   checksForOriginal: () => true,
   keepsToEarlierRun: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,

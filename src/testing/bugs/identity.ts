@@ -76,6 +76,12 @@ export const IDENTITY_BUGS: BugTable = {
     profile: 'deployments',
     internals: { nodeRules: { losesTieBreak: () => true } },
   },
+  'diskless-follows-old-cluster': {
+    description: 'a diskless process without a leader ends when an old member answers at a `join` address',
+    hazard: 'H120',
+    profile: 'deployments',
+    internals: { nodeRules: { isSuccessor: () => true } },
+  },
   'founded-twice': {
     description: 'an initial member bootstraps a cluster although other stores already belong to one',
     hazard: 'H112',

@@ -186,6 +186,31 @@ describe('a diskless process', () => {
     await all.settled(all.of('a').map('m').set('size', 'large'))
   })
 
+  test('ends when its join address leads to a member that was recovered', async () => {
+    const storage = memoryStorage()
+    await all.add('a', { ...ALONE, storage })
+    watch(await all.add('pod', DISKLESS))
+    await all.kill('a')
+    await recoverCluster({ ...storage, member: { id: 'a', address: 'a' } })
+    await all.add('a', { ...ALONE, storage })
+    await all.until(() => failures.length > 0)
+    expect(failures[0]?.message).toContain('a in join now leads to another one')
+  })
+
+  test('keeps its data while its cluster is down and an older one answers at a join address', async () => {
+    await all.add('b', ALONE)
+    await all.kill('b')
+    await all.add('a', ALONE)
+    const pod = watch(await all.add('pod', { ...DISKLESS, join: ['a', 'b'] }))
+    await all.kill('a')
+    await all.add('b', ALONE)
+    await all.run(20 * ALIVE_MS)
+    expect(failures).toEqual([])
+    await all.add('a', ALONE)
+    await all.settled(pod.map('m').set('size', 'large'))
+    expect(pod.node.status().bootstrapId).toBe(statusOf('a').bootstrapId)
+  })
+
   test('keeps running while its cluster merely has no leader', async () => {
     await all.bootstrap(['a', 'b', 'c'])
     watch(await all.add('pod', DISKLESS))
@@ -228,6 +253,18 @@ describe('a process that takes the id of a restarting voter', () => {
     await all.open('c', { storage })
     await all.until(() => all.leader.health().faultTolerance === 1)
   })
+})
+
+test('an empty process of another cluster does not get the stopped voter with its id evicted', async () => {
+  const storage = memoryStorage()
+  await all.bootstrap(['a', 'b', 'c'], (id) => (id === 'c' ? { storage } : {}))
+  const { storeId } = statusOf('a').configuration.members.find(({ id }) => id === 'c')!
+  await all.kill('c')
+  await all.open('c', { members: { a: 'a', c: 'c' }, storage: memoryStorage() })
+  await all.run(10 * ALIVE_MS)
+  expect(all.leader.node.status().configuration.members).toContainEqual(
+    expect.objectContaining({ id: 'c', suffrage: 'voter', storeId }),
+  )
 })
 
 test('a process that joins before the cluster exists says so, without blaming the release', async () => {

@@ -1,11 +1,15 @@
 // The final phase of some runs: the run's cluster is given up, and its first process starts again alone on an empty disk.
 // Once that cluster is established, old members return with their disks. It must keep serving its writes (H49).
+import { encodeHint } from '../../../../dist/node/peers/refusal-hint.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { VirtualNetwork } from '../../../../dist/testing/world/virtual-network.js'
 import type { Fleet } from './fleet.js'
 import { dial, LoneNode } from './lone-node.js'
 
 /** The documented time after which a cluster is established, in ms, with a margin for slow clocks. */
 const ESTABLISHED_MS = 1.2 * 300_000
+/** How long a diskless process hears only an old member, as a multiple of `aliveMs`: several join attempts. */
+const TEMPTED = 10
 
 export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): Promise<void> {
   const { cluster, settings } = fleet
@@ -14,6 +18,7 @@ export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): 
   if (clusterId === undefined) return
   fleet.onEvent = () => {}
   fleet.recordEvent('world', 'oldMembers')
+  await temptDiskless(fleet)
   for (const pod of fleet.running) fleet.kill(pod)
   const current = new LoneNode(fleet, clusterId, random)
   let writeCount = 0
@@ -41,4 +46,22 @@ export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): 
   await expectServing('after the next restart')
   current.kill()
   cluster.coverage.count(`deployments.oldMembers.${how}`)
+}
+
+/**
+ * Cuts a diskless process off, while the last voter of an even older cluster answers at an address in its `join`. The
+ * process must keep running, or `unexpected-end` fails.
+ */
+async function temptDiskless(fleet: Fleet): Promise<void> {
+  const pod = fleet.running.find(({ tags }) => tags.votes === 'diskless')
+  const other = fleet.running.find((each) => each !== pod)
+  if (pod === undefined || other === undefined) return
+  const traits = { hasSameClusterId: true, isDiskless: false, hasLeader: true }
+  const hint = encodeHint({ type: 'otherCluster', nodeId: other.id, storeId: '0', nonce: 'earlier', ...traits }) ?? ''
+  const local = fleet.cluster.network.listenerAt(pod.id)?.local
+  fleet.isolate(pod, 'cut')
+  await fleet.poll(TEMPTED, () => {
+    local?.receiveRefusalHint?.(hint, VirtualNetwork.addressOf(other.id))
+    return false
+  })
 }

@@ -79,6 +79,7 @@ describe('seeded driver bugs', () => {
       isNewCluster: (rules) => [null, 3_600_000].map((ageMs) => rules.isNewCluster(ageMs)),
       abandonsCluster: (rules) => [true, false].map((isAlone) => rules.abandonsCluster({ isNew: true, isAlone })),
       losesTieBreak: (rules) => rules.losesTieBreak({ own: '1', other: '2' }),
+      isSuccessor: (rules) => rules.isSuccessor({ wasMember: false, isLater: false }),
       checksForOriginal: (rules) => rules.checksForOriginal(),
       keepsToEarlierRun: (rules) => rules.keepsToEarlierRun(),
       versionAfter: (rules) => rules.versionAfter({ data: encodeConfiguration(raised) }),
