@@ -7,7 +7,6 @@ import type { Logger } from '../interfaces/logger.js'
 import type { Transport } from '../interfaces/transport.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
-import { HEALING } from '../node/options/healing.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { ignore } from '../node/platform/promises.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
@@ -30,11 +29,6 @@ import { StartupLogger } from './startup/startup-logger.js'
 
 /** Name of the cluster layer's state machine, which is combined with the application's states. */
 const PART = 'cluster'
-/**
- * How long an initial member with an empty disk waits to be dialled before it creates a cluster, in ms. A cluster that
- * lists it redials at least once a second.
- */
-const BOOTSTRAP_DELAY_MS = 1_500
 /** A global flag that marks a worker thread that runs queue jobs. Set by queues/thread-program.ts. */
 const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
@@ -110,7 +104,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   await disk?.afterStart(node, membership, logger)
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.
-  if (clock === systemClock) await replay(node).then(() => awaitLoneBootstrap(node, membership))
+  if (clock === systemClock) await replay(node)
   ClusterBudgets.of(engine).begin({ ...resolved.limits, isDiskless: resolved.tags.votes === 'diskless', wrap })
   engine.begin()
   members.begin()
@@ -134,9 +128,7 @@ export async function membershipOptionsOf(options: ResolvedClusterOptions): Prom
   const { id, entrance, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withTags(tags) } as const
-  // A transport without `answersAt` has no addresses, and runs in the same process as its peers.
-  const bootstrapDelayMs = options.hasFreePort || transport.answersAt === undefined ? 0 : BOOTSTRAP_DELAY_MS
-  const common = { id, ...storage, transport, joinAs, [HEALING]: { bootstrapDelayMs } }
+  const common = { id, ...storage, transport, joinAs }
   if (typeof entrance === 'object' && 'members' in entrance) {
     const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
       // Preset the default tags, so that initial members with default settings need no log entry to set them.
@@ -154,13 +146,6 @@ export async function membershipOptionsOf(options: ResolvedClusterOptions): Prom
   const address = node.addresses?.[id] ?? options.address ?? (await ownAddress(options))
   if (entrance === 'alone') return { ...common, bootstrap: [{ id, address, metadata: joinAs.metadata }] }
   return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
-}
-
-/** Waits out the bootstrap delay of a single initial member, so that it doesn't count against the first call's timeout. */
-async function awaitLoneBootstrap(node: RaftNode, { bootstrap, [HEALING]: healing }: MembershipOptions): Promise<void> {
-  const timeoutMs = healing?.bootstrapDelayMs ?? 0
-  if (bootstrap?.length !== 1 || timeoutMs === 0) return
-  await node.waitFor(({ configuration }) => configuration.members.length > 0, { timeoutMs }).catch(ignore)
 }
 
 /** Returns the address to advertise when none is configured: the listen address. */

@@ -60,6 +60,11 @@ export interface Transport {
    */
   readonly address?: string | undefined
   /**
+   * Whether the system chooses the listen port, so that no earlier cluster can know the address. Otherwise, if the
+   * transport has `answersAt`, a node with an empty store waits 1.5 s to be dialled before it creates a cluster.
+   */
+  readonly hasEphemeralPort?: boolean | undefined
+  /**
    * Returns why `address` can never be dialled, or null if it is valid. The text must complete the sentence "the
    * address … ". Called before an address enters a configuration. Without this method every address is accepted.
    */

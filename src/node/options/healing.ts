@@ -14,15 +14,12 @@ export interface Healing {
   readonly hasLostData: boolean
   /** How the operator makes this node leave a cluster that it has abandoned, and join the other one. */
   readonly rejoinSteps: string
-  /** How long a node with an empty store waits to be dialled by an existing cluster before it creates one, in ms. */
-  readonly bootstrapDelayMs: number
 }
 
 const NO_HEALING: Healing = {
   checksLog: false,
   hasLostData: false,
   rejoinSteps: 'move its directory elsewhere, start it with join instead of a bootstrap list, and have it added again',
-  bootstrapDelayMs: 0,
 }
 
 export function healingOf(options: object): Healing {

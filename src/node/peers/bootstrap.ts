@@ -8,12 +8,14 @@ import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
+import type { Transport } from '../../interfaces/transport.js'
 import type { AddressBook } from './address-book.js'
 import type { EarlierCluster, Finding } from './earlier-cluster.js'
 import type { Identity } from './identity.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
 import { bootstrapNodeOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
+import { ignore } from '../platform/promises.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
@@ -30,6 +32,11 @@ const CONNECT_PROBE: PreVoteResponse = { type: 'preVoteResponse', term: 0, round
 const PROBE_RESPONSE: PreVoteResponse = { ...CONNECT_PROBE, round: 1 }
 /** Number of probes that a peer must send over one connection to get a response. The first few may just be delayed. */
 const PROBES_PER_RESPONSE = 8
+/**
+ * How long an initial member with an empty store waits to be dialled before it creates a cluster, in ms. A cluster that
+ * lists it redials at least once a second.
+ */
+const LISTEN_MS = 1_500
 /** Interval between probes of the `join` addresses, in ms. */
 const PROBE_INTERVAL_MS = 1_000
 /** Interval between new handshakes with connected initial members that had no cluster, in ms. */
@@ -51,6 +58,7 @@ export class Bootstrap {
   #findings: readonly Finding[] | null = null
   /** Until this time, an earlier cluster gets the chance to dial this node. */
   #listensUntil = 0
+  #onListened: () => void = ignore
   #nextProbeAt = Number.NEGATIVE_INFINITY
   #nextRecheckAt = 0
   #isClosed = true
@@ -68,11 +76,21 @@ export class Bootstrap {
   }
 
   begin(): void {
-    const { clock, healing } = this.#runtime.options
+    const { clock, transport } = this.#runtime.options
     this.#isClosed = false
-    this.#listensUntil = clock.now() + this.#runtime.rules.bootstrapDelayMs(healing.bootstrapDelayMs)
+    this.#listensUntil = clock.now() + this.#runtime.rules.bootstrapDelayMs(mayBeDialled(transport) ? LISTEN_MS : 0)
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
     this.#poll()
+  }
+
+  /**
+   * Resolves when the only initial member has finished waiting to be dialled, or is closed. Returns null if this node
+   * isn't such a member, or isn't waiting. Call it once, after `begin`.
+   */
+  listened(): Promise<void> | null {
+    const isListening = !this.#isClosed && this.#runtime.clock.now() < this.#listensUntil
+    if (!isListening || this.#awaitedMembers?.length !== 1) return null
+    return new Promise((resolve) => (this.#onListened = resolve))
   }
 
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
@@ -201,6 +219,7 @@ export class Bootstrap {
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
+    this.#onListened()
   }
 
   /** The bootstrap members that this node is waiting for; null if it isn't waiting. */
@@ -220,7 +239,7 @@ export class Bootstrap {
   #poll(): void {
     const { id: own, clock, settings, transport } = this.#runtime.options
     const list = this.#awaitedMembers
-    if (list === null || this.#isClosed) return
+    if (list === null || this.#isClosed) return this.#onListened()
     for (const member of list) {
       if (member.id !== own && !this.#connected.has(member.id))
         transport.send(this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
@@ -231,6 +250,7 @@ export class Bootstrap {
     const isListening = clock.now() < this.#listensUntil
     this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
     this.#bootstrapOrWait()
+    if (!isListening) this.#onListened()
   }
 
   /** Responds to a peer that keeps probing although it is connected. This needs no bootstrap list. */
@@ -306,6 +326,14 @@ export class Bootstrap {
         'the initial members, move their new directories elsewhere, and start the existing cluster first',
     )
   }
+}
+
+/**
+ * Whether an earlier cluster may know this node's address. A transport without `answersAt` routes by node id, and runs
+ * in the same process as its peers.
+ */
+function mayBeDialled(transport: Transport): boolean {
+  return transport.answersAt !== undefined && transport.hasEphemeralPort !== true
 }
 
 /** Returns advice for a node that has no data but may still be a member. */

@@ -32,6 +32,8 @@ import { Keyring } from './security/keyring.js'
 export class TcpTransport implements Transport {
   /** Maximum message size in bytes: `maxFrameBytes` minus the frame header. */
   readonly maxMessageBytes: number
+  /** Whether `listen` has port 0, for which the system chooses a free one. */
+  readonly hasEphemeralPort: boolean
   #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform
   readonly #counters: CounterSet
@@ -51,6 +53,7 @@ export class TcpTransport implements Transport {
   constructor(options: TcpTransportOptions) {
     this.#options = resolveOptions(options)
     this.maxMessageBytes = this.#options.maxFrameBytes - FRAME_HEADER_BYTES
+    this.hasEphemeralPort = this.#options.listen.port === 0
     this.#platform = platformOf(options)
     this.#counters = new CounterSet(this.#options.onWarning, () => this.#platform.now())
     this.#credentials = this.#options.credentials

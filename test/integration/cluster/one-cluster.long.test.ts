@@ -3,15 +3,17 @@ import dns from 'node:dns'
 import { readdir, rename, rm, truncate } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
-import type { RaftError } from 'helios-raft'
+import { consoleLogger, memoryStorage, type RaftError, RaftNode } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PATIENT = { timeoutMs: 60_000 }
+const SECRET = 'known to the processes of these tests'
 const running = new Map<string, Cluster>()
 let failures: RaftError[]
 let logged: string[]
@@ -34,8 +36,7 @@ async function start(id: string, options: ClusterOptions): Promise<Cluster> {
   const log = (_: object, text?: string): void => void logged.push(`${id}: ${text}`)
   const logger = { debug: () => {}, info: () => {}, warn: log, error: log }
   const node = { electionTimeoutMs: 500, heartbeatIntervalMs: 100, logger }
-  const secret = 'known to the processes of these tests'
-  const cluster = await openCluster({ id, directory, secret, node, aliveMs: 2_000, ...options })
+  const cluster = await openCluster({ id, directory, secret: SECRET, node, aliveMs: 2_000, ...options })
   cluster.node.on('fatal', (error) => void failures.push(error))
   running.set(id, cluster)
   return cluster
@@ -114,6 +115,22 @@ test('a restarted cluster of one keeps serving its own data beside the last vote
   const again = await start('a', { listen: at.a })
   await again.sync(PATIENT)
   expect([failures, again.map('m').get('colour')]).toEqual([[], 'red'])
+})
+
+test('a plain first node that restarts empty, without join, is dialled by its cluster and acknowledges no write', async () => {
+  await growFromOne()
+  await kill('a')
+  const node = new RaftNode({
+    ...{ id: 'a', bootstrap: [{ id: 'a', address: at.a }], logger: consoleLogger('silent'), ...memoryStorage() },
+    stateMachine: { apply: () => null, async *snapshot() {}, async restore() {} },
+    transport: new TcpTransport({ listen: at.a, secret: SECRET }),
+  })
+  onTestFinished(() => node.stop())
+  // Without a majority, the cluster can't add the empty node again.
+  await kill('c')
+  await node.start()
+  await expect(node.propose('lost', { timeoutMs: 500 })).rejects.toMatchObject({ outcome: 'rejected' })
+  expect(node.status().explanation).toContain('Waiting to be added')
 })
 
 test('an empty initial member at a new address waits while the lookup of join fails temporarily, and then rejoins', async () => {
