@@ -2,9 +2,8 @@
 // Once that cluster is established, old members return with their disks. It must keep serving its writes (H49).
 import { encodeHint } from '../../../../dist/node/peers/refusal-hint.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { VirtualNetwork } from '../../../../dist/testing/world/virtual-network.js'
 import type { Fleet } from './fleet.js'
-import { dial, LoneNode } from './lone-node.js'
+import { CREATOR, dial, LoneNode } from './lone-node.js'
 
 /** The documented time after which a cluster is established, in ms, with a margin for slow clocks. */
 const ESTABLISHED_MS = 1.2 * 300_000
@@ -49,19 +48,19 @@ export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): 
 }
 
 /**
- * Cuts a diskless process off, while the last voter of an even older cluster answers at an address in its `join`. The
- * process must keep running, or `unexpected-end` fails.
+ * Cuts a diskless process off, while the last voter of an even older cluster answers at every address that it probes.
+ * The process must keep running, or `unexpected-end` fails.
  */
 async function temptDiskless(fleet: Fleet): Promise<void> {
   const pod = fleet.running.find(({ tags }) => tags.votes === 'diskless')
-  const other = fleet.running.find((each) => each !== pod)
-  if (pod === undefined || other === undefined) return
+  const transport = fleet.cluster.network.listenerAt(pod?.id ?? '')
+  if (pod === undefined || transport === null) return
   const traits = { hasSameClusterId: true, isDiskless: false, hasLeader: true }
-  const hint = encodeHint({ type: 'otherCluster', nodeId: other.id, storeId: '0', nonce: 'earlier', ...traits }) ?? ''
-  const local = fleet.cluster.network.listenerAt(pod.id)?.local
+  const hint = encodeHint({ type: 'otherCluster', nodeId: CREATOR, storeId: '0', nonce: 'earlier', ...traits }) ?? ''
+  transport.whoIsAt = async (address) => {
+    transport.local?.receiveRefusalHint?.(hint, address)
+    throw new Error('it refused our hello with RAFT_IDENTITY')
+  }
   fleet.isolate(pod, 'cut')
-  await fleet.poll(TEMPTED, () => {
-    local?.receiveRefusalHint?.(hint, VirtualNetwork.addressOf(other.id))
-    return false
-  })
+  await fleet.run(TEMPTED)
 }
