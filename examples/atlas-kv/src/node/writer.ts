@@ -10,7 +10,6 @@ import { DataCapacity, NO_LIMITS } from './data-capacity.js'
 import { ForwardSessions } from './forward-sessions.js'
 import { growthOf } from './growth.js'
 import { SharedTurns } from './shared-turns.js'
-import type { StartupHold } from './startup-hold.js'
 
 /** Timeout for a write, including all retries, in ms. */
 export const WRITE_MS = 5_000
@@ -25,8 +24,6 @@ interface WriterOptions {
   readonly room?: DataCapacity
   /** Whether writes join their callers' traces, which adds overhead to each write. @defaultValue false */
   readonly isTraced?: boolean
-  /** Delays the first writes. @defaultValue no delay */
-  readonly hold?: Pick<StartupHold, 'opened'> | null
 }
 
 type Results = readonly Proposed<KvResult>[]
@@ -69,8 +66,6 @@ export class Writer {
    * @throws RaftError; if the outcome is unknown, a prefix of the commands may be applied
    */
   write(commands: readonly KvCommand[], ageMs = 0): Promise<Results> {
-    const opened = this.#options.hold?.opened
-    if (opened) return opened.then(() => this.write(commands))
     const write = writeOf(commands)
     if (this.#canUseFastPath(commands) && this.#admission.enter(write)) return this.#writeFast(write)
     return this.#admit(write, () => this.#write(write, this.#deadline()), ageMs)
@@ -82,8 +77,6 @@ export class Writer {
    * @throws RaftError RAFT_OVERLOADED, `rejected`, if the wait takes too long
    */
   admit<T>(commands: readonly KvCommand[], call: () => Promise<T>, ageMs = 0): Promise<T> {
-    const opened = this.#options.hold?.opened
-    if (opened) return opened.then(() => this.admit(commands, call))
     return this.#admit(writeOf(commands), call, ageMs)
   }
 

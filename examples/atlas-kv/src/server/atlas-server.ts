@@ -56,8 +56,6 @@ export interface AtlasServerOptions {
   readonly onCalled: () => void
   /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
   readonly onDiscovered?: (found: Discovered) => void
-  /** How long a single-node cluster that has never been written to delays reads and writes, in ms. @defaultValue 0 */
-  readonly holdMs?: number
   /** Called when the node has failed permanently. The caller must close the server and exit. */
   readonly onFatal: (error: RaftError) => void
 }
@@ -74,6 +72,7 @@ export class AtlasServer {
   readonly #metrics: HttpServer | null
   readonly #clientTls: ClientTls
   #joining: JoinLoop | null = null
+  #isStopping = false
 
   constructor({ access, onFatal, ...atlas }: AtlasServerOptions) {
     const { options, storage, logger, tracing = null } = atlas
@@ -94,7 +93,7 @@ export class AtlasServer {
     const client = new NodeClient({ trust: () => this.#clientTls.trustFor('http'), key: () => access.ownKey() })
     this.#admin = new Administration({ node, client })
     const shared = {
-      node: this.#atlas.clientNode,
+      node,
       writer,
       admin: this.#admin,
       access,
@@ -151,6 +150,7 @@ export class AtlasServer {
    * 3.5 s at most.
    */
   async stop(): Promise<void> {
+    this.#isStopping = true
     this.#access.stop()
     this.#joining?.stop()
     this.#clientTls.close()
@@ -193,6 +193,8 @@ export class AtlasServer {
       })
     }
     await this.#atlas.open()
+    // Another cluster may have dialled the new node meanwhile. A single write would keep the two apart (H49).
+    if (this.#isStopping) return
     this.#resp.serve()
     this.#access.watch()
     const addresses = {

@@ -13,13 +13,8 @@ import { leaveCluster, authenticatesLeaders } from './unused-cluster.js'
 
 /** How long to wait for the other cluster to add this node, in ms. */
 const WAITING_MS = 30_000
-/** How long a new single-node cluster delays reads and writes, in ms. Other nodes dial it at least once a second. */
-const HOLD_MS = 2_500
 
-type AtlasServiceOptions = Omit<
-  AtlasServerOptions,
-  'onCalled' | 'onDiscovered' | 'holdMs' | 'isWaiting' | 'onFatal'
-> & {
+type AtlasServiceOptions = Omit<AtlasServerOptions, 'onCalled' | 'onDiscovered' | 'isWaiting' | 'onFatal'> & {
   /** Called on a fatal error, to stop the service and exit the process. */
   readonly onFatal: (error: unknown) => void
   /** @defaultValue 30000 */
@@ -76,8 +71,7 @@ export class AtlasService {
     const onCalled = (): void => this.#enqueue(() => this.#leave())
     const raftLogger = this.#quietWhileLeaving(given.raftLogger)
     const onDiscovered = (found: Discovered): void => this.#enqueue(() => this.#follow(found))
-    const holdMs = this.#canLeave && this.#isNamed ? HOLD_MS : 0
-    const entry = { isWaiting, onCalled, onDiscovered, holdMs }
+    const entry = { isWaiting, onCalled, onDiscovered }
     return new AtlasServer({ ...given, ...entry, raftLogger, options: this.#options, storage })
   }
 

@@ -10,7 +10,6 @@ import { DataCapacity, limitsOfProcess, limitsText } from '../node/data-capacity
 import { raftState } from '../node/raft-state.js'
 import { listenError, nodeError } from '../node/start-error.js'
 import { type NodeStorage, serverStorage } from '../node/storage.js'
-import { type ClientNode, StartupHold, withHeldReads } from '../node/startup-hold.js'
 import { Writer } from '../node/writer.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize, kvCommandCodec } from '../state-machine/command-codec.js'
@@ -58,11 +57,6 @@ interface RaftAtlasOptions {
   readonly onCalled?: () => void
   /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
   readonly onDiscovered?: (found: Discovered) => void
-  /**
-   * How long a single-node cluster that has never been written to delays reads and writes after its start, in ms. If
-   * `onCalled` is called meanwhile, they are rejected. @defaultValue 0
-   */
-  readonly holdMs?: number
 }
 
 /** Raft statistics, named as in the INFO command. */
@@ -82,7 +76,6 @@ export class RaftAtlas {
   readonly node: RaftNode<KvCommand, KvResult>
   /** The state machine. This field and the following ones are for use by the server. */
   readonly machine: KvStateMachine = new KvStateMachine()
-  readonly clientNode: ClientNode
   readonly writer: Writer
   readonly clock: LogClock
   readonly #options: AtlasOptions
@@ -91,8 +84,6 @@ export class RaftAtlas {
   readonly #capacity: DataCapacity
   readonly #transport: ObservedTransport
   readonly #discovery: Discovery
-  readonly #hold: StartupHold | null
-  readonly #holdMs: number
   readonly #ticker: DueTicker
   #limitsText: string
   #announcer: Announcer | null = null
@@ -126,8 +117,6 @@ export class RaftAtlas {
     this.#capacity = new DataCapacity(limits, () => this.machine.state)
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
-    this.#holdMs = more.holdMs ?? 0
-    this.#hold = this.#holdMs > 0 && this.#entry.initialMembers?.length === 1 ? new StartupHold() : null
     this.#transport = new ObservedTransport(
       { listen: formatAddress(options.raftListen), ...port },
       this.#transportObserver(onCalled),
@@ -158,8 +147,7 @@ export class RaftAtlas {
     this.clock = new LogClock({ logTime: () => this.machine.state.logTime, now })
     this.#ticker = expiryTicker(this.node, this.machine)
     const { isTraced = false } = more
-    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced, hold: this.#hold })
-    this.clientNode = this.#hold === null ? this.node : withHeldReads(this.node, this.#hold)
+    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced })
     this.#watch()
   }
 
@@ -174,10 +162,11 @@ export class RaftAtlas {
   }
 
   /**
-   * Whether this is a single-node cluster that has never been written to. False while that is unknown, such as just
-   * after startup.
+   * Whether this is a single-node cluster that has never been written to, or isn't created yet. False while that is
+   * unknown, such as just after a restart.
    */
   get isUnused(): boolean {
+    if (this.#isAboutToRunAlone) return true
     if (this.machine.isUsed || !this.node.isLeader || !this.isAlone) return false
     const { lastApplied, lastIndex } = this.node.status()
     return lastApplied === lastIndex
@@ -188,7 +177,10 @@ export class RaftAtlas {
     return this.#transport.hasPeers
   }
 
-  /** Starts the node. Rejects with a StartError, in which case `close` must still be called. */
+  /**
+   * Starts the node, which takes 1.5 s longer if it creates a single-node cluster. Rejects with a StartError, in which
+   * case `close` must still be called.
+   */
   async open(): Promise<void> {
     const { raft, raftListen, raftDirectory } = this.#options
     await this.#transport.listen().catch((error: unknown) => {
@@ -199,7 +191,6 @@ export class RaftAtlas {
       throw nodeError(error, raftDirectory)
     })
     this.#capacity.observe(this.node.status().configuration)
-    this.#hold?.releaseAfter(this.#holdMs)
     this.#discovery.start()
   }
 
@@ -274,11 +265,15 @@ export class RaftAtlas {
   async close(): Promise<void> {
     this.#announcer?.stop()
     this.#ticker.stop()
-    this.#hold?.refuse()
     const searched = this.#discovery.stop()
     await this.node.stop({ transferMs: TRANSFER_MS })
     await this.#transport.stop()
     await searched
+  }
+
+  /** Whether the node has an empty store, and waits to be dialled before it creates a single-node cluster. */
+  get #isAboutToRunAlone(): boolean {
+    return this.node.status().role === 'follower' && !this.isMember && this.isAlone
   }
 
   async #write(command: KvCommand): Promise<KvResult> {
@@ -296,21 +291,19 @@ export class RaftAtlas {
   #transportObserver(onCalled: (() => void) | undefined): TransportObserver {
     return {
       onForeignPeer: () => {
-        if (!this.isUnused) return
-        this.#hold?.refuse()
-        onCalled?.()
+        if (this.isUnused) onCalled?.()
       },
-      onRefusalHint: () => this.#discovery.onRefusalHint(),
+      onRefusalHint: () => {
+        if (this.#isAboutToRunAlone) onCalled?.()
+        this.#discovery.onRefusalHint()
+      },
       onPeerStatus: (id, isUp) => this.#discovery.onPeerStatus(id, isUp),
       intercepts: (from, message) => this.#discovery.intercepts(from, message),
     }
   }
 
   #watch(): void {
-    this.node.on('applied', () => {
-      this.clock.observe()
-      if (this.machine.isUsed) this.#hold?.release()
-    })
+    this.node.on('applied', () => this.clock.observe())
     this.node.on('role', () => this.#enterVersion())
     const observeVoters = evenVoters(this.#logger)
     this.node.on('configuration', (configuration) => {

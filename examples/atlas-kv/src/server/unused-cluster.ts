@@ -61,11 +61,13 @@ export function authenticatesLeaders({ raftListen, tls, raftSecret, insecure }: 
   return isLoopback(raftListen) || (!insecure && (tls?.ports.has('raft') === true || raftSecret !== null))
 }
 
-/** Renames the log directory if the log is unused. Returns whether it was moved. */
+/** Renames the log directory if the log is unused. Returns whether the directory is now without a cluster. */
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
   // Strip any trailing slash, which would put the new path inside the directory.
   const directory = pathOf(dirname(given), basename(given))
-  if (!(await isUnused(directory, nodeId))) return false
+  const use = await useOf(directory, nodeId)
+  // An empty store stays, because a node that is creating a cluster may already have recorded its id.
+  if (use !== 'unused') return use === 'empty'
   if ((await lstat(directory)).isSymbolicLink()) {
     // Renaming would move only the symlink, and the new log would be created on the wrong disk.
     const text =
@@ -89,7 +91,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
     return false
   }
   // Check again, because another process may have used the log since it was read.
-  if (!(await isUnused(aside, nodeId))) {
+  if ((await useOf(aside, nodeId)) !== 'unused') {
     await rename(aside, directory)
     return false
   }
@@ -99,27 +101,27 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
 }
 
 /**
- * Returns whether the node has always been the only member and the log has no client writes. Returns false when in
- * doubt.
+ * Returns `empty` if the log has no cluster yet, and `unused` if the node has always been the only member and the log has
+ * no client writes. Returns `used` when in doubt.
  */
-async function isUnused(directory: string, nodeId: string): Promise<boolean> {
+async function useOf(directory: string, nodeId: string): Promise<'empty' | 'unused' | 'used'> {
   let storage: RaftStorage | null = null
   try {
     storage = await existingStorage(directory, '--raft-data-dir')
     const { logStore, snapshotStore } = storage
     const { firstIndex, lastIndex, configurations, identity } = await logStore.open()
     // Entries compacted into a snapshot can't be inspected.
-    if (firstIndex !== 1 || configurations.length === 0 || (await snapshotStore.latest()) !== null) return false
-    if (identity?.nodeId !== nodeId) return false
+    if (firstIndex !== 1 || (await snapshotStore.latest()) !== null || identity?.nodeId !== nodeId) return 'used'
+    if (configurations.length === 0) return lastIndex === 0 ? 'empty' : 'used'
     for (let next = 1; next <= lastIndex; ) {
       const page = await logStore.read(next, lastIndex, PAGE_BYTES)
-      if (page[0]?.index !== next || !page.every((entry) => isOwn(entry, nodeId))) return false
+      if (page[0]?.index !== next || !page.every((entry) => isOwn(entry, nodeId))) return 'used'
       next += page.length
     }
-    return true
+    return 'unused'
   } catch {
     // The log is locked or corrupt. Startup will report that.
-    return false
+    return 'used'
   } finally {
     await storage?.logStore.close().catch(() => {})
     await storage?.snapshotStore.close().catch(() => {})

@@ -125,14 +125,16 @@ describe.each([
     const [first, second] = servers
     const address = /node-1 .*?(127\.0\.0\.1:\d+)/.exec(String(await second.ask('RAFT', 'NODES')))?.[1] ?? ''
     await first.wipe()
-    // Paused, so that the requests arrive before the cluster dials the node.
-    const others = servers.slice(1).map(({ process }) => process.child)
-    for (const child of others) child.kill('SIGSTOP')
-    await first.start()
-    const answers = Promise.all([first.ask('GET', 'k'), first.ask('SET', 'k', 'lost')])
-    if (lists === NONE_ON_FIRST) await poll(async () => (await statusOf(first)).includes('raft_ready:1'))
-    for (const child of others) child.kill('SIGCONT')
-    expect(await answers).toEqual(Array(2).fill(expect.stringMatching(/CLUSTERDOWN/)))
+    // Requests are sent from the very start, so that some arrive before the cluster dials the node.
+    const started = first.start()
+    const answers: unknown[] = []
+    await poll(async () => {
+      answers.push(...(await Promise.all([first.ask('GET', 'k'), first.ask('SET', 'k', 'lost')])))
+      return !/LOADING|ECONN|closed/.test(String(answers.at(-1)))
+    })
+    await started
+    expect(answers.filter((answer) => answer === null || answer === 'OK')).toEqual([])
+    expect(answers.at(-1)).toMatch(/CLUSTERDOWN/)
     await first.process.waitForOutput('Send RAFT REMOVE node-1 to a member')
     await poll(async () => (await second.ask('RAFT', 'REMOVE', 'node-1')) === 'OK')
     if (lists === NONE_ON_FIRST) expect(await second.ask('RAFT', 'ADD', 'node-1', address)).toBe('OK')

@@ -7,7 +7,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { storageFor } from '../../src/node/storage.js'
 import { readBootstrapRecord, writeBootstrapRecord } from '../../src/server/bootstrap-record.js'
-import { leaveUnusedCluster } from '../../src/server/unused-cluster.js'
+import { leaveCluster, leaveUnusedCluster } from '../../src/server/unused-cluster.js'
 import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import type { KvCommand, KvResult } from '../../src/state-machine/command.js'
 import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
@@ -74,6 +74,19 @@ const set: KvCommand = {
   expiry: null,
   returnPrevious: false,
 }
+
+it('leaveCluster reports a store that has no cluster yet as free to join one, and leaves it in place', async () => {
+  const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
+  const node = new RaftNode({
+    ...{ id: self.id, logStore: storage.logStore, snapshotStore: storage.snapshotStore },
+    stateMachine: new KvStateMachine(),
+    transport: new MemoryNetwork().transport(self.id),
+  })
+  await node.start()
+  await node.stop()
+  const options = resolveAtlasOptions([`--data-dir=${directory}`, '--raft-node-id=node-1'], {})
+  expect([await leaveCluster(options as never, logger), ...left()]).toEqual([true, true, 0, undefined])
+})
 
 describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
