@@ -34,6 +34,8 @@ export class HttpServer {
   readonly #server: Server
   readonly #address: Address
   readonly #closing = new AbortController()
+  /** What all requests but the probes wait for; null if they don't. */
+  #hold: Promise<void> | null = null
 
   /** @param tlsTerminator - terminates TLS in front of the server; null for plaintext */
   constructor(
@@ -61,7 +63,8 @@ export class HttpServer {
         const { socket, rawHeaders } = (env as HttpBindings).incoming
         if (rawHeaders.length > 2 * MAX_HEADERS) return refusal(431, 'TOO_MANY_HEADERS', TOO_MANY_HEADERS)
         const isProbe = PROBES.has(new URL(request.url).pathname)
-        if (isProbe || !slots.isSpare(socket)) return app.fetch(request, env)
+        if (isProbe) return app.fetch(request, env)
+        if (!slots.isSpare(socket)) return this.#hold?.then(() => app.fetch(request, env)) ?? app.fetch(request, env)
         options.descriptors?.countRefusal()
         return refusal(503, 'CROWDED', CROWDED)
       },
@@ -99,6 +102,14 @@ export class HttpServer {
         resolve()
       })
     })
+  }
+
+  /** Delays all requests but the probes until `opened` has settled. */
+  holdRequests(opened: Promise<unknown>): void {
+    const release = (): void => {
+      this.#hold = null
+    }
+    this.#hold = opened.then(release, release)
   }
 
   get port(): number {

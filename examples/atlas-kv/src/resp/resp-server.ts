@@ -69,6 +69,8 @@ export class RespServer {
   readonly #shared: Shared
   readonly #server: Server
   readonly #connections = new Set<RespConnection>()
+  /** Connections that are not read yet; null unless `holdClients` is in force. */
+  #held: Socket[] | null = null
   #nextId = 1
 
   constructor(options: RespServerOptions) {
@@ -111,13 +113,20 @@ export class RespServer {
     })
   }
 
+  /** Makes new clients wait for `serve` instead of getting LOADING. */
+  holdClients(): void {
+    this.#held = []
+  }
+
   /** Leaves the loading state and starts executing commands. */
   serve(): void {
     this.#host.isLoading = false
+    this.#releaseClients()
   }
 
   /** Stops listening, replies to the commands already received, and closes all connections. Idempotent. */
   async close(): Promise<void> {
+    this.#releaseClients()
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
     await Promise.all([...this.#connections].map((connection) => connection.drain()))
     await closed
@@ -162,9 +171,19 @@ export class RespServer {
     return false
   }
 
+  #releaseClients(): void {
+    const held = this.#held ?? []
+    this.#held = null
+    for (const socket of held) if (!socket.destroyed) this.#accept(socket)
+  }
+
   #accept(socket: Socket): void {
-    this.#host.counters.connectionsReceived += 1
     const { maxConnections = MAX_CONNECTIONS, descriptors } = this.#options
+    if (this.#held !== null && this.#held.length < maxConnections) {
+      this.#held.push(socket.on('error', () => socket.destroy()))
+      return
+    }
+    this.#host.counters.connectionsReceived += 1
     const { size } = this.#connections
     if ((size >= maxConnections || descriptors?.isExhausted(size) === true) && !this.#freeSlot()) {
       this.#host.counters.connectionsRejected += 1

@@ -179,6 +179,8 @@ export class AtlasServer {
     this.#logger.info(paths, isFound ? 'Data directory' : 'New data directory')
     if (isFound && store !== DEFAULT_STORE && this.#options.store === null)
       this.#logger.info({ store }, 'The existing log stays in its store')
+    // A new node has no log to load, and only waits briefly to be dialled. Its first clients wait too instead of failing.
+    if (!isFound) this.#resp.holdClients()
     await this.#resp.listen(resp).catch((error: unknown) => {
       throw listenError(error, 'RESP', resp, '--listen')
     })
@@ -192,7 +194,9 @@ export class AtlasServer {
         throw listenError(error, 'metrics', metrics, '--metrics')
       })
     }
-    await this.#atlas.open()
+    const opened = this.#atlas.open()
+    if (!isFound) this.#http?.holdRequests(opened)
+    await opened
     // Another cluster may have dialled the new node meanwhile. A single write would keep the two apart (H49).
     if (this.#isStopping) return
     this.#resp.serve()

@@ -243,3 +243,16 @@ it.each<[Lists]>([[[[], [1, 3], [2]]], [[[2, 3], [1], [1, 2]]], [[[2, 3], [3], [
     for (const server of servers) expect(await statusOf(server)).toMatch(/raft_voters:0\r/)
   },
 )
+
+describe('a new server without peers', () => {
+  it('the first clients of a new single node wait while it listens for an existing cluster, and are then served', async () => {
+    const [server] = await serversWith([[], [], []])
+    const [http] = await freePorts(1)
+    const started = server.start(`--http=127.0.0.1:${http}`)
+    const url = `http://127.0.0.1:${http}`
+    await poll(() => fetch(`${url}/version`).then(Boolean, () => false))
+    const put = fetch(`${url}/kv/other`, { method: 'PUT', body: '{"value":"v"}' })
+    expect([await server.ask('SET', 'k', 'v'), (await put).status]).toEqual(['OK', 201])
+    await started
+  })
+})
