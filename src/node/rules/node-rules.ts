@@ -56,6 +56,8 @@ export interface NodeRules extends DiskRules {
    * hasn't answered yet (H116).
    */
   keepsResults(openForwards: number): boolean
+  /** The most bytes that may be forwarded and unanswered, given the limit for them (H93). */
+  forwardWindowBytes(limitBytes: number): number
   /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
@@ -154,6 +156,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   outcomeOfEnded: (stage: ProposalStage) => (stage === 'waiting' ? 'rejected' : 'unknown'),
   ends: () => true,
   keepsResults: (openForwards: number) => openForwards > 0,
+  forwardWindowBytes: (limitBytes: number) => limitBytes,
   readIndexOf: (wanted: LogIndex, given: LogIndex) => Math.max(wanted, given),
   applicable: (commitIndex: LogIndex, persistedIndex: LogIndex) => Math.min(commitIndex, persistedIndex),
   isSnapshotHung: (waitedMs: number, patienceMs: number) => waitedMs >= patienceMs,

@@ -57,6 +57,7 @@ describe('seeded driver bugs', () => {
         (['waiting', 'forwarded', 'appended'] as const).map((stage) => rules.outcomeOfEnded(stage)),
       ends: (rules) => (['timeout', 'stopped', 'aborted'] as const).map((reason) => rules.ends(reason)),
       keepsResults: (rules) => rules.keepsResults(1),
+      forwardWindowBytes: (rules) => rules.forwardWindowBytes(64),
       readIndexOf: (rules) => rules.readIndexOf(7, 3),
       applicable: (rules) => rules.applicable(3, 7),
       isSnapshotHung: (rules: NodeRules) => rules.isSnapshotHung(2, 1),
