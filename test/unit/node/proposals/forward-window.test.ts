@@ -1,0 +1,135 @@
+// A follower's forwards are sent only once, so they must never overflow the queue of its transport.
+import type { Limits } from 'helios-raft'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { MAX_FORWARD_WINDOW_BYTES } from '../../../../src/node/proposals/forward-window.js'
+import { errorOf, type Sent, TestCluster } from '../../../support/test-cluster.js'
+
+const ELECTION_TIMEOUT_MS = 150
+const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
+
+async function started(limits: Limits) {
+  const cluster = await new TestCluster({ options: { limits } }).start()
+  onTestFinished(() => cluster.stop())
+  const follower = cluster.followers[0]!
+  const { network } = cluster
+  const isForward = ({ from, message }: Sent): boolean => from === follower.id && message.type === 'proposeRequest'
+  /** The payload bytes of each forward so far. */
+  const forwards = (): number[] =>
+    network.sent
+      .filter(isForward)
+      .map(({ message }) => (message.type === 'proposeRequest' ? Buffer.concat(message.commands).length : 0))
+  /** Stalls the follower's forwards, as in a queue that doesn't drain. The result delivers them. */
+  const stall = (): (() => void) => {
+    const queued: Sent[] = []
+    network.isLost = (sent) => isForward(sent) && queued.push(sent) > 0
+    return () => {
+      network.heal()
+      for (const { from, to, message } of queued) network.inject(from, to, message)
+    }
+  }
+  const burst = (sizes: readonly number[], options: { timeoutMs: number } = FOREVER) =>
+    sizes.map((size, at) => {
+      const proposed = follower.propose(new Uint8Array(size).fill(at + 1), options)
+      proposed.catch(() => {})
+      return proposed
+    })
+  const applied = (): number[] => cluster.machine(follower.id).calls.map(({ value }) => value)
+  return { cluster, follower, forwards, stall, burst, applied }
+}
+
+describe('the window of forwarded proposals', () => {
+  it.each([
+    { last: 399, sent: [600, 399] },
+    { last: 400, sent: [600, 400] },
+    { last: 401, sent: [600] },
+  ])(
+    'a window of 1,000 bytes with 600 in flight forwards $sent when $last more are proposed',
+    async ({ last, sent }) => {
+      const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 600 })
+      stall()
+      void burst([600, last])
+      await cluster.clock.run(10)
+      expect(forwards()).toEqual(sent)
+    },
+  )
+
+  it('a burst on a follower that exceeds the window is applied completely and in call order', async () => {
+    const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 200 })
+    const deliver = stall()
+    const calls = burst(Array.from({ length: 100 }, () => 100))
+    await cluster.clock.run(10)
+    expect(forwards()).toEqual([200, 200, 200, 200, 200])
+    deliver()
+    await cluster.settled(Promise.all(calls), ELECTION_TIMEOUT_MS)
+    expect(applied()).toEqual(calls.map((_, at) => at + 1))
+  })
+
+  it('a command that is larger than the window is forwarded alone, and keeps its position', async () => {
+    const { cluster, forwards, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 500 })
+    await cluster.settled(Promise.all(burst([10, 5_000, 10])), ELECTION_TIMEOUT_MS)
+    expect([forwards(), applied()]).toEqual([
+      [10, 5_000, 10],
+      [1, 2, 3],
+    ])
+  })
+
+  it('a follower forwards at most 8 MiB, even if limits.inflightBytes is larger', async () => {
+    const { cluster, forwards, stall, burst } = await started({ inflightBytes: 8 * MAX_FORWARD_WINDOW_BYTES })
+    stall()
+    void burst(Array.from({ length: 10 }, () => MAX_FORWARD_WINDOW_BYTES / 8))
+    await cluster.clock.run(10)
+    expect(forwards()).toHaveLength(8)
+  })
+
+  it('a forward whose call has timed out still occupies the window, and a call that timed out behind it is rejected', async () => {
+    const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    const deliver = stall()
+    const errors = await cluster.settled(Promise.all(burst([1_000, 1_000], { timeoutMs: 20 }).map(errorOf)))
+    expect(errors.map((error) => error['outcome'])).toEqual(['unknown', 'rejected'])
+    const later = burst([500])
+    await cluster.clock.run(20)
+    expect(forwards()).toEqual([1_000])
+    deliver()
+    await cluster.settled(Promise.all(later), 20)
+    expect([forwards(), applied().length]).toEqual([[1_000, 500], 2])
+  })
+
+  it('a window that is full of lost forwards reopens after an election timeout', async () => {
+    const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    stall()
+    const [, ...later] = burst([1_000, 1_000, 1_000, 1_000])
+    await cluster.clock.run(10)
+    cluster.network.heal()
+    await cluster.settled(Promise.all(later), ELECTION_TIMEOUT_MS + 20)
+    expect(applied()).toEqual([2, 3, 4])
+  })
+
+  it('a queue that stays stalled gets one more call after 1, 3, 7 and 15 election timeouts', async () => {
+    const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    stall()
+    void burst(Array.from({ length: 100 }, () => 100))
+    await cluster.clock.run(16 * ELECTION_TIMEOUT_MS)
+    expect(forwards()).toEqual([1_000, 100, 100, 100, 100])
+  })
+
+  it('forwards that were lost with the connection no longer occupy the window', async () => {
+    const { cluster, follower, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    stall()
+    const [, later] = burst([1_000, 1_000])
+    await cluster.clock.run(1)
+    cluster.network.heal()
+    cluster.network.local(follower.id).peerStatus(cluster.leader.id, 'reset')
+    await cluster.settled(later!, ELECTION_TIMEOUT_MS - 20)
+    expect(applied()).toEqual([2])
+  })
+
+  it('forwards to a former leader no longer occupy the window', async () => {
+    const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    stall()
+    const [, later] = burst([1_000, 1_000])
+    await cluster.clock.run(1)
+    cluster.network.heal()
+    await cluster.settled(Promise.all([cluster.leader.transferLeadership(cluster.followers[1]!.id), later]), 100)
+    expect(applied()).toEqual([2])
+  })
+})
