@@ -20,7 +20,7 @@ import {
 import type { CounterSet } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
 import { HalfOpen } from './half-open.js'
-import { MAX_ACCEPTED, SWEEP_MS } from './limits.js'
+import { MAX_ACCEPTED, SENT_ONCE_RESERVE_BYTES, SWEEP_MS } from './limits.js'
 import { type HostPort, parseHostPort } from './options.js'
 import { Peer } from './peer.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
@@ -72,8 +72,9 @@ export class ConnectionManager implements ConnectionOwner {
 
   send(to: Destination, message: Message): void {
     if (this.#isStopped) return
-    const frame = this.#encode(message)
-    if (frame === null) return
+    const bytes = this.#encode(message)
+    if (bytes === null) return
+    const frame = { bytes, reserveBytes: isSentOnce(message) ? SENT_ONCE_RESERVE_BYTES : 0 }
     const peer = to.address === undefined ? this.#peers.get(to.id) : this.#peer(to.id)
     const isTaken = peer?.send(messageLane(message), frame, to) ?? false
     if (!isTaken) this.#counters.record('droppedMessages')
@@ -296,8 +297,10 @@ export class ConnectionManager implements ConnectionOwner {
       platform: this.platform,
       maxQueuedBytes: this.#context.maxQueuedBytes,
       dial: (lane, address) => this.#dial({ id, lane, address }),
-      onDropped: (count) => {
-        for (let dropped = 0; dropped < count; dropped += 1) this.#counters.record('droppedMessages')
+      onDropped: (count, cause) => {
+        // An unreachable peer is reported by the failed dial and by the node, so only a full queue needs a warning.
+        const warning = cause === 'full' ? fullQueueWarning(id) : undefined
+        for (let dropped = 0; dropped < count; dropped += 1) this.#counters.record('droppedMessages', warning)
       },
     })
     this.#peers.set(id, peer)
@@ -387,4 +390,24 @@ function incarnationOf(hello: Uint8Array): string | null {
   } catch {
     return null
   }
+}
+
+/** Returns whether no retransmission would make up for the loss of this message. */
+function isSentOnce(message: Message): boolean {
+  switch (message.type) {
+    case 'proposeRequest':
+    case 'proposeResponse':
+    case 'channelBatch':
+    case 'timeoutNow':
+      return true
+    case 'membershipRequest':
+      return message.change === null
+    default:
+      return false
+  }
+}
+
+function fullQueueWarning(id: NodeId): string {
+  const advice = 'check that peer and its link, and keep limits.inflightBytes below maxQueuedBytes'
+  return `dropped a message to '${id}', because the queue to it is full: ${advice}`
 }

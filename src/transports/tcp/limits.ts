@@ -17,6 +17,11 @@ export const MAX_ACCEPTED: number = 256
  * Maximum bytes of control messages queued for one peer; further ones are dropped. Separate from the bulk limit (H94).
  */
 export const MAX_CONTROL_QUEUED_BYTES: number = 1024 * 1024
+/**
+ * Bytes by which messages that are sent only once may exceed a lane's limit. Their senders limit them to less: the
+ * largest frame, or the windows of forwards and channels.
+ */
+export const SENT_ONCE_RESERVE_BYTES: number = 32 * 1024 * 1024
 /** Queue size at which pongs are deferred, so that they don't pile up for a peer that isn't reading. */
 export const MAX_QUEUED_BEFORE_PONG_BYTES: number = 64 * 1024
 

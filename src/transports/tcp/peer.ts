@@ -3,7 +3,7 @@
 // delivers a message. A killed process, which closes all its connections, is therefore reported only once.
 import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
-import { Lane, type LaneContext } from './lane.js'
+import { type Frame, Lane, type LaneContext } from './lane.js'
 import { MAX_CONTROL_QUEUED_BYTES } from './limits.js'
 import { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
@@ -43,7 +43,7 @@ export class Peer {
   }
 
   /** Sends a frame on a lane. Returns false if the peer has neither an address nor a connection to respond on. */
-  send(name: LaneName, frame: Uint8Array, { address, otherAddresses = NONE }: Destination): boolean {
+  send(name: LaneName, frame: Frame, { address, otherAddresses = NONE }: Destination): boolean {
     const lane = this.#lanes[name]
     if (address !== undefined) {
       this.#setAddresses(address, otherAddresses)

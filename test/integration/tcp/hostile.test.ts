@@ -2,7 +2,7 @@
 // frames, queues and connections are bounded.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, hello, KIND, Node, RawSocket, RawServer, until } from './support.js'
+import { bulk, control, entries, frame, hello, KIND, Node, RawSocket, RawServer, until } from './support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -238,7 +238,7 @@ describe('TcpTransport and misconfigured or unresponsive peers', () => {
     a.transport.send({ id: 'b', address: deaf.address }, bulk(0, 1))
     await until(() => a.statuses.includes('b up'), 'b is up')
     for (const { socket } of deaf.accepted) socket.pause()
-    const message = bulk(1, 256 * 1024)
+    const message = entries(256 * 1024)
     const before = process.memoryUsage().arrayBuffers
     let grownBytes = 0
     for (let round = 0; round < 40; round += 1) {

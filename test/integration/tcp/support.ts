@@ -72,6 +72,20 @@ export function bulk(number: number, sizeBytes: number): Message {
   }
 }
 
+/** A bulk message that Raft retransmits, unlike `bulk`, and that a full queue therefore drops first. */
+export function entries(sizeBytes: number): Message {
+  const entry = { index: 1, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) } as const
+  return {
+    type: 'appendEntries',
+    term: 1,
+    addedAt: 0,
+    prevLogIndex: 0,
+    prevLogTerm: 0,
+    leaderCommit: 0,
+    entries: [entry],
+  }
+}
+
 export class Node implements TransportLocal {
   readonly clusterId = 'c'
   readonly storeId = 's'

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, KIND, Node, onFakeTimersOnly, RawSocket, RawServer, until } from './support.js'
+import { bulk, control, entries, frame, KIND, Node, onFakeTimersOnly, RawSocket, RawServer, until } from './support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -252,10 +252,11 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(1002)
   })
 
-  it('while TcpTransport is still connecting, it drops new bulk messages once maxQueuedBytes is reached, but still queues control messages', async () => {
+  it('while TcpTransport is still connecting, it drops new entries once maxQueuedBytes is reached, but still queues control messages', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 1024 * 1024 })
     const b = await started('b')
-    for (let number = 1; number <= 20; number += 1) a.send(b, bulk(number, 100 * 1024))
+    for (let number = 1; number <= 20; number += 1)
+      a.send(b, number <= 10 ? bulk(number, 100 * 1024) : entries(100 * 1024))
     expect(a.transport.counters.droppedMessages).toBe(10)
     a.send(b, control(99))
     await until(() => b.received.length === 11, 'what was within the budget has come')
