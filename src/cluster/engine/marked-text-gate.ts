@@ -32,7 +32,10 @@ export class MarkedTextGate {
 
   /** Returns whether the command has to go through `pass` before it is proposed. */
   concerns(command: unknown): boolean {
-    return (this.#engine.state.versionInForce < FOURTH_VERSION || this.#last !== null) && hasMarkedText(command)
+    const { state, liveness } = this.#engine
+    if ((state.versionInForce >= FOURTH_VERSION && this.#last === null) || !hasMarkedText(command)) return false
+    // Even an open gate takes a moment, in which later calls would overtake this one.
+    return this.#last !== null || liveness.registration === null || !this.#isOpen
   }
 
   /**

@@ -3,7 +3,10 @@
 // conflict with each other.
 import { RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
+import type { Engine } from '../engine/engine.js'
+import type { Turn } from '../engine/turns.js'
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
+import { EARLIER_CHANGES, subjectOfKey } from './key-order.js'
 
 /**
  * How long an update is retried while other writes keep changing its key, in ms. Much longer than the timeout of one
@@ -34,12 +37,12 @@ export interface UpdatedKey {
 export class ThrownByChange extends Error {}
 
 export class MapUpdates {
-  /** Queued updates, by map and key. An entry exists while a write for that key is in flight. */
-  readonly #waiting = new Map<string, Update[]>()
-  readonly #clock: Clock
+  /** The batches that wait for their turn. An update joins one only if no other change of the key lies in between. */
+  readonly #waiting = new Map<Turn | undefined, Update[]>()
+  readonly #engine: Pick<Engine, 'clock' | 'turns'>
 
-  constructor(clock: Clock) {
-    this.#clock = clock
+  constructor(engine: Pick<Engine, 'clock' | 'turns'>) {
+    this.#engine = engine
   }
 
   /**
@@ -47,23 +50,29 @@ export class MapUpdates {
    * @throws ThrownByChange if `change` throws; RaftError RAFT_TIMEOUT if it keeps conflicting; the errors of `write`
    */
   update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
-    const name = `${target.map.length}:${target.map}${target.key}`
+    const { clock, turns } = this.#engine
+    const subject = subjectOfKey(target)
     return new Promise((resolve, reject) => {
-      const update = { change, retryUntil: this.#clock.now() + RETRY_TIMEOUT_MS, resolve, reject }
-      const waiting = this.#waiting.get(name)
-      if (waiting !== undefined) {
-        waiting.push(update)
-        return
-      }
-      const all = [update]
-      this.#waiting.set(name, all)
-      void this.#run(name, target, all)
+      const update = { change, retryUntil: clock.now() + RETRY_TIMEOUT_MS, resolve, reject }
+      const waiting = this.#waiting.get(turns.lastOf(subject))
+      if (waiting === undefined) void this.#run(turns.take([subject]), target, [update])
+      else waiting.push(update)
     })
   }
 
-  async #run(name: string, target: UpdatedKey, waiting: Update[]): Promise<void> {
-    while (waiting.length > 0) await writeAll(target, waiting.splice(0), this.#clock)
-    this.#waiting.delete(name)
+  /** Keeps the turn through all retries, which would otherwise overwrite a later change. Never rejects. */
+  async #run(turn: Turn, target: UpdatedKey, updates: Update[]): Promise<void> {
+    const { clock, turns } = this.#engine
+    try {
+      if (turns.isHeld(turn)) {
+        this.#waiting.set(turn, updates)
+        await turns.wait(turn, EARLIER_CHANGES).finally(() => this.#waiting.delete(turn))
+      }
+      await writeAll(target, updates, clock)
+    } catch (error) {
+      for (const { reject } of updates) reject(error)
+    }
+    turns.end(turn)
   }
 }
 

@@ -14,13 +14,13 @@ beforeEach(async () => {
 })
 afterEach(() => sim.stop())
 
-/** Updates a key while another write comes first for `forMs`. */
+/** Updates a key while another process's write comes first for `forMs`. */
 function contendedUpdate(forMs: number): Promise<unknown> {
   const map = follower.cluster.map<string>('m')
   const until = sim.clock.now() + forMs
   sim.delay(follower, 100)
   return map.update('k', () => {
-    if (sim.clock.now() < until) void map.set('k', 'other')
+    if (sim.clock.now() < until) void sim.leader.cluster.map('m').set('k', 'other')
     return 'updated'
   })
 }
