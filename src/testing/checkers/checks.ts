@@ -32,6 +32,8 @@ export type Check =
   | 'change-acts-once'
   /** A node rejected a forwarded proposal that it had already accepted. */
   | 'forward-stays-accepted'
+  /** A node forwarded more unanswered bytes than `limits.inflightBytes`. */
+  | 'forward-window'
   | 'counted-is-durable'
   /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'
