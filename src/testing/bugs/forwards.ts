@@ -96,6 +96,11 @@ export const FORWARD_BUGS: BugTable = {
       },
     })),
   },
+  'forwards-not-limited': {
+    description: 'a follower forwards a burst at once, although the queue of its transport may drop the excess',
+    hazard: 'H93',
+    internals: { nodeRules: { forwardWindowBytes: () => Number.POSITIVE_INFINITY } },
+  },
   'forward-result-dropped': {
     description: 'the response to a forwarded proposal waits for the disk, and its result is lost in the meantime',
     hazard: 'H116',

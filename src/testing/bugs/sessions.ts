@@ -1,5 +1,5 @@
-// Seeded bugs in client sessions: a retry is treated as a new command, results are not cached, or snapshots omit the
-// session table.
+// Seeded bugs in client sessions: a retry is treated as a new command, results are not cached, snapshots omit the
+// session table, or the cluster layer's retries lose their order.
 import type { BugTable } from './seeded-bug.js'
 
 export const SESSION_BUGS: BugTable = {
@@ -20,5 +20,19 @@ export const SESSION_BUGS: BugTable = {
     hazard: 'H51, H114',
     profile: 'sessions',
     internals: { nodeRules: { keepsSessionsInSnapshots: () => false } },
+  },
+  'resent-call-overtaken': {
+    description: 'a call that is resent after its process has registered again is overtaken by later calls',
+    hazard: 'H115',
+    profile: 'cluster',
+    internals: {},
+    layer: { breakEngine: ({ order }) => void (order.maySend = () => true) },
+  },
+  'update-overtaken': {
+    description: 'a set does not wait for an earlier update of its key, whose retry then overwrites it',
+    hazard: 'H115',
+    profile: 'cluster',
+    internals: {},
+    layer: { breakEngine: ({ turns }) => void (turns.lastOf = () => undefined) },
   },
 }

@@ -42,6 +42,8 @@ export class Invariants {
   eventNumber = 0
   /** Whether the run lowers the limit of the log kept for peers so far that a leader may reach it. */
   limitsLogForPeers = false
+  /** The nodes' `limits.inflightBytes`. Set only by a run that never reconfigures it. */
+  inflightBytes: number = Number.POSITIVE_INFINITY
   /** Called when the first violation is detected. */
   onViolation: ((violation: Violation) => void) | null = null
   readonly #timeline: Timeline

@@ -19,6 +19,7 @@ import { configurationIn, type IndexedConfiguration, type ChainedEntry } from '.
 import type { Invariants } from './invariants.js'
 import { CompactionChecker } from './compaction-checker.js'
 import { ForwardChecker } from './forward-checker.js'
+import { ForwardWindowChecker } from './forward-window-checker.js'
 import { ShadowLog } from './shadow-log.js'
 import { LogTimeChecker } from './log-time-checker.js'
 import { CommitBroadcastChecker } from './commit-broadcast-checker.js'
@@ -45,6 +46,7 @@ export class NodeObserver {
   readonly #readRequests = new ReadRequestChecker()
   readonly #changes = new ChangeRequestChecker()
   readonly #forwards = new ForwardChecker()
+  readonly #forwardWindow: ForwardWindowChecker
   readonly #logTime = new LogTimeChecker()
   readonly #commitBroadcasts = new CommitBroadcastChecker()
   /** The configuration in effect after the last step. */
@@ -69,6 +71,7 @@ export class NodeObserver {
   ) {
     this.#transfers = new TransferChecker(electionTimeoutMs)
     this.#compactions = new CompactionChecker(electionTimeoutMs)
+    this.#forwardWindow = new ForwardWindowChecker(electionTimeoutMs)
     this.id = id
     this.#invariants = invariants
     this.#disk = disk
@@ -134,6 +137,8 @@ export class NodeObserver {
     if (needless !== null) this.#fail('vote-after-leader', needless)
     const repeated = this.#changes.observe(state, event)
     if (repeated !== null) this.#fail('change-acts-once', repeated)
+    const excess = this.#forwardWindow.observe(state, event, this.#invariants.inflightBytes)
+    if (excess !== null) this.#fail('forward-window', excess)
     const pace = this.#logTime.observe(state, event, output)
     if (pace !== null) this.#fail('log-time-pace', pace)
     const untold = this.#commitBroadcasts.observe(state, output)

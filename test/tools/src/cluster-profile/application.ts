@@ -8,6 +8,7 @@ import type { AppliedEntry } from './layer-machine.js'
 import { Follower, MapChecker } from './map-checker.js'
 import { type LayerIncarnation, Member, type MemberWorld } from './member.js'
 import { FairnessChecker } from './fairness-checker.js'
+import { OrderChecker } from './order-checker.js'
 import { QueueChecker } from './queue-checker.js'
 import { expectService, type LayerCluster } from './recovery.js'
 
@@ -15,6 +16,8 @@ interface ApplicationOptions extends Pick<MemberWorld, 'aliveMs' | 'replace'> {
   readonly random: SimulationRandom
   readonly electionTimeoutMs: number
   readonly hasQueue: boolean
+  /** Whether processes also make calls without awaiting them. @defaultValue false */
+  readonly checksOrder?: boolean
 }
 
 export class Application {
@@ -38,6 +41,7 @@ export class Application {
       held: new ExclusionChecker(timeline, invariants, coverage),
       map: new MapChecker('settings', invariants),
       queue: hasQueue ? new QueueChecker(invariants, coverage) : null,
+      order: options.checksOrder === true ? new OrderChecker(invariants) : null,
       isOver: () => this.#isOver,
     }
   }
@@ -74,6 +78,7 @@ export class Application {
     this.world.held.applied(entry)
     this.world.map.applied(entry)
     this.world.queue?.applied(entry)
+    this.world.order?.applied(entry)
   }
 
   #followerOf(id: NodeId): Follower {

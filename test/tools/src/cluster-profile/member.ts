@@ -16,6 +16,7 @@ import type { Timeline } from '../../../../dist/testing/world/timeline.js'
 import type { ExclusionChecker } from './exclusion-checker.js'
 import type { LayerMachine } from './layer-machine.js'
 import type { Follower, MapChecker } from './map-checker.js'
+import { ORDER_MAP, type OrderChecker, writeSteps } from './order-checker.js'
 import type { QueueChecker } from './queue-checker.js'
 import { QueueUser } from './queue-user.js'
 
@@ -31,6 +32,8 @@ export interface MemberWorld {
   readonly map: MapChecker
   /** Null in runs without a queue. */
   readonly queue: QueueChecker | null
+  /** Null in runs whose processes await each call. */
+  readonly order: OrderChecker | null
   /** Kills a process and restarts it shortly afterwards. Null if something else controls when processes exit. */
   readonly replace: ((id: string) => void) | null
   readonly aliveMs: number
@@ -84,6 +87,7 @@ export class Member {
     void this.#repeat('try', () => this.#tryLock())
     void this.#repeat('once', () => this.#once())
     void this.#repeat('map', () => this.#write())
+    if (this.#world.order !== null) this.#writeSteps()
     const user = this.#queueUser
     if (user === null) return
     user.begin()
@@ -177,6 +181,12 @@ export class Member {
       const ends = [{}, { ttlMs: aliveMs * random.between(0.1, 2) }, { ephemeral: true }][kind % 3]
       await shared.set(key, random.integer(0, 9), ends)
     }
+  }
+
+  #writeSteps(): void {
+    const key = `${this.id}.${this.#incarnation.number}`
+    const [map, random] = [this.cluster.map<number>(ORDER_MAP), this.#random.fork('order')]
+    writeSteps({ engine: this.#engine, map, key, random, isOver: this.#world.isOver })
   }
 
   #userOf(checker: QueueChecker): QueueUser {

@@ -28,6 +28,8 @@ const GONE_RATIO = 0.3
 const QUEUE_RATIO = 0.5
 /** Fraction of the other runs that end with the first use of a queue while a process is down. */
 const FIRST_USE_RATIO = 0.5
+/** Fraction of runs that check the order of calls that aren't awaited. They too crowd out other entries. */
+const ORDER_RATIO = 0.4
 
 export interface LayerRunOptions {
   readonly bug?: ClusterLayerBug | undefined
@@ -75,6 +77,7 @@ class LayerRun {
     this.#application = new Application(this.cluster, {
       ...{ random, aliveMs, electionTimeoutMs: shape.options.electionTimeoutMs },
       hasQueue: random.fork('queue').chance(QUEUE_RATIO),
+      checksOrder: random.fork('order').chance(ORDER_RATIO),
       replace: (node) => {
         this.cluster.inject({ type: 'crash', node })
         this.cluster.timeline.after(aliveMs / 10, () => this.cluster.inject({ type: 'restart', node }))

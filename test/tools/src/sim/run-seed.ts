@@ -294,6 +294,7 @@ function createCluster(
     traceWriter,
   })
   checker = new SessionChecker(cluster.invariants)
+  cluster.invariants.inflightBytes = settings.shape.options.limits?.inflightBytes ?? Number.POSITIVE_INFINITY
   disks?.attach(cluster)
   if (storedAs !== 'entries') cluster.coverage.count(`point.${storedAs}Store`)
   if (usesWireFormat) cluster.coverage.count('point.wireFormat')
