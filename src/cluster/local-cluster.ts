@@ -205,7 +205,6 @@ export class LocalCluster implements Cluster {
 
   /** Shuts down in order: queue jobs, then tasks and locks, then the vote, then leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
-    this.#members.onShutdown()
     const drained = this.#drains.flatMap((drain) => drain() ?? [])
     // If there are no running jobs to wait for, skip the `await`, so that the `close` call aborts the tasks' signals
     // synchronously.

@@ -84,7 +84,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
   const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap })
-  const members = new Members(engine, resolved.tags, resolved.initialMemberCount)
+  const members = new Members(engine, resolved.tags)
   node.on('fatal', (error) => {
     engine.liveness.end(
       new RaftError('RAFT_STOPPED', `the node of this process failed: ${error.message}`, { cause: error }),

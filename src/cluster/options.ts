@@ -53,12 +53,21 @@ export interface ClusterOptions {
   /** Accepts connections from anyone who can reach the port. Only for trusted networks. @defaultValue false */
   insecure?: boolean | undefined
   /**
-   * How many processes should vote: an odd number from 1 to 9, the same on every process.
+   * How many processes should vote: an odd number from 1 to 9, the same on every process. If the values
+   * differ, the largest counts.
+   * Once the cluster has this many voters, it keeps them while they are down.
    * @defaultValue 5, or the size of `members` or the current number of voters, if that is larger
    */
   voters?: number | undefined
   /** If false, this process never gets a vote. @defaultValue whether it has a `directory` or `storage` */
   votes?: boolean | undefined
+  /**
+   * Treats a close of this process as scaling down, so that it may lose its vote although no spare takes it over. Set it
+   * on every process. Any restart may then leave confirmed writes on a single disk, and a cluster that was stopped can't
+   * restart without the process that closed last. A process that crashes keeps its vote.
+   * @defaultValue false
+   */
+  shrinkOnClose?: boolean | undefined
   /**
    * The failure domain of this process, such as a rack or a data centre. Votes are spread across zones.
    * @defaultValue none

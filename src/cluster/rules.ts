@@ -1,7 +1,7 @@
 // The safety-critical decisions of the cluster layer, as pure functions. Tests and the simulator substitute faulty
 // versions and must detect them.
 import type { MemberHealth } from './members/member-health.js'
-import { votersToRetire, type ShrinkContext } from './members/shrinking.js'
+import { votersToRetire } from './members/shrinking.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
@@ -20,8 +20,8 @@ export interface ClusterRules {
    * not yet the entries that were committed before the first of them.
    */
   isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
-  /** Returns the voters that a closing voter demotes so that the others keep a majority. */
-  votersToRetire(seen: readonly MemberHealth[], context: ShrinkContext): readonly string[]
+  /** Returns the voters that the closing voter `id` demotes so that the others keep a majority. */
+  votersToRetire(seen: readonly MemberHealth[], id: string): readonly string[]
   /** Returns the ids of the members that should vote, or null if nothing should change. */
   wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null
 }

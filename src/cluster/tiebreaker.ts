@@ -35,11 +35,15 @@ export async function runTiebreaker(options: ClusterOptions, print: (line: strin
   for (let lastLine = ''; !end.signal.aborted; await pause(POLL_MS)) {
     const { ready, suffrage, configuration } = cluster.node.status()
     if (!ready || suffrage === 'none') continue
-    const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${cluster.health().text}`
+    const { text, voters } = cluster.health()
+    const states = statesOfAllIn(configuration)
+    // Leaving two voters would leave one copy, which only the operator may decide.
+    const staysAsSecond = states !== undefined && suffrage === 'voter' && voters === 2
+    const advice = staysAsSecond ? `. ${secondVoterAdvice(cluster.node.id, states)}` : ''
+    const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${text}${advice}`
     if (line !== lastLine) print(line)
     lastLine = line
-    const states = statesOfAllIn(configuration)
-    if (states === undefined) continue
+    if (states === undefined || staysAsSecond) continue
     const outcome = await leave(cluster)
     if (outcome !== null) throw refusalOf(states, outcome)
   }
@@ -110,6 +114,11 @@ async function leave(cluster: Cluster): Promise<string | null> {
     if (role !== 'stopped' && role !== 'failed') return null
     return `It may still be a member (${textOf(error)}): start it once more, and it leaves`
   }
+}
+
+function secondVoterAdvice(id: string, states: string): string {
+  const problem = `The states of this cluster (${states}) are unusable while it is a member, but it is one of only two voters`
+  return `${problem}: start another server, or call cluster.exclude('${id}')`
 }
 
 function refusalOf(states: string, outcome: string): RaftError {

@@ -175,8 +175,8 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Closes this process's part in the cluster. It first waits for running queue jobs to finish, for up to their
    * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, lets a non-voting
-   * member replace it as a voter if there is one, and stops the node. If the cluster is being scaled down below three
-   * processes, the remaining ones keep the votes. Aborted tasks get one second to finish; after
+   * member replace it as a voter if there is one, and stops the node. Otherwise it stays a voter, unless `leave` or
+   * `shrinkOnClose` is set. Aborted tasks get one second to finish; after
    * that, other processes may take over even if the tasks are still running. Pending calls reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the remaining members could not continue, and
    * nothing was closed. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was already

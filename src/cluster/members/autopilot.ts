@@ -9,6 +9,7 @@ import { withAnySignal } from '../../node/platform/abort-watch.js'
 import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
+import { MIN_VOTERS } from './shrinking.js'
 
 /** Maximum number of offline non-voting members to keep. Each deployment that uses new ids leaves some behind. */
 const MAX_AWAY = 8
@@ -53,7 +54,9 @@ export class Autopilot {
     if (status.configuration.votersOutgoing.length > 0) return false
     const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
     const forgotten = membersToRemove(seen)
-    const blocking = seen.find(({ blocksRejoin }) => blocksRejoin)
+    // Without one of three voters, a write still needs two disks. Without one of two, it would need only one.
+    const mayLoseVoter = seen.filter(({ votes }) => votes).length >= MIN_VOTERS
+    const blocking = seen.find(({ blocksRejoin, votes }) => blocksRejoin && (mayLoseVoter || !votes))
     const excluded = this.#nextExcluded(seen)
     if (voters !== null) await this.#assignVotes(membersView, voters)
     else if (blocking !== undefined) await this.#removeWipedMember(blocking)
@@ -199,7 +202,7 @@ export class Autopilot {
     )
     if (others.length === 0) return
     const text = `The option voters is ${voters ?? 'not set'} here, and another in ${quoteIds(others.map(({ id }) => id))}`
-    this.#warn('voters', `${text}: the value on the leader counts, so use the same one everywhere`)
+    this.#warn('voters', `${text}: the largest value counts, so use the same one everywhere`)
   }
 
   #warn(topic: string, text: string): void {

@@ -51,6 +51,11 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
   const sentences = [`${answer}: ${more}`]
   if (missing.length > 0) sentences.push(`Missing: ${quoteIds(missing)}`)
   if (missingNonVoters.length > 0) sentences.push(`Missing non-voters: ${quoteIds(missingNonVoters)}`)
+  const spares = seen.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+  if (voterCount === 1 && spares.length === 1 && membersView.wanted > 1) {
+    const spare = quoteIds(spares.map(({ id }) => id))
+    sentences.push(`${spare} is a spare: writes are confirmed by one disk until a third process joins`)
+  }
   if (majorityZone !== undefined)
     sentences.push(`Zone '${majorityZone}' holds a majority of the votes: writes stop if it fails`)
   return {
@@ -74,6 +79,15 @@ export function quorumLossWarning(id: string, seen: readonly MemberHealth[]): st
   const text = `After this ${left} of ${countOf(voters.length)} ${left === 1 ? 'is' : 'are'} left, and nothing can be written`
   if (down.length === 0) return `${text} until '${id}' is back. If it won't be, close it with { leave: true }`
   return `${text}: ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down. Start ${quoteIds([...down, id], ' or ')} again`
+}
+
+/** Returns the warning to log when only one or two voters remain. */
+export function fewVotersWarning(voters: readonly string[]): string {
+  const cost =
+    voters.length === 1
+      ? `Only ${quoteIds(voters)} votes now: confirmed writes are lost if its disk fails`
+      : `Only ${quoteIds(voters, ' and ')} vote now: writes stop if either is down`
+  return `${cost}. Three voters tolerate a failure: run three processes with a directory`
 }
 
 function countOf(voters: number): string {

@@ -22,6 +22,8 @@ export interface MemberHealth {
    * restart takes. A non-voting member should then replace it as a voter.
    */
   readonly isGone: boolean
+  /** Whether this process saw the member shut down, and it hasn't registered since. */
+  readonly hasClosed: boolean
   /** Whether the member is no longer expected to return. */
   readonly isLongGone: boolean
   /**
@@ -69,8 +71,8 @@ export function assessMembers(members: readonly Member[], context: HealthContext
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
   // Don't expect a cleanly closed voter to return if all remaining voters joined after it: a deployment has replaced
   // it. Don't wait for a timeout either, because the next deployment may begin at any moment.
-  const isReplaced = ({ id, votes, addedAt }: MemberHealth): boolean =>
-    votes && context.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
+  const isReplaced = ({ votes, hasClosed, addedAt }: MemberHealth): boolean =>
+    votes && hasClosed && staying.every((voter) => voter.addedAt > addedAt)
   return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
 }
 
@@ -89,9 +91,10 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   const isResponsive = isAlive && isHeard && !isStalled
   return {
     ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive, isStalled, isExcluded },
+    hasClosed,
     isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || isExcluded || Math.max(silentMs, stalledMs) >= GONE * aliveMs,
-    // A process that closed cleanly and stays offline was removed on purpose. A silent one may just be partitioned.
+    // A silent process may just be partitioned, so it gets more time than one that closed.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,
     blocksRejoin: hasLostDisk && silentMs >= aliveMs,

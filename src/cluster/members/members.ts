@@ -8,10 +8,12 @@ import { excludedIds } from '../state/excluded.js'
 import { Autopilot } from './autopilot.js'
 import { exclude, readmit } from './exclusion.js'
 import { Readiness } from './readiness.js'
-import { healthOf, quoteIds } from './health.js'
+import { fewVotersWarning, healthOf, quoteIds } from './health.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
+import { votersIn } from './member-health.js'
 import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
+import { MIN_VOTERS } from './shrinking.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 
 /** Default timeout of `exclude`, as a multiple of `aliveMs`: enough for the leader to give up on a silent member. */
@@ -25,9 +27,8 @@ export class Members {
   readonly #registration: SelfRegistration
   readonly #readiness: Readiness
 
-  /** @param initialMemberCount - the number of initial members in the `members` option */
-  constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, initialMemberCount = 0) {
-    this.#monitor = new MemberMonitor(engine, tags, initialMemberCount)
+  constructor(engine: Engine, tags: MemberTags = { votes: 'may' }) {
+    this.#monitor = new MemberMonitor(engine, tags)
     this.#registration = new SelfRegistration(this.#monitor)
     this.#readiness = new Readiness(this.#monitor)
   }
@@ -38,6 +39,7 @@ export class Members {
    */
   begin(): void {
     this.#monitor.engine.node.onLeadership(({ signal }) => new Autopilot(this.#monitor, signal).run())
+    this.#warnOfFewVoters()
     void this.#registration.keep()
     void this.#readiness.confirmVoters()
   }
@@ -60,10 +62,8 @@ export class Members {
       throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
   }
 
-  /** Call it when a shutdown begins, before any work that delays `close`. */
-  onShutdown(): void {
-    this.#registration.onShutdown()
-  }
+  /** Does nothing: no decision depends on when a shutdown began. */
+  onShutdown(): void {}
 
   /** See `Cluster.exclude`. */
   async exclude(id: string, options: CallOptions): Promise<void> {
@@ -92,13 +92,29 @@ export class Members {
     return leaves ? this.#registration.leave() : this.#registration.closeGracefully()
   }
 
+  /** Logs each change that leaves fewer than three voters, whoever made it. */
+  #warnOfFewVoters(): void {
+    const { node, logger, liveness } = this.#monitor.engine
+    let before = votersIn(node.status().configuration)
+    node.on('configuration', () => {
+      const voters = votersIn(node.status().configuration)
+      // A process that is still catching up sees changes that were undone long ago.
+      const isCurrent = node.isLeader || liveness.lease.isValid
+      if (isCurrent && voters.length < Math.min(before.length, MIN_VOTERS))
+        logger.warn({ node: node.id, voters: voters.join(), before: before.join() }, fewVotersWarning(voters))
+      before = voters
+    })
+  }
+
   /** Returns why the cluster could not continue without this member, and the way out; null if it could. */
   #problemWithout(id: string): string | null {
-    const { seen } = this.#monitor.view()
+    const { seen, wanted } = this.#monitor.view()
     const others = seen.filter((one) => one.id !== id && !one.isExcluded)
     const voters = others.filter(({ votes }) => votes)
     const isVoter = seen.some((one) => one.id === id && one.votes)
-    const hasSpare = others.some(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+    const spares = others.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+    // A tiebreaker becomes the sole voter only with `voters: 1`.
+    const hasSpare = spares.some(({ tags }) => voters.length > 0 || wanted === 1 || tags?.leadership !== 'avoid')
     if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
     if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'
     const down = voters.filter(({ isResponsive }) => !isResponsive).map((voter) => voter.id)

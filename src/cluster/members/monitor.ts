@@ -10,6 +10,7 @@ import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
 import { isExcluded } from '../state/excluded.js'
 import { LeadershipBackoff } from './leadership-backoff.js'
 import { Presence } from './presence.js'
+import { requestedVoters } from './shrinking.js'
 import { StallTracker } from './stall-tracker.js'
 import { type MemberHealth, assessMembers, votersIn } from './member-health.js'
 
@@ -31,7 +32,7 @@ export interface MembersView {
   readonly seen: readonly MemberHealth[]
   /** During joint consensus, the old voters, who also need a quorum. Otherwise empty. */
   readonly outgoing: readonly MemberHealth[]
-  /** Target number of voters, according to the leader's options. */
+  /** Target number of voters: an odd number. */
   readonly wanted: number
 }
 
@@ -41,8 +42,6 @@ export class MemberMonitor {
   readonly tags: MemberTags
   readonly presence: Presence
   readonly backoff: LeadershipBackoff
-  /** The number of initial members in the `members` option. */
-  readonly initialMemberCount: number
   readonly #stalls: StallTracker
   readonly #waiters: Waiters
   /** When each member was added, or when this process started if that is later. */
@@ -51,11 +50,10 @@ export class MemberMonitor {
   #leadsSince = 0
   #committed: Configuration | null = null
 
-  constructor(engine: Engine, tags: MemberTags, initialMemberCount: number) {
+  constructor(engine: Engine, tags: MemberTags) {
     const { node, state, clock } = engine
     this.engine = engine
     this.tags = tags
-    this.initialMemberCount = initialMemberCount
     this.#waiters = new Waiters(clock)
     this.presence = new Presence(state, clock, () => this.#onChange())
     this.backoff = new LeadershipBackoff(engine)
@@ -99,8 +97,10 @@ export class MemberMonitor {
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Without an explicit `voters` option, the target is at least the current number of voters, so that no voter is
     // demoted.
-    const usual = Math.max(DEFAULT_VOTERS, this.initialMemberCount, seen.filter(({ votes }) => votes).length)
-    return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
+    const usual = Math.max(DEFAULT_VOTERS, seen.filter(({ votes }) => votes).length)
+    const eligible = seen.filter(({ votes, tags, isGone }) => votes || (tags?.votes === 'may' && !isGone))
+    const target = Math.max(given ?? usual, requestedVoters(eligible))
+    return { status, seen, outgoing, wanted: target + 1 - (target % 2) }
   }
 
   /**

@@ -54,7 +54,8 @@ export class Readiness {
     if (!status.ready || !status.quorumOk || !presence.isAlive(status.id)) return false
     if (tags.votes !== 'may') return true
     if (voters >= 3 && (faultTolerance <= 0 || this.#awaitsVoters)) return false
-    if (status.suffrage !== 'voter' && voters < Math.min(3, wanted)) return false
+    // Beside a sole voter, a second process stays a spare. Beside two voters, a third is always due a vote.
+    if (status.suffrage !== 'voter' && voters === 2 && wanted > 2) return false
     if (!this.#monitor.isVoterChangePending(status) && !this.#isDueVote(membersView)) return true
     // The leader knows more about the other members and may never make the change that this process expects. Limit the
     // wait, so that it can't block a rollout.

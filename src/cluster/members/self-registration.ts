@@ -35,25 +35,11 @@ export class SelfRegistration {
   #knowsExclusion = false
   /** Whether this excluded process has requested its own removal, which may take effect after it is readmitted. */
   #removesItself = false
-  /** Whether this process was a non-voter when it began to close. */
-  #wasSpare = false
-  /** When this process began to shut down; null until then. */
-  #closingSince: number | null = null
   #lastHeardLeaderAt: number
 
   constructor(monitor: MemberMonitor) {
     this.#monitor = monitor
-    const { clock, liveness, node } = monitor.engine
-    this.#lastHeardLeaderAt = clock.now()
-    liveness.closeSignal.addEventListener('abort', () => {
-      this.#wasSpare = node.status().suffrage !== 'voter'
-      this.onShutdown()
-    })
-  }
-
-  /** Records the start of the shutdown. Only the first call counts. */
-  onShutdown(): void {
-    this.#closingSince ??= this.#monitor.engine.clock.now()
+    this.#lastHeardLeaderAt = monitor.engine.clock.now()
   }
 
   /** Keeps this process's membership up to date until it closes. */
@@ -80,7 +66,6 @@ export class SelfRegistration {
     await this.#within(VOTE_TRANSFER_MS, async (signal) => {
       if (tags.votes === 'diskless') await this.#remove(signal)
       else await this.#awaitVoteTransfer(signal)
-      if (this.#wasSpare) await this.#demoteIfSecondVoter(signal)
       await this.#shrink(signal)
     }).catch((error: unknown) =>
       logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without handing over the vote'),
@@ -104,8 +89,9 @@ export class SelfRegistration {
   }
 
   async #step({ status, seen, wanted }: MembersView, call: CallOptions): Promise<void> {
-    const { tags, engine, presence } = this.#monitor
+    const { engine, presence } = this.#monitor
     const { node, clock, liveness, aliveMs } = engine
+    const tags = { ...this.#monitor.tags, keepsSpare: keepsSpare(seen, node.id) }
     if (status.configuration.members.length === 0) return
     const own = status.configuration.members.find(({ id }) => id === node.id)
     this.#recordExclusion(status)
@@ -165,31 +151,13 @@ export class SelfRegistration {
     }
   }
 
-  /**
-   * Demotes this closing process if it is one of two voters. A sole voter may have promoted it just before learning
-   * that it is closing, and would be unable to commit anything once it has exited.
-   */
-  async #demoteIfSecondVoter(signal: AbortSignal): Promise<void> {
-    const { node } = this.#monitor.engine
-    const isOneOfTwo = (): boolean => {
-      const voters = this.#monitor.view().seen.filter(({ votes }) => votes)
-      return voters.length === 2 && voters.some(({ id }) => id === node.id)
-    }
-    await this.#monitor.changeWhile(isOneOfTwo, () => node.demote(node.id, { signal }), signal)
-  }
-
-  /** Leaves the votes to the voters that keep running, if the cluster is being scaled down. See `votersToRetire`. */
+  /** Leaves the votes to the voters that keep running, if `shrinkOnClose` allows it. See `votersToRetire`. */
   async #shrink(signal: AbortSignal): Promise<void> {
-    const { engine, presence, initialMemberCount } = this.#monitor
-    const { node, rules, clock, logger, aliveMs } = engine
-    const toRetire = (): readonly string[] => {
-      const closingMs = clock.now() - (this.#closingSince ?? clock.now())
-      const context = { id: node.id, presence, aliveMs, initialMemberCount, closingMs }
-      return rules.votersToRetire(this.#monitor.view().seen, context)
-    }
-    const next = (): string | undefined => toRetire()[0]
-    // Demoting an absent voter leaves fewer ways to restart, and is pointless if the remaining voters are closing too.
-    if (toRetire().length > 1) await this.#awaitOthersClosing(() => next() === undefined, signal)
+    const { engine, tags } = this.#monitor
+    const { node, rules, logger } = engine
+    // The recorded tags may still be those of this process's previous start.
+    const withOwnTags = (one: MemberHealth): MemberHealth => (one.id === node.id ? { ...one, tags } : one)
+    const next = (): string | undefined => rules.votersToRetire(this.#monitor.view().seen.map(withOwnTags), node.id)[0]
     for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
       const retired = id
       const demote = async (): Promise<void> => {
@@ -213,15 +181,10 @@ export class SelfRegistration {
         node.id,
         seen.map((one) => (presence.hasClosed(one.id) ? { ...one, isResponsive: false } : one)),
       )
-    await this.#awaitOthersClosing(() => warningNow() === null)
+    const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS }
+    await this.#monitor.until(() => warningNow() === null, wait).catch(() => {})
     const warning = warningNow()
     if (warning !== null) logger.warn({ node: node.id }, warning)
-  }
-
-  /** Waits briefly for a condition that holds once the other voters have closed. Never rejects. */
-  async #awaitOthersClosing(haveClosed: () => boolean, signal?: AbortSignal): Promise<void> {
-    const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS, signal }
-    await this.#monitor.until(haveClosed, wait).catch(() => {})
   }
 
   async #remove(signal: AbortSignal): Promise<void> {
@@ -267,6 +230,12 @@ export class SelfRegistration {
       timer.cancel()
     }
   }
+}
+
+/** Whether this process is the sole voter, and another member could vote. */
+function keepsSpare(seen: readonly MemberHealth[], id: string): boolean {
+  const isSoleVoter = seen.every((one) => one.votes === (one.id === id))
+  return isSoleVoter && seen.some(({ votes, tags, isGone }) => !votes && tags?.votes === 'may' && !isGone)
 }
 
 /** Whether the leader runs a release of this library that promotes and demotes members automatically. */

@@ -1,45 +1,36 @@
-// Decides whether a closing voter leaves the votes to the voters that keep running, because they would have no majority
-// otherwise. When it closes, scaling down looks the same as stopping the whole cluster. But a cluster that has shrunk
-// can restart only with its last voters, whereas one that hasn't can restart with any majority. So the cluster shrinks
-// only if the other absent voters have been away for a while.
+// Decides when a cluster may have fewer voters, and so keep fewer copies of a write. Neither a shutdown nor a silence
+// shows what the operator intends, so only the members' options count.
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
-import type { Presence } from './presence.js'
 
-/** How much earlier the other absent voters must have closed, as a fraction of `aliveMs` and at least in ms. */
-const PAUSE = 0.25
-const MIN_PAUSE_MS = 1_000
+/** The fewest voters that tolerate a failure. */
+export const MIN_VOTERS = 3
+
 /**
- * The same, as a multiple of `aliveMs`, for a process whose `members` option lists at least `LISTED_MEMBERS`. Such a
- * cluster is meant to keep its size, and is often stopped by hand. It also applies to a voter that fell silent.
+ * Returns the number of voters that these members' options ask for. The largest counts, so that one misconfigured
+ * process can't reduce the copies that the others rely on.
  */
-const LONG_PAUSE = 4
-const LISTED_MEMBERS = 3
-
-export interface ShrinkContext {
-  /** Id of the closing process. */
-  readonly id: string
-  readonly presence: Pick<Presence, 'hasClosed' | 'silentMs'>
-  readonly aliveMs: number
-  /** The number of initial members in the closing process's `members` option. */
-  readonly initialMemberCount: number
-  /** How long ago the process began to close, in ms. A slow shutdown doesn't count toward the pause. */
-  readonly closingMs: number
+export function requestedVoters(members: readonly MemberHealth[]): number {
+  return Math.max(1, ...members.map(({ tags }) => tags?.voters ?? tags?.members ?? MIN_VOTERS))
 }
 
-/** Returns the voters to demote, in order and ending with the closing process; empty if the voters should stay. */
-export function votersToRetire(seen: readonly MemberHealth[], context: ShrinkContext): readonly string[] {
-  const { id, presence, aliveMs, initialMemberCount, closingMs } = context
+/** Returns whether the member has closed with the option `shrinkOnClose`. One that crashed never counts. */
+export function hasResigned({ hasClosed, tags }: MemberHealth): boolean {
+  return hasClosed && tags?.shrinkOnClose === true
+}
+
+/**
+ * Returns the voters that a closing voter demotes so that the running ones keep a majority, in order and ending with
+ * itself. Empty if the voters should stay.
+ */
+export function votersToRetire(seen: readonly MemberHealth[], id: string): readonly string[] {
   const voters = seen.filter(({ votes }) => votes)
   const keepsRunning = (voter: MemberHealth): boolean => voter.isResponsive && voter.id !== id
-  if (!voters.some((voter) => voter.id === id) || failureTolerance(voters, keepsRunning) >= 0) return []
+  const resigned = voters.filter(hasResigned).map((voter) => voter.id)
+  if (!resigned.includes(id) || failureTolerance(voters, keepsRunning) >= 0) return []
+  const remaining = voters.filter((voter) => !hasResigned(voter))
+  if (failureTolerance(remaining, keepsRunning) < 0) return []
   // A tiebreaker must not end up with the only up-to-date copy.
-  if (!voters.some((voter) => keepsRunning(voter) && voter.tags?.leadership !== 'avoid')) return []
-  const hasLeft = (other: string): boolean => {
-    const isShort = presence.hasClosed(other) && initialMemberCount < LISTED_MEMBERS
-    const pauseMs = presence.silentMs(other) - closingMs
-    return pauseMs >= (isShort ? Math.max(MIN_PAUSE_MS, PAUSE * aliveMs) : LONG_PAUSE * aliveMs)
-  }
-  const absent = voters.filter((voter) => !voter.isResponsive && voter.id !== id).map((voter) => voter.id)
-  return absent.every(hasLeft) ? [...absent, id] : []
+  if (!remaining.some((voter) => keepsRunning(voter) && voter.tags?.leadership !== 'avoid')) return []
+  return [...resigned.filter((other) => other !== id), id]
 }

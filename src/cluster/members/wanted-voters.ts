@@ -3,17 +3,13 @@
 // change, so the choice can't oscillate.
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
+import { hasResigned, MIN_VOTERS, requestedVoters } from './shrinking.js'
 import { countFailureDomains, majorityZoneOf, survivesZone, zoneOf, zonesOf } from './zones.js'
 
 type MemberList = readonly MemberHealth[]
 
 /** Maximum number of spares considered. More would add work without producing a better set. */
 const MAX_SPARES = 9
-/**
- * The leader never shrinks the cluster below this many voters. If it shrank to one voter and that machine were lost,
- * the other two replicas would be intact but unable to elect a leader. Only a closing voter does: see `shrinking.ts`.
- */
-const MIN_VOTERS = 3
 
 /**
  * Returns the ids of the members that should vote, or null if nothing should change.
@@ -76,7 +72,7 @@ function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[
     // The machines of a zone fail together, so surviving any zone is worth more than surviving a second machine.
     Number(tolerance >= 1 && zonesOf(set).every((zone) => survivesZone(set, zone, stays))),
     tolerance,
-    // Prefer at least two voters, so that acknowledged writes are on two disks.
+    // Prefer at least two running voters, so that acknowledged writes are on two disks.
     Math.min(staying.length, wanted, 2),
     Number(set.length < MIN_VOTERS || set.length % 2 === 1),
     -Math.max(0, set.length - wanted),
@@ -99,13 +95,19 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
+  // Two voters stop when either fails, so a replacement that crashed would take the sole voter down with it.
+  if (voters.length === 1 && set.length === 2) return false
+  // A tiebreaker must not end up with the only up-to-date copy.
+  if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length
   if (lost <= 0) return lost === 0 || set.length <= wanted
-  // Voters may be removed without replacement only if they exceed the target, or if removing them improves fault
-  // tolerance.
   if (set.length >= wanted) return true
+  // A rollout adds voters that the operator never asked for, and they must not count against the majority once they have
+  // closed. Those that the operator did ask for stay, as does any voter that merely fell silent.
+  const isSurplus = set.length >= requestedVoters(voters)
+  const departed = out.filter((voter) => voter.isLongGone && (isSurplus ? voter.hasClosed : hasResigned(voter)))
   const toleratesMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
-  return toleratesMore && set.length >= MIN_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost
+  return toleratesMore && set.length >= MIN_VOTERS && departed.length >= lost
 }
 
 /** Returns whether the new voters survive the loss of every zone that the current ones survive. */

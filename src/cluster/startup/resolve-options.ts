@@ -15,6 +15,7 @@ import { walStorage } from '../../stores/wal/index.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import { relocationOf } from '../../node/platform/relocation.js'
 import { type OwnLimits, resolveLimits } from '../budgets/own-limits.js'
+import { MIN_VOTERS } from '../members/shrinking.js'
 import type { ClusterOptions } from '../options.js'
 import { currentOptions } from '../deprecated.js'
 import { LoopbackRelocation } from './relocation.js'
@@ -33,8 +34,6 @@ export interface ResolvedClusterOptions {
   readonly id: string
   readonly entrance: JoinMode
   readonly tags: MemberTags
-  /** Number of initial members in `members`. */
-  readonly initialMemberCount: number
   /** Additional addresses to join through; may be empty. */
   readonly join: readonly string[]
   readonly storage: RaftStorage
@@ -54,7 +53,7 @@ export interface ResolvedClusterOptions {
 
 const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['voters', 'votes', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'limits', 'node'],
+  ...['voters', 'votes', 'shrinkOnClose', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'limits', 'node'],
 ]
 /** Node options that this layer sets itself, and their equivalents here. */
 const OWN: ReadonlyMap<string, string> = new Map([
@@ -118,13 +117,12 @@ export async function resolveClusterOptions(
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
-  const [initialMemberCount, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
+  const join = [options.join ?? []].flat()
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
   return {
     id,
     entrance,
     tags,
-    initialMemberCount,
     join,
     storage,
     folder,
@@ -234,13 +232,14 @@ function tagsIn(
   options: ClusterOptions,
   { isDiskless, isInitialMember }: { readonly isDiskless: boolean; readonly isInitialMember: boolean },
 ): MemberTags {
-  const { voters, votes = !isDiskless, zone, leadership } = options
+  const { voters, votes = !isDiskless, shrinkOnClose = false, zone, leadership } = options
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS && voters % 2 === 1)) {
     refuse(
       `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number tolerates no more failures than the odd one below it`,
     )
   }
   if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
+  if (typeof shrinkOnClose !== 'boolean') refuse(`shrinkOnClose is ${show(shrinkOnClose)}: use true or false`)
   if (votes && isDiskless)
     refuse('votes is true, and a process without a disk would lose its votes: give it a directory')
   if (!votes && isInitialMember)
@@ -255,7 +254,9 @@ function tagsIn(
       .toSorted()
       .join(', ')
       .slice(0, MAX_STATES_TAG_LENGTH) || undefined
-  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leadership, voters, states }
+  const listed = Object.keys(options.members ?? {}).length
+  const size = { voters, members: listed > MIN_VOTERS ? listed : undefined, shrinkOnClose: shrinkOnClose || undefined }
+  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leadership, states, ...size }
 }
 
 function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStorage {

@@ -11,6 +11,12 @@ export interface MemberTags {
   readonly leadership?: 'prefer' | 'avoid' | undefined
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
+  /** The number of ids in the option `members`, if there are more than three. */
+  readonly members?: number | undefined
+  /** The option `shrinkOnClose`, if it is set. */
+  readonly shrinkOnClose?: true | undefined
+  /** Whether the member is the sole voter and keeps a spare. Recorded only if `voters` isn't: see `KEEPS_SPARE`. */
+  readonly keepsSpare?: boolean | undefined
   /** The names in the `states` option, if any. For display only. */
   readonly states?: string | undefined
 }
@@ -19,21 +25,31 @@ export interface MemberTags {
  * The metadata keys of the member tags, without their `helios.` prefix. Every release reads these keys and the values
  * below, so they must not change.
  */
-const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
+const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
+/**
+ * The value of `voters` for `keepsSpare`. Earlier releases read it as a target of one voter. With any other target, their
+ * spare would wait for a second vote and never become ready, so a single process couldn't be rolled back.
+ */
+const KEEPS_SPARE = '01'
 
 /**
  * Parses the tags in a member's metadata; null if it has none. Unknown values from a later release get conservative
  * defaults: never vote, and no leadership preference.
  */
 export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): MemberTags | null {
-  const [votes, zone, leads, voters, states] = NAMES.map((name) => member?.metadata?.[`helios.${name}`] || undefined)
+  const [votes, zone, leads, voters, states, members, shrinks] = NAMES.map(
+    (name) => member?.metadata?.[`helios.${name}`] || undefined,
+  )
   if (votes === undefined) return null
   return {
     votes: votes === 'may' || votes === 'diskless' ? votes : 'never',
     zone,
     leadership: leads === STORED_LEADERSHIP.prefer ? 'prefer' : leads === STORED_LEADERSHIP.avoid ? 'avoid' : undefined,
-    voters: voters === undefined ? undefined : Number(voters),
+    voters: voters === undefined || voters === KEEPS_SPARE ? undefined : Number(voters),
+    members: members === undefined ? undefined : Number(members),
+    shrinkOnClose: shrinks === 'true' || undefined,
+    keepsSpare: voters === KEEPS_SPARE || undefined,
     states,
   }
 }
@@ -62,6 +78,8 @@ export function hasTags(member: Member, tags: MemberTags): boolean {
   return NAMES.every((name) => current[name] === wanted[name])
 }
 
-function storedFormOf(tags: MemberTags): Omit<MemberTags, 'leadership'> & { readonly leads: string | undefined } {
-  return { ...tags, leads: tags.leadership && STORED_LEADERSHIP[tags.leadership] }
+function storedFormOf(tags: MemberTags): Record<(typeof NAMES)[number], string | number | boolean | undefined> {
+  const { votes, zone, states, members, leadership, shrinkOnClose: shrinks } = tags
+  const voters = tags.voters ?? (tags.keepsSpare === true ? KEEPS_SPARE : undefined)
+  return { votes, zone, states, members, shrinks, voters, leads: leadership && STORED_LEADERSHIP[leadership] }
 }

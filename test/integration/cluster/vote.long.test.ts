@@ -106,6 +106,18 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect(await membersOf('a')).toEqual(['a', 'b'])
   })
 
+  it('a tiebreaker that is one of two voters stays when the server adds a state machine, and prints the way out', async () => {
+    const members = { a: 'a:7100', vote: 'vote:7100' }
+    machines.vote.start([...BOOTSTRAP.slice(0, -1), 'a=a:7100,vote=vote:7100'])
+    startServer('a', members)
+    await machines.a.ready(8080, '/write')
+    await machines.a.stop('SIGTERM')
+    startServer('a', members, 'orders')
+    await machines.vote.waitForOutput(/\(orders\) are unusable .* call cluster\.exclude\('vote'\)/)
+    await machines.a.ready(8080, '/write')
+    expect(await membersOf('a')).toEqual(['a', 'vote'])
+  })
+
   it('the `helios-raft vote` command prints a one-line error and exits with code 1 when its secret file is missing', async () => {
     const { code, output } = await machines.vote.run([...VOTE, '--join', 'a:7100', '--secret-file', 'missing'])
     expect(output).toMatch(/^[^\n]*missing[^\n]*\n$/)

@@ -60,18 +60,6 @@ describe('close', () => {
     expect(sim.members).toEqual(['a', 'b', 'c'])
   })
 
-  it('a process promoted while closing gives up its vote, so the only other voter can still commit', async () => {
-    await sim.bootstrap(['a'])
-    const { node } = sim.of('a')
-    const change = node.changeMembership.bind(node)
-    const held = vi.spyOn(node, 'changeMembership').mockRejectedValue(new Error('not yet'))
-    await sim.add('b')
-    const closed = sim.of('b').close()
-    await sim.settled(Promise.all([change(held.mock.lastCall?.[0] ?? []), closed]))
-    await sim.settled(sim.of('a').map('m').set('k', 1))
-    expect(sim.voters).toEqual(['a'])
-  })
-
   it('cluster.close() on a follower warns about quorum loss even if another voter was killed only a moment earlier', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [killed = '', closed = ''] = sim.followers

@@ -26,7 +26,7 @@ describe('joining processes with a disk', () => {
       await sim.add(id)
       counts.push(sim.voters.length)
     }
-    expect(counts).toEqual([2, 3, 3, 5, 5, 5])
+    expect(counts).toEqual([1, 3, 3, 5, 5, 5])
     expect(sim.leader.health()).toMatchObject({ faultTolerance: 2, voters: 5, wanted: 5 })
     expect(sim.warnings).toEqual([])
   })
@@ -182,25 +182,16 @@ describe('voters', () => {
     await sim.until(() => sim.members.includes(id))
   })
 
-  it('the cluster shrinks from five voters to three only after two killed voters have been down for a long time', async () => {
-    await sim.bootstrap([...'abcde'])
-    const gone = sim.followers.slice(0, 2)
-    for (const id of gone) await sim.kill(id)
-    await sim.run(LONG_GONE_MS - ALIVE_MS)
-    expect(sim.voters).toHaveLength(5)
-    await sim.run(2 * ALIVE_MS)
-    expect(sim.leader.health()).toMatchObject({ voters: 3, faultTolerance: 1 })
-    for (const id of gone) await sim.add(id)
-    expect(sim.leader.health()).toMatchObject({ voters: 5, faultTolerance: 2 })
-  })
-
-  it('a cluster of five voters shrinks to three sooner when two voters shut down gracefully than when they are killed', async () => {
-    await sim.bootstrap([...'abcde'])
+  it('a cluster that grew from three listed members to five voters returns to three after two have closed', async () => {
+    await sim.bootstrap([...'abc'])
+    for (const id of ['d', 'e']) await sim.add(id)
     for (const id of ['d', 'e']) await sim.close(id)
     await sim.run(GONE_MS - ALIVE_MS)
     expect(sim.voters).toHaveLength(5)
     await sim.run(2 * ALIVE_MS)
     expect(sim.voters).toEqual(['a', 'b', 'c'])
+    for (const id of ['d', 'e']) await sim.add(id)
+    expect(sim.leader.health()).toMatchObject({ voters: 5, faultTolerance: 2 })
   })
 
   it('a voter that restarts with an empty disk is immediately replaced by a spare non-voter, and rejoins as a new member', async () => {

@@ -34,6 +34,17 @@ export class ProcessCluster {
     await this.until(() => ids.every((id) => this.of(id).health().ready))
   }
 
+  /** Starts the first process alone, and lets the others join it one by one. */
+  async grow(ids: readonly string[], options: ClusterOptions = {}): Promise<void> {
+    await this.bootstrap(ids.slice(0, 1), () => options)
+    for (const id of ids.slice(1)) await this.add(id, options)
+  }
+
+  async makeLeader(id: string): Promise<void> {
+    if (this.leader.node.id !== id) await this.settled(this.leader.node.transferLeadership(id))
+    await this.run(100)
+  }
+
   /** Opens the process, reusing its previous disk if it had one. Resolves when it is running. */
   async open(id: string, options: ClusterOptions = {}): Promise<Cluster> {
     const storage = 'storage' in options ? options.storage : (this.#disks.get(id) ?? memoryStorage())

@@ -1,4 +1,4 @@
-// Growing, replacing and shrinking clusters of up to three processes with plain closes, and readiness on the way.
+// Growing, replacing and stopping clusters of up to three processes with plain closes, and readiness on the way.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, ProcessCluster } from './process-cluster.js'
@@ -10,108 +10,93 @@ beforeEach(() => {
 })
 afterEach(() => sim.stop())
 
-async function makeLeader(id: string): Promise<void> {
-  if (sim.leader.node.id !== id) await sim.settled(sim.leader.node.transferLeadership(id))
-  await sim.run(100)
-}
-
-async function growTo(ids: readonly string[]): Promise<void> {
-  await sim.bootstrap(ids.slice(0, 1))
-  for (const id of ids.slice(1)) await sim.add(id)
-}
-
 const write = (id: string): Promise<unknown> => sim.settled(sim.of(id).map('m').set('k', id))
 
-describe('shrinking', () => {
-  it.each(['old', 'new'])('a single process is replaced by a plain close while %s leads', async (leader) => {
-    await growTo(['old', 'new'])
-    await makeLeader(leader)
-    await sim.close('old')
-    await write('new')
-    expect(sim.voters).toEqual(['new'])
-    expect(sim.warnings.filter((text) => text.includes('nothing can be written'))).toEqual([])
-  })
-
-  it.each(['cb', 'ab', 'ba'])('a cluster grown to three shrinks to one when %s close in turn', async (order) => {
-    await growTo(['a', 'b', 'c'])
-    for (const id of order) {
-      await sim.close(id)
-      await sim.run(ALIVE_MS + 100)
+describe('a sole voter and its spare', () => {
+  it('a single process is replaced by a plain close, twice in a row and without a warning', async () => {
+    await sim.bootstrap(['v1'])
+    for (const [old, fresh] of [
+      ['v1', 'v2'],
+      ['v2', 'v3'],
+    ] as const) {
+      const cluster = await sim.open(fresh)
+      await sim.until(() => cluster.health().ready)
+      await sim.close(old)
+      await write(fresh)
+      expect(sim.voters).toEqual([fresh])
     }
-    const [last = ''] = sim.running.keys()
-    await write(last)
-    expect(sim.voters).toEqual([last])
+    expect(sim.warnings).toEqual([])
   })
 
-  it('a cluster of three listed members shrinks to one after a pause of four times aliveMs', async () => {
-    await sim.bootstrap(['a', 'b', 'c'])
-    await sim.close('c')
-    await sim.run(4 * ALIVE_MS + 100)
-    await sim.close('b')
-    await write('a')
+  it('a single process keeps writing when its replacement crashes, also after a restart', async () => {
+    await sim.grow(['old', 'new'])
+    await sim.run(ALIVE_MS)
+    await sim.kill('new')
+    await write('old')
+    await sim.close('old')
+    await sim.open('old')
+    await write('old')
+  })
+
+  it('a sole voter keeps its vote when it closes while its spare is cut off', async () => {
+    await sim.grow(['old', 'new'])
+    sim.cutOff('new')
+    await write('old')
+    await sim.close('old')
+    await sim.open('old')
+    await write('old')
+    expect(sim.voters).toEqual(['old'])
   })
 
   it.each([
-    ['listed', 3 * ALIVE_MS],
-    ['grown', 200],
-  ])('a %s cluster that is stopped with pauses of %i ms restarts without the last process', async (kind, pauseMs) => {
-    await (kind === 'listed' ? sim.bootstrap(['a', 'b', 'c']) : growTo(['a', 'b', 'c']))
-    for (const id of ['a', 'b', 'c']) {
-      await sim.close(id)
-      await sim.run(pauseMs)
-    }
-    for (const id of ['a', 'b']) await sim.open(id)
-    await write('b')
-  })
-
-  it('a cluster that is stopped all at once keeps its voters, although one process is slow to close', async () => {
-    await growTo(['a', 'b', 'c'])
-    let hasRole = false
-    // A task that ignores its signal delays the close by a second.
-    sim.of('b').lead('mailer', () => new Promise(() => (hasRole = true)))
-    await sim.until(() => hasRole)
-    await sim.close('c')
-    await sim.run(200)
-    await sim.close('b')
-    await sim.close('a')
-    for (const id of ['b', 'c']) await sim.open(id, { join: 'a' })
-    await write('b')
-  })
-
-  it.each([0, 20])('two voters that close %i ms apart leave the vote of a third that is away', async (gapMs) => {
-    await growTo(['a', 'b', 'c'])
-    await sim.close('c')
-    await sim.run(ALIVE_MS + 100)
-    const first = sim.of('a').close()
+    ['old', 'new', 0],
+    ['old', 'new', 20],
+    ['new', 'old', 0],
+    ['new', 'old', 20],
+  ])('a sole voter and its spare restart after %s and %s closed %i ms apart', async (first, second, gapMs) => {
+    await sim.grow(['old', 'new'])
+    await write('old')
+    const closing = sim.close(first)
     if (gapMs > 0) await sim.run(gapMs)
-    await sim.settled(Promise.all([first, sim.of('b').close()]))
-    for (const id of ['a', 'c']) await sim.open(id, id === 'c' ? { join: 'a' } : {})
-    await write('a')
+    await Promise.all([closing, sim.close(second)])
+    for (const id of ['old', 'new']) await sim.open(id)
+    await sim.settled(sim.of('new').sync())
+    expect([sim.voters.length, sim.of('new').map('m').get('k')]).toEqual([1, 'old'])
   })
 
-  it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
-    await sim.bootstrap(['a', 'b'])
+  it('a sole voter neither hands its vote to a tiebreaker nor may leave it behind', async () => {
+    await sim.bootstrap(['a'])
+    await sim.add('vote', { leadership: 'avoid' })
+    await expect(sim.close('a', { leave: true })).rejects.toThrow('it is the last voter')
     await sim.close('a')
-    await write('b')
-    const back = await sim.open('a')
-    await sim.until(() => back.health().ready)
+    expect(sim.of('vote').node.status().suffrage).toBe('learner')
+  })
+
+  it('health() of a sole voter and of its spare says that one disk confirms the writes', async () => {
+    await sim.grow(['a', 'b'])
+    const text =
+      "1 of 1 voter answers: none may fail. 'b' is a spare: writes are confirmed by one disk until a third process joins"
+    for (const id of ['a', 'b']) expect(sim.of(id).health()).toMatchObject({ ready: true, voters: 1, wanted: 5, text })
+  })
+
+  it('a spare that the operator promotes stays the second voter', async () => {
+    await sim.grow(['a', 'b'])
+    await sim.settled(sim.of('a').node.promote('b'))
+    await sim.run(5 * ALIVE_MS)
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('two voters that close at the same moment both restart', async () => {
-    await sim.bootstrap(['a', 'b'])
-    await Promise.all(['a', 'b'].map((id) => sim.close(id)))
-    for (const id of ['a', 'b']) await sim.open(id)
-    await sim.until(() => sim.of('a').health().ready && sim.of('b').health().ready)
+  it('earlier releases read a target of one voter only while a sole voter keeps a spare', async () => {
+    const recorded = (): string | undefined =>
+      sim.of('a').node.status().configuration.members[0]?.metadata?.['helios.voters']
+    await sim.grow(['a', 'b'])
+    expect(Number(recorded())).toBe(1)
+    await sim.add('c')
+    expect(recorded()).toBeUndefined()
   })
+})
 
-  it('a tiebreaker is not left as the only voter', async () => {
-    await sim.bootstrap(['a', 'b'], (id) => (id === 'b' ? { leadership: 'avoid' } : {}))
-    await sim.run(ALIVE_MS)
-    await sim.close('a')
-    expect(sim.of('b').health().voters).toBe(2)
-  })
-
+describe('stopping', () => {
   it.each([0, 20])('three processes that close %i ms apart do not advise starting each other', async (gapMs) => {
     await sim.bootstrap(['a', 'b', 'c'])
     const closing: Promise<void>[] = []
@@ -139,10 +124,15 @@ describe('readiness', () => {
   }
 
   it.each([
-    ['second', ['a']],
+    ['third', ['a', 'b']],
     ['fifth', ['a', 'b', 'c', 'd']],
   ])('the %s process is not ready before it has its vote', async (_, ids) => {
-    await growTo(ids)
+    await sim.grow(ids)
+    expect(await suffrageWhenReady(() => sim.open('new'))).toBe('voter')
+  })
+
+  it('a process that joins two voters is not ready before it has its vote', async () => {
+    await sim.bootstrap(['a', 'b'])
     expect(await suffrageWhenReady(() => sim.open('new'))).toBe('voter')
   })
 
@@ -165,7 +155,7 @@ describe('readiness', () => {
   })
 
   it('a spare becomes ready even if the leader never makes the promotion that the spare expects', async () => {
-    await growTo(['a', 'b', 'c', 'd'])
+    await sim.grow(['a', 'b', 'c', 'd'])
     sim.leader.node.changeMembership = () => Promise.reject(new Error('never'))
     const cluster = await sim.open('e')
     await sim.until(() => cluster.health().ready)
@@ -175,11 +165,11 @@ describe('readiness', () => {
 
 it('a process that is redirected to a leader which never answers asks again after three election timeouts', async () => {
   await sim.bootstrap(['a', 'b', 'c'])
-  await makeLeader('a')
+  await sim.makeLeader('a')
   sim.network.cut('d', 'a')
   await sim.open('d', { join: 'b' })
   await sim.run(100)
-  await makeLeader('c')
+  await sim.makeLeader('c')
   await sim.run(1_500)
   expect(sim.members).toContain('d')
 })
