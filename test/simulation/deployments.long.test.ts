@@ -5,7 +5,12 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 const SEEDS = 300
 const SEEDS_PER_TEST = 25
 /** Where the search for a rare bug starts, so that it ends in a few seconds. */
-const FIRST_SEEDS: Record<string, bigint> = { 'closing-voter-always-shrinks': 117n }
+const FIRST_SEEDS: Record<string, bigint> = {
+  'closing-voter-always-shrinks': 47n,
+  'shrinks-after-pause': 47n,
+  'crash-counts-as-close': 62n,
+  'second-process-votes': 30n,
+}
 
 describe('the deployments profile', () => {
   const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, at) => 1 + at * SEEDS_PER_TEST)
@@ -41,7 +46,13 @@ describe('the deployments profile', () => {
     ['stalled-keeps-beating', 'stalled-is-replaced'],
     ['stalled-voter-keeps-vote', 'stalled-is-replaced'],
     ['votes-ignore-zones', 'change-keeps-zones'],
-    ['closing-voter-always-shrinks', 'shrink-is-due'],
+    ['below-three-by-itself', 'shrink-is-due'],
+    ['closing-voter-always-shrinks', 'copies-as-asked'],
+    ['shrinks-after-pause', 'copies-as-asked'],
+    ['crash-counts-as-close', 'copies-as-asked'],
+    ['requested-voters-dropped', 'copies-as-asked'],
+    ['smallest-voters-option-counts', 'copies-as-asked'],
+    ['second-process-votes', 'majority-alive'],
     ['ready-before-vote', 'ready-has-vote'],
     ['closing-voter-never-shrinks', 'majority-alive'],
     ['excluded-registers-again', 'excluded-stays-out'],

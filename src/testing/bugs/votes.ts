@@ -26,6 +26,17 @@ function withFalseHealth(mistake: (member: MemberHealth) => Partial<MemberHealth
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
 }
 
+/** Returns a seeded bug that feeds falsified member health data to the rule by which a closing voter shrinks the cluster. */
+function retireWith(mistake: (member: MemberHealth) => Partial<MemberHealth>): ClusterLayerBug {
+  const mistaken = (seen: readonly MemberHealth[]): readonly MemberHealth[] =>
+    seen.map((one) => ({ ...one, ...mistake(one) }))
+  return { rules: { votersToRetire: (seen, id) => clusterRules.votersToRetire(mistaken(seen), id) } }
+}
+
+function withShrinkOnClose({ tags }: MemberHealth): Partial<MemberHealth> {
+  return { tags: tags && { ...tags, shrinkOnClose: true } }
+}
+
 /**
  * Returns a seeded bug that overrides a node's disk recovery options: whether to verify the log at startup, and whether
  * corrupt data was quarantined.
@@ -177,24 +188,56 @@ export const VOTE_BUGS: BugTable = {
   },
   'closing-voter-never-shrinks': {
     ...ofVotes,
-    description: 'the last but one voter keeps its vote when it shuts down, so the remaining process has no majority',
+    description:
+      'the last but one voter keeps its vote despite `shrinkOnClose`, so the remaining process has no majority',
     layer: { rules: { votersToRetire: () => [] } },
   },
   'closing-voter-always-shrinks': {
     ...ofVotes,
     description: 'stopping a whole cluster in order leaves all votes with the process that is stopped last',
+    layer: retireWith(withShrinkOnClose),
+  },
+  'shrinks-after-pause': {
+    ...ofVotes,
+    description: 'a voter that shuts down while another has been away for a while leaves all votes to the third',
+    layer: retireWith((one) => ({ ...withShrinkOnClose(one), hasClosed: one.isGone })),
+  },
+  'crash-counts-as-close': {
+    ...ofVotes,
+    description: 'with `shrinkOnClose`, a voter that crashed loses its vote like one that shut down',
+    layer: retireWith(({ isGone }) => ({ hasClosed: isGone })),
+  },
+  'requested-voters-dropped': {
+    ...ofVotes,
+    description: 'voters that shut down lose their votes, although `voters` or `members` asks for that many',
+    layer: withFalseHealth(withShrinkOnClose),
+  },
+  'smallest-voters-option-counts': {
+    ...ofVotes,
+    description: 'one process with a lower `voters` option reduces the voters of the whole cluster',
     layer: {
       rules: {
-        votersToRetire: (seen, context) => {
-          const presence = { hasClosed: () => true, silentMs: () => Number.POSITIVE_INFINITY }
-          return clusterRules.votersToRetire(seen, { ...context, presence })
+        wantedVoters: (seen, wanted) =>
+          clusterRules.wantedVoters(seen, Math.min(wanted, ...seen.flatMap(({ tags }) => tags?.voters ?? []))),
+      },
+    },
+  },
+  'second-process-votes': {
+    ...ofVotes,
+    description: 'a sole voter gives a second process a vote, and stops when that process crashes',
+    layer: {
+      rules: {
+        wantedVoters: (seen, wanted) => {
+          const able = seen.filter(({ isHealthy, isGone, tags }) => isHealthy && !isGone && tags?.votes === 'may')
+          const isSecond = wanted > 1 && able.length === 2 && seen.filter(({ votes }) => votes).length === 1
+          return clusterRules.wantedVoters(seen, wanted) ?? (isSecond ? able.map(({ id }) => id) : null)
         },
       },
     },
   },
   'ready-before-vote': {
     ...ofVotes,
-    description: 'a process that joins fewer than three voters is ready before it has its vote',
+    description: 'a process that joins two voters is ready before it has its vote',
     layer: {
       breakProcess: ({ liveness }, members) => {
         const health = members.health.bind(members)

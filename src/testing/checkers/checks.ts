@@ -163,8 +163,10 @@ export type Check =
   | 'change-bears-more'
   /** After a change of voters, the cluster no longer survives the loss of a zone that it survived before. */
   | 'change-keeps-zones'
-  /** The cluster went below three voters, although it wasn't being scaled down. */
+  /** The cluster went below three voters, although the operator didn't ask for that. */
   | 'shrink-is-due'
+  /** A confirmed write is not on a majority of as many disks as the operator asked for. */
+  | 'copies-as-asked'
   /** A process that can't store or apply stayed registered or kept its vote, or `health()` didn't name it. */
   | 'stalled-is-replaced'
   /** A process was ready without the vote that it was due. */

@@ -104,7 +104,7 @@ export class Operator {
 
   /**
    * Shuts down all processes one by one and restarts all but one. The cluster must recover without that machine,
-   * unless the pauses made the shutdown a scale-down to it. The `shrink-is-due` check verifies that.
+   * unless `shrinkOnClose` made the shutdown a scale-down to it. The `shrink-is-due` check verifies that.
    */
   async outage(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
@@ -124,6 +124,55 @@ export class Operator {
     this.#checker.isExcused = false
     fleet.changes += 1
     fleet.cluster.coverage.count('deployments.outage')
+  }
+
+  /**
+   * Kills or closes the largest minority of the voters, and much later closes one more, as a reboot would. A voter that kept
+   * running then loses its disk, which must lose no confirmed write.
+   */
+  async restartInOutage(): Promise<void> {
+    const [fleet, random] = [this.#fleet, this.#random]
+    if (!(await this.#isSound())) return
+    const voters = random.shuffle(fleet.running.filter((pod) => fleet.votes(pod)))
+    const [rebooted, wiped, ...others] = voters
+    if (rebooted === undefined || wiped === undefined || voters.length < fleet.running.filter(mayVote).length) return
+    const absent = others.slice(0, Math.floor((voters.length - 1) / 2))
+    this.#checker.isExcused = true
+    // With `shrinkOnClose`, closing them would be the operator's word that one disk is enough.
+    const areClosed = !fleet.settings.shrinkOnClose && random.fork('maintenance').chance(0.4)
+    for (const pod of absent) {
+      if (areClosed) fleet.close(pod)
+      else fleet.kill(pod)
+    }
+    await this.closed(absent)
+    await fleet.run(Math.max(GONE, fleet.settings.patience) + random.between(0, 2))
+    fleet.close(rebooted)
+    await this.closed([rebooted])
+    await fleet.run(1)
+    fleet.kill(wiped)
+    fleet.cluster.process(wiped.id)?.wipe()
+    for (const pod of random.shuffle([rebooted, wiped, ...absent])) await fleet.start(pod)
+    this.#checker.isExcused = false
+    fleet.changes += 1
+    fleet.cluster.coverage.count('deployments.restartInOutage')
+  }
+
+  /** Restarts one of three voters with a mistaken `voters: 1`, lets it lead, and then corrects the mistake. */
+  async misconfigure(): Promise<void> {
+    const fleet = this.#fleet
+    if (!(await this.#isSound())) return
+    const able = fleet.running.filter(mayVote)
+    if (able.length !== 3 || fleet.settings.voters === 1) return
+    const pod = this.#random.pick(able)
+    for (const voters of [1, undefined]) {
+      if (!(await this.#close([pod]))) return
+      pod.mistakenVoters = voters
+      await fleet.start(pod)
+      if (!(await this.ready([pod]))) return
+      fleet.cluster.inject({ type: 'transfer', node: 'leader', to: pod.id })
+      await fleet.run(1)
+    }
+    fleet.cluster.coverage.count('deployments.misconfigured')
   }
 
   #isSound(): Promise<boolean> {

@@ -1,4 +1,4 @@
-// Checks that a process that joins fewer than three voters isn't ready before it has its vote.
+// Checks that a process that joins two voters isn't ready before it has its vote. Beside one, it stays a spare.
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote } from './pod.js'
@@ -19,8 +19,7 @@ export class ReadinessChecker {
       const { cluster, heardAtMs } = pod
       if (cluster === null || heardAtMs === null || this.#entitled.has(cluster)) continue
       const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter').length
-      if (!mayVote(pod) || fleet.votes(pod) || voters >= Math.min(3, fleet.settings.voters ?? 3))
-        this.#entitled.add(cluster)
+      if (!mayVote(pod) || fleet.votes(pod) || voters !== 2 || fleet.settings.voters === 1) this.#entitled.add(cluster)
       else if (isReady(pod))
         fleet.cluster.invariants.fail('ready-has-vote', `${pod.id} is ready without a vote, beside ${voters} voters`)
     }

@@ -7,6 +7,7 @@ import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
 import { damageCoveredEntry } from './covered-damage.js'
+import { DurabilityChecker } from './durability-checker.js'
 import { emptyFounders } from './empty-founders.js'
 import { excludeAndReadmit } from './exclusions.js'
 import { FaultBudget } from './fault-budget.js'
@@ -68,6 +69,8 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   await bootstrapFleet(fleet, random.fork('bystander'))
   const checker = new VotesChecker(fleet)
   const readiness = new ReadinessChecker(fleet)
+  const durability = new DurabilityChecker(fleet)
+  fleet.onConfirmed = (index) => durability.check(index)
   fleet.onEvent = () => {
     checker.look()
     readiness.check()
@@ -81,6 +84,8 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   writer.end()
   await expectApplication(fleet, checker)
   await expectService(fleet, writer)
+  checker.finish()
+  fleet.onConfirmed = () => {}
   if (!fleet.hasFailed) await injectFinalFault(fleet, random.fork('loss'))
   await stopAll(fleet.cluster)
   return fleet.cluster
@@ -142,6 +147,9 @@ async function operate(fleet: Fleet, checker: VotesChecker, random: SimulationRa
     grow: () => whenCalm(() => small.grow()),
     replaceSmall: () => whenCalm(() => small.replace()),
     restartSmall: () => whenCalm(() => small.restart()),
+    failedRollout: () => whenCalm(() => small.failRollout()),
+    restartInOutage: () => whenCalm(() => operator.restartInOutage()),
+    misconfigure: () => whenCalm(() => operator.misconfigure()),
     shrink: () => whenCalm(() => small.shrink()),
   }
   await operator.scaleUp(fleet.settings.joiners)

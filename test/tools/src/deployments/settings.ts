@@ -17,18 +17,12 @@ export const MAX_PROCESSES = 9
 export const GONE = 3
 export const LONG_GONE = 60
 
-/**
- * The documented time for which other voters must have been away before a closing voter shrinks the cluster: in ms, and
- * as a multiple of `aliveMs` for a process that lists three or more `members`.
- */
-export const SHRINK_PAUSE_MS = 1_000
-export const LONG_SHRINK_PAUSE = 4
-
 /** Coverage buckets that a batch of runs must hit. */
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
   ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
   ...['excluded', 'hungApply', 'hungDisk', 'stalledReplaced', 'zoneOutage'],
   ...['small.grown', 'small.replaced', 'small.restarted', 'small.shrunk'],
+  ...['small.failedRollout', 'restartInOutage', 'misconfigured'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
   ...['bystander', 'logRepaired', 'secondCluster', 'oldMembers.aged', 'oldMembers.restarted'],
   ...['failingDns', 'rejoined', 'slowCluster', 'withoutJoin'].map((name) => `emptyFounders.${name}`),
@@ -70,6 +64,9 @@ export type Operation =
   | 'replaceSmall'
   | 'restartSmall'
   | 'shrink'
+  | 'failedRollout'
+  | 'restartInOutage'
+  | 'misconfigure'
 
 export interface DeploymentSettings {
   /** The cluster's shape. Its voters are the initial members. */
@@ -79,6 +76,8 @@ export interface DeploymentSettings {
   readonly aliveMs: number
   /** The `voters` option of all processes. */
   readonly voters: number | undefined
+  /** The `shrinkOnClose` option of all processes. */
+  readonly shrinkOnClose: boolean
   /** The values from which a new process's options are picked. */
   readonly kinds: readonly MemberTags['votes'][]
   readonly zones: readonly (string | undefined)[]
@@ -105,6 +104,12 @@ const PATIENT_RATIO = 0.25
 const VERY_PATIENT_RATIO = 0.01
 /** Fraction of the runs with one or two initial members that stay at three processes or fewer. */
 const SMALL_RATIO = 0.5
+/** Fractions of the small runs, and of the others, that set `shrinkOnClose`. */
+const SHRINKING_RATIOS = { small: 0.5, other: 0.15 }
+/** Fraction of runs that end with a fault that shows whether the cluster changed its size unasked. */
+const SIZE_FAULT_RATIO = 0.15
+/** Fraction of runs in which one process gets a wrong `voters` option for a while. */
+const MISTAKE_RATIO = 0.08
 
 export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const electionTimeoutMs = random.pick([500, 1_000])
@@ -119,6 +124,11 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const joiners = random.pick(
     isSmall ? [0, Math.max(0, 2 - founders), 3 - founders] : founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2],
   )
+  // A stream of its own, so that the regression seeds keep their other settings.
+  const sizing = random.fork('sizing')
+  const sizeFault: Operation = founders + joiners < 3 ? 'failedRollout' : 'restartInOutage'
+  const last: Operation[] = sizing.chance(SIZE_FAULT_RATIO) ? [sizeFault] : []
+  if (sizing.fork('mistake').chance(MISTAKE_RATIO)) last.unshift('misconfigure')
   return {
     shape: { voters: founders, options: { ...timings, ...(random.chance(0.3) ? { snapshot } : {}) } },
     links: { ...HEALTHY_LINKS, latencyMs: [latencyMs / 10, latencyMs], duplicateRatio: random.pick([0, 0, 0.05]) },
@@ -129,8 +139,9 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
     zones: random.pick([[undefined], [undefined], ['north', 'south'], ['north', 'south', 'west']]),
     leadership: random.chance(0.1) ? [undefined, 'prefer', 'avoid'] : [undefined],
     joiners: Math.min(joiners, MAX_PROCESSES - founders),
-    operations: Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)),
+    operations: [...Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)), ...last],
     patience,
+    shrinkOnClose: sizing.chance(SHRINKING_RATIOS[isSmall ? 'small' : 'other']),
   }
 }
 

@@ -32,13 +32,20 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
   if (voters.length > wanted) return `more than ${wanted}`
   if (hasSpare && gone.length > 0) return 'one is gone, and there is a spare'
   if (hasSpare && voters.length > 2 && voters.length % 2 === 0) return 'an even number'
-  if (alive < Math.min(able.length, wanted, 2)) return 'what is acknowledged is on one disk'
+  if (able.length > 2 && alive < Math.min(wanted, 2)) return 'what is acknowledged is on one disk'
   const faultTolerance = alive - Math.floor(voters.length / 2) - 1
   const possible = Math.floor((Math.min(able.length, wanted) - 1) / 2)
   if (hasSpare && voters.length >= 3 && !mayGrow(fleet, voters)) return null
-  return faultTolerance < possible && gone.every((pod) => isGivenUp(fleet, pod))
+  return faultTolerance < possible && (hasSpare || mayDrop(fleet, voters, gone))
     ? `they tolerate ${faultTolerance} of ${possible}`
     : null
+}
+
+/** Returns whether the voters that are gone lose their votes although no spare replaces them. */
+function mayDrop(fleet: Fleet, voters: readonly Pod[], gone: readonly Pod[]): boolean {
+  const { settings, requestedVoters } = fleet
+  const isAllowed = settings.shrinkOnClose || voters.length - gone.length >= requestedVoters
+  return isAllowed && gone.every((pod) => isKnownAsClosed(fleet, pod) && isGivenUp(fleet, pod))
 }
 
 /** Returns whether some two spares can get votes without making the cluster depend on a zone. */
@@ -62,11 +69,12 @@ function zoneProblemOf({ configuration, running, pods }: Fleet, voters: readonly
   return mistaken === undefined ? null : `health() of ${mistaken.id} doesn't report ${zone} as the majority zone`
 }
 
-/**
- * Returns whether the run waits long enough for the leader to give up on this pod. Snapshots don't record `bye`
- * commands, so a leader may mistake a clean close for silence.
- */
-function isGivenUp({ settings }: Fleet, { tags, byeIndex }: Pod): boolean {
-  const isKnownAsClosed = byeIndex !== null && settings.shape.options.snapshot === undefined
-  return settings.patience >= (tags.votes === 'diskless' || isKnownAsClosed ? GONE : LONG_GONE)
+/** Returns whether the run waits long enough for the leader to give up on this pod. */
+function isGivenUp(fleet: Fleet, pod: Pod): boolean {
+  return fleet.settings.patience >= (pod.tags.votes === 'diskless' || isKnownAsClosed(fleet, pod) ? GONE : LONG_GONE)
+}
+
+/** Snapshots don't record `bye` commands, so a leader may mistake a clean close for silence. */
+function isKnownAsClosed({ settings }: Fleet, { byeIndex }: Pod): boolean {
+  return byeIndex !== null && settings.shape.options.snapshot === undefined
 }

@@ -1,13 +1,9 @@
-// Operations on clusters of up to three voting processes, with nothing but starts, readiness and plain closes. The
+// Operations on clusters of up to three voting processes, with nothing but starts, readiness, closes and a kill. The
 // `majority-alive` check verifies that the remaining processes can continue after each step.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import type { Operator } from './operator.js'
 import { mayVote, type Pod } from './pod.js'
-import { LONG_SHRINK_PAUSE, SHRINK_PAUSE_MS } from './settings.js'
-
-/** Added to the documented pause, as a multiple of `aliveMs`, for slow clocks and for entries still in flight. */
-const MARGIN = 0.5
 
 export class SmallClusters {
   readonly #fleet: Fleet
@@ -34,12 +30,23 @@ export class SmallClusters {
     this.#count('replaced')
   }
 
-  /** Restarts one of two voters, after adding the second if necessary. */
+  /** Starts the replacement of a single process, and kills it. The old process must keep its majority. */
+  async failRollout(): Promise<void> {
+    const fleet = this.#fleet
+    if (this.#able.length !== 1) return
+    const pod = await fleet.add('may')
+    if (!(await this.#expectReady(pod))) return
+    await fleet.run(this.#random.between(0, 1))
+    fleet.kill(pod)
+    this.#count('failedRollout')
+  }
+
+  /** Restarts one of two processes, after adding the second if necessary. */
   async restart(): Promise<void> {
     if (this.#able.length === 1 && !(await this.#addOne())) return
     const [fleet, able] = [this.#fleet, this.#able]
     const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter')
-    if (able.length !== 2 || voters.length !== 2 || !this.#mayShrink) return
+    if (able.length !== 2 || (voters.length > 1 && !fleet.settings.shrinkOnClose) || !this.#mayShrink) return
     const pod = this.#random.pick(able)
     if (!(await this.#close(pod))) return
     await fleet.run(this.#random.pick([0, 0.1, 0.5]))
@@ -47,17 +54,16 @@ export class SmallClusters {
     if (await this.#expectReady(pod)) this.#count('restarted')
   }
 
-  /** Closes all voting processes but one, with the documented pause in between. */
+  /** Closes all voting processes but one: with `leave`, unless `shrinkOnClose` is set. */
   async shrink(): Promise<void> {
     const { settings } = this.#fleet
     const able = this.#able
     if (able.length < 2 || able.length > 3 || !this.#mayShrink) return
-    // Snapshots don't record that a process has closed, so a node that installs one needs the longer pause.
-    const isLong = settings.shape.voters >= 3 || settings.shape.options.snapshot !== undefined
-    const pause = MARGIN + (isLong ? LONG_SHRINK_PAUSE : SHRINK_PAUSE_MS / settings.aliveMs)
-    for (const [at, pod] of this.#random.shuffle(able).slice(1).entries()) {
-      if (at > 0) await this.#fleet.run(pause)
-      if (!(await this.#close(pod))) return
+    // Snapshots don't record that a process has closed, so a node that installs one takes that process for crashed.
+    const leaves = !settings.shrinkOnClose || settings.shape.options.snapshot !== undefined
+    for (const pod of this.#random.shuffle(able).slice(1)) {
+      await this.#fleet.run(this.#random.pick([0.1, 0.5, 2]))
+      if (!(await this.#close(pod, leaves))) return
     }
     this.#count('shrunk')
   }
@@ -81,8 +87,8 @@ export class SmallClusters {
     return false
   }
 
-  #close(pod: Pod): Promise<boolean> {
-    this.#fleet.close(pod)
+  #close(pod: Pod, leave = false): Promise<boolean> {
+    this.#fleet.close(pod, leave)
     return this.#operator.closed([pod])
   }
 

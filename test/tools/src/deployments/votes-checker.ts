@@ -4,14 +4,11 @@ import type { Configuration, NodeId } from '../../../../dist/core/types.js'
 import type { IndexedConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
 import { describe, isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
-import { isHung, mayVote, type Pod } from './pod.js'
-import { LONG_SHRINK_PAUSE, SHRINK_PAUSE_MS } from './settings.js'
+import { hasResigned, isHung, mayVote, type Pod } from './pod.js'
 import { survivesZone, zonesOf } from './zones.js'
 
 /** How long the leader may consider a failed process alive, or a recovered one missing, as a multiple of `aliveMs`. */
 const UNNOTICED = 1
-/** The fraction of a duration that has really passed when a fast clock has measured all of it. */
-const FAST_CLOCK = 0.9
 
 export class VotesChecker {
   /** Set while more processes are down than the cluster tolerates, which suspends the quorum check. */
@@ -21,6 +18,8 @@ export class VotesChecker {
   readonly #fleet: Fleet
   #checkedCount: number
   #changes = 0
+  /** The first time that the cluster went below three voters unasked. */
+  #unaskedShrink: string | null = null
 
   /** Create the checker once the cluster is bootstrapped. */
   constructor(fleet: Fleet) {
@@ -39,6 +38,14 @@ export class VotesChecker {
       if (before !== undefined && after !== undefined) this.#checkConfiguration(before.configuration, after)
     }
     this.#checkMajority()
+  }
+
+  /**
+   * Call it at the end of the run. A shrink is reported only now, so that `copies-as-asked` can first show what it
+   * costs.
+   */
+  finish(): void {
+    if (this.#unaskedShrink !== null) this.#fleet.cluster.invariants.fail('shrink-is-due', this.#unaskedShrink)
   }
 
   #checkMajority(): void {
@@ -80,20 +87,16 @@ export class VotesChecker {
     if (moved.some(({ leaves }) => leaves)) return
     this.#checkChange({ old, next, index }, before)
     // A member whose disk is lost is removed, and added again.
-    if (next.length < Math.min(old.length, 3) && removed.length === 0) this.#checkShrink(old, next)
+    const isRepair = removed.length > 0 && next.length === 2
+    if (next.length < Math.min(old.length, 3) && !isRepair) this.#checkShrink(old, next)
   }
 
-  /** Checks that a cluster goes below three voters only for a closing voter, and only after the documented pause. */
+  /** Checks that a cluster goes below three voters only if an option says so. */
   #checkShrink(old: readonly Pod[], next: readonly Pod[]): void {
-    const { cluster, settings } = this.#fleet
-    if (settings.voters === 1) return
-    const [closing] = old.filter(({ state }) => state === 'closing').toSorted((a, b) => b.closedAtMs - a.closedAtMs)
-    const isListed = closing !== undefined && cluster.isListed(closing.id) && settings.shape.voters >= 3
-    const pauseMs = isListed ? LONG_SHRINK_PAUSE * settings.aliveMs : SHRINK_PAUSE_MS
-    const hasLeft = (pod: Pod): boolean => pod === closing || cluster.nowMs - pod.closedAtMs >= FAST_CLOCK * pauseMs
-    if (closing !== undefined && old.every((pod) => next.includes(pod) || hasLeft(pod))) return
+    const { settings } = this.#fleet
+    if (settings.voters === 1 || old.every((pod) => next.includes(pod) || hasResigned(pod, settings))) return
     const ids = (pods: readonly Pod[]): string => pods.map(({ id }) => id).join()
-    cluster.invariants.fail('shrink-is-due', `the voters went from ${ids(old)} to ${ids(next)}`)
+    this.#unaskedShrink ??= `the voters went from ${ids(old)} to ${ids(next)}`
   }
 
   /**

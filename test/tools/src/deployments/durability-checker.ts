@@ -1,0 +1,43 @@
+// Checks durability against the size that the operator asked for. The current configuration is no measure of that: a
+// cluster that wrongly shrank to one voter has every write on a majority of its voters.
+import type { LogIndex } from '../../../../dist/core/types.js'
+import type { Fleet } from './fleet.js'
+import { hasResigned, type Pod } from './pod.js'
+
+export class DurabilityChecker {
+  readonly #fleet: Fleet
+  /** The number of voters that the operator relies on. It grows with the cluster, and falls only at the operator's word. */
+  #size = 1
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet
+  }
+
+  /** Call it when an entry is first applied, which is the earliest that a write in it is confirmed. */
+  check(index: LogIndex): void {
+    const { cluster, pods } = this.#fleet
+    const { invariants } = cluster
+    this.#updateSize()
+    const term = invariants.committed.at(index)?.entry.term
+    // A disk that was lost after it stored the entry counts: the operator expects to survive that loss.
+    const holds = ({ id, tags }: Pod): boolean =>
+      tags.votes !== 'diskless' &&
+      cluster.process(id)?.disk.past.stores.some((store) => invariants.durableTerm(store, index) === term) === true
+    const holders = [...pods.values()].filter(holds).map(({ id }) => id)
+    if (holders.length > this.#size / 2) return
+    const problem = `entry ${index} is confirmed and only on ${holders.join()}, but the operator asked for ${this.#size} voters`
+    invariants.fail('copies-as-asked', problem)
+  }
+
+  #updateSize(): void {
+    const fleet = this.#fleet
+    const voters = [...fleet.pods.values()].filter((pod) => fleet.votes(pod))
+    // A lost disk has to be removed before it is replaced, but that never excuses a single copy.
+    const isReleased = (pod: Pod): boolean =>
+      pod.leaves || hasResigned(pod, fleet.settings) || (this.#size > 3 && !fleet.hasStore(pod))
+    const kept = voters.filter((pod) => !isReleased(pod)).length
+    if (kept < voters.length) this.#size = Math.min(this.#size, kept)
+    else if (fleet.cluster.leader?.current?.observer.isChanging === false) this.#size = Math.max(this.#size, kept)
+    this.#size = Math.min(this.#size, fleet.requestedVoters)
+  }
+}
