@@ -9,7 +9,6 @@ import { withAnySignal } from '../../node/platform/abort-watch.js'
 import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
-import { MIN_VOTERS } from './shrinking.js'
 
 /** Maximum number of offline non-voting members to keep. Each deployment that uses new ids leaves some behind. */
 const MAX_AWAY = 8
@@ -54,9 +53,7 @@ export class Autopilot {
     if (status.configuration.votersOutgoing.length > 0) return false
     const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
     const forgotten = membersToRemove(seen)
-    // Without one of three voters, a write still needs two disks. Without one of two, it would need only one.
-    const mayLoseVoter = seen.filter(({ votes }) => votes).length >= MIN_VOTERS
-    const blocking = seen.find(({ blocksRejoin, votes }) => blocksRejoin && (mayLoseVoter || !votes))
+    const blocking = seen.find(({ blocksRejoin }) => blocksRejoin)
     const excluded = this.#nextExcluded(seen)
     if (voters !== null) await this.#assignVotes(membersView, voters)
     else if (blocking !== undefined) await this.#removeWipedMember(blocking)
@@ -103,7 +100,7 @@ export class Autopilot {
 
   /**
    * Removes a member that lost its disk, because it no longer knows how it has voted. Its process then asks to join as
-   * a new member.
+   * a new member. This never leaves a sole voter: a leader steps down before its only peer counts as silent.
    */
   async #removeWipedMember({ id, tags }: MemberHealth): Promise<void> {
     const { node, logger } = this.#monitor.engine

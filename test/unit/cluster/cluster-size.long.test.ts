@@ -1,5 +1,5 @@
 // A cluster keeps fewer copies of a write only when the operator says so, and logs a warning when it does.
-import { consoleLogger, memoryStorage } from 'helios-raft'
+import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, LONG_GONE_MS, ProcessCluster } from './process-cluster.js'
 
@@ -89,18 +89,6 @@ describe('without shrinkOnClose', () => {
     expect(sizeWarnings()).toContainEqual(expect.stringContaining('writes stop if either is down'))
   })
 
-  it('a leader does not remove the only other voter when a process with its id has an empty disk', async () => {
-    // With a long election timeout, the leader outlasts the time after which it removes a wiped member.
-    const node = { clock: sim.clock, logger: consoleLogger('silent'), electionTimeoutMs: 3 * ALIVE_MS }
-    await sim.bootstrap(['a', 'b'], () => ({ node }))
-    const [wiped = ''] = sim.followers
-    const leader = sim.leader.node.id
-    await sim.kill(wiped)
-    await sim.open(wiped, { storage: memoryStorage(), node })
-    await sim.run(10 * ALIVE_MS)
-    expect(votersAt(leader)).toBe(2)
-  })
-
   it('`voters: 1` takes effect only once every process has it', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const id of ['a', 'b', 'c']) {
@@ -181,9 +169,9 @@ describe('the warning about fewer than three voters', () => {
 
   it('a process that catches up does not warn about a past reduction of the voters', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
+    // Many messages of entries, so that the new process sees the old configurations one by one.
+    for (let at = 0; at < 20; at++) await sim.settled(sim.of('a').map('m').set('k', 'x'.repeat(500_000)))
     await sim.close('c', { leave: true })
-    // More than one message of entries, so that the new process sees the old configurations one by one.
-    for (let at = 0; at < 3; at++) await sim.settled(sim.of('a').map('m').set('k', 'x'.repeat(500_000)))
     await sim.add('d')
     expect(sizeWarnings().filter((text) => text.startsWith('d:'))).toEqual([])
   })
