@@ -42,8 +42,6 @@ export interface ResolvedClusterOptions {
   readonly transport: Transport
   /** The advertised address, if `listen` has a host name; null if the address must be discovered. */
   readonly address: string | null
-  /** Whether it listens on a free port, at which no earlier cluster can know it. */
-  readonly hasFreePort: boolean
   readonly states: NonNullable<ClusterOptions['states']>
   readonly aliveMs: number
   readonly limits: OwnLimits
@@ -128,7 +126,6 @@ export async function resolveClusterOptions(
     folder,
     transport,
     address,
-    hasFreePort: options.transport === undefined && members === null && (options.listen ?? ':0').endsWith(':0'),
     states,
     aliveMs,
     limits,
