@@ -110,10 +110,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
   if (resolved.entrance === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
-  const finish = (): unknown => {
-    members.onShutdown()
-    return typeof signals === 'function' ? signals() : undefined
-  }
+  const finish = (): unknown => (typeof signals === 'function' ? signals() : undefined)
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   return cluster

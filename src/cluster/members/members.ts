@@ -62,9 +62,6 @@ export class Members {
       throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
   }
 
-  /** Does nothing: no decision depends on when a shutdown began. */
-  onShutdown(): void {}
-
   /** See `Cluster.exclude`. */
   async exclude(id: string, options: CallOptions): Promise<void> {
     const { engine } = this.#monitor

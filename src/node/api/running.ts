@@ -30,7 +30,8 @@ export interface Running {
 
   /**
    * Opens the stores and starts listening. It doesn't wait for an election: `ready` does. If it rejects, everything that it opened is
-   * closed again, and you need a new RaftNode for the next attempt.
+   * closed again, and you need a new RaftNode for the next attempt. The only member of a new cluster, on a fixed port, first
+   * waits 1.5 s to be dialled by an existing one.
    * @throws RaftError RAFT_IDENTITY (the stores belong to another node or cluster), RAFT_LOCKED (another process is using them),
    *   RAFT_CORRUPTION, RAFT_STORAGE, RAFT_VERSION (a later release wrote them), RAFT_STATE_MACHINE (it can't restore its snapshot),
    *   RAFT_INVALID_OPTION (the transport can't listen), RAFT_STOPPED
