@@ -72,7 +72,13 @@ export class ForwardWindow {
 
   /** Releases all forwards, because their connection is gone. */
   clear(): void {
+    // No response will wake the calls that wait for capacity, and their probe is cancelled here.
+    if (this.#timer !== null) this.#runtime.push(PROPOSALS_WAIT)
     this.#releaseWhile(() => true)
+    this.#cancelProbe()
+  }
+
+  close(): void {
     this.#cancelProbe()
   }
 

@@ -123,6 +123,19 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2])
   })
 
+  it('calls that wait for the window of a learner continue after its connection was reset', async () => {
+    const { cluster, follower, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    const { leader, network } = cluster
+    await cluster.settled(leader.demote(follower.id))
+    stall()
+    const [, later] = burst([1_000, 1_000])
+    await cluster.clock.run(1)
+    network.heal()
+    network.local(follower.id).peerStatus(leader.id, 'reset')
+    await cluster.settled(later!, ELECTION_TIMEOUT_MS - 20)
+    expect(applied()).toEqual([2])
+  })
+
   it('forwards to a former leader no longer occupy the window', async () => {
     const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
