@@ -23,11 +23,14 @@ export function checkAppend(state: CoreView, message: AppendEntries): void {
   }
 }
 
-/** Checks a snapshot's last entry, and that its history includes this node's last committed entry. */
+/** Checks the entries that a snapshot names, and that its history includes this node's last committed entry. */
 export function checkSnapshot(state: CoreView, meta: SnapshotMeta): void {
   const { lastIncludedIndex, lastIncludedTerm, termHistory = [] } = meta
   checkLeaderEntry(state, lastIncludedIndex, lastIncludedTerm)
-  for (const start of termHistory) checkTermStart(state, start)
+  for (const start of termHistory) {
+    checkLeaderEntry(state, start.first, start.term)
+    checkTermStart(state, start)
+  }
   const term = state.commitIndex < lastIncludedIndex ? termInHistory(termHistory, state.commitIndex) : null
   if (term !== null) checkLeaderEntry(state, state.commitIndex, term)
 }

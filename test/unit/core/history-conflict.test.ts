@@ -68,6 +68,7 @@ describe('a snapshot that ends after the log', () => {
   it.each([
     ['has another term at its commit index', [start(1, 1), start(3, 3), start(4, 4)]],
     ['has a term that began at another time', [start(1, 1), start(3, 3, 1), start(9, 4)]],
+    ['has an earlier term after its commit index, in a short history', [start(6, 2), start(9, 4)]],
   ])('a follower stops at the first chunk of a snapshot that %s', (_, history) => {
     expect(() => offer(follower(), snapshotOf(20, history))).toThrow(HistoryConflict)
   })
