@@ -172,6 +172,15 @@ describe('calls that wait', () => {
     expect(map.get('step')).toBe('newer')
   })
 
+  it("a set that waits for an update isn't overtaken by a later set of another map", async () => {
+    const [data, flags] = [own.cluster.map('data'), own.cluster.map('flags')]
+    const order: string[] = []
+    const updated = data.update('page', () => 'draft')
+    const sets = [data.set('page', 'final'), flags.set('published', true)]
+    await sim.settled(Promise.all([updated, ...sets.map((set, at) => set.then(() => order.push(`set ${at}`)))]))
+    expect(order).toEqual(['set 0', 'set 1'])
+  })
+
   it('an update holds back no change of another key', async () => {
     const map = own.cluster.map<number>('status')
     const calls = [map.set('busy', 1), map.update('busy', (value = 0) => value + 1), map.set('other', 1)]
