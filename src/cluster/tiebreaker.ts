@@ -9,6 +9,7 @@ import type { TransportLocal } from '../interfaces/transport.js'
 import { TcpTransport } from '../transports/tcp/index.js'
 import { tagsOf } from '../node/rules/member-tags.js'
 import { openCluster } from './open.js'
+import { MIN_VOTERS } from './members/shrinking.js'
 import type { ClusterOptions } from './options.js'
 import { TCP_CLASS } from './startup/resolve-options.js'
 import { ClusterState } from './state/cluster-state.js'
@@ -37,13 +38,13 @@ export async function runTiebreaker(options: ClusterOptions, print: (line: strin
     if (!ready || suffrage === 'none') continue
     const { text, voters } = cluster.health()
     const states = statesOfAllIn(configuration)
-    // Leaving two voters would leave one copy, which only the operator may decide.
-    const staysAsSecond = states !== undefined && suffrage === 'voter' && voters === 2
-    const advice = staysAsSecond ? `. ${secondVoterAdvice(cluster.node.id, states)}` : ''
+    // Only the operator may take the cluster below three voters.
+    const isNeeded = states !== undefined && suffrage === 'voter' && voters <= MIN_VOTERS
+    const advice = isNeeded ? `. ${neededVoterAdvice(cluster.node.id, states)}` : ''
     const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${text}${advice}`
     if (line !== lastLine) print(line)
     lastLine = line
-    if (states === undefined || staysAsSecond) continue
+    if (states === undefined || isNeeded) continue
     const outcome = await leave(cluster)
     if (outcome !== null) throw refusalOf(states, outcome)
   }
@@ -116,9 +117,9 @@ async function leave(cluster: Cluster): Promise<string | null> {
   }
 }
 
-function secondVoterAdvice(id: string, states: string): string {
-  const problem = `The states of this cluster (${states}) are unusable while it is a member, but it is one of only two voters`
-  return `${problem}: start another server, or call cluster.exclude('${id}')`
+function neededVoterAdvice(id: string, states: string): string {
+  const problem = `The states of this cluster (${states}) are unusable while it is a member, but fewer than three voters would remain`
+  return `${problem}: start your own program as another voter, and call cluster.exclude('${id}')`
 }
 
 function refusalOf(states: string, outcome: string): RaftError {

@@ -63,7 +63,7 @@ export class Autopilot {
     return true
   }
 
-  async #assignVotes({ status, seen }: MembersView, voters: readonly string[]): Promise<void> {
+  async #assignVotes({ status, seen, wanted }: MembersView, voters: readonly string[]): Promise<void> {
     const { node, logger } = this.#monitor.engine
     const promoted = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
     const demoted = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
@@ -77,10 +77,11 @@ export class Autopilot {
     } finally {
       change.abort()
     }
-    logger.info(
-      { node: node.id, voters: voters.join(), gained: promoted.join(), lost: demoted.join() },
-      'The set of voters has changed',
-    )
+    const fields = { node: node.id, voters: voters.join(), gained: promoted.join(), lost: demoted.join() }
+    logger.info(fields, 'The set of voters has changed')
+    if (demoted.length <= promoted.length || voters.length >= wanted) return
+    const text = `Voters that closed have lost their votes, so writes are kept on a majority of only ${voters.length} disks`
+    logger.warn(fields, `${text}: set the option voters to the number that you want`)
   }
 
   /**

@@ -83,9 +83,9 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and leaves the cluster afterwards', async () => {
+  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and prints the way out afterwards', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
-    const ended = machines.vote.run(BOOTSTRAP)
+    machines.vote.start(BOOTSTRAP)
     await startServers(members)
     for (const [id, other] of [
       ['a', 'b'],
@@ -96,26 +96,24 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
       startServer(id, members, 'orders')
       await machines[id].ready(8080, '/write')
     }
+    await machines.vote.waitForOutput(/\(orders\) are unusable .* call cluster\.exclude\('vote'\)/)
+    await machines.a.ready(8080, '/write')
+    expect(await membersOf('a')).toEqual(['a', 'b', 'vote'])
+  })
+
+  it('a tiebreaker without a vote leaves when the server adds a state machine', async () => {
+    const command = [...JOIN.slice(0, -1), 'a:7100']
+    startServer('a', { a: 'a:7100' })
+    await machines.a.ready(8080, '/write')
+    const ended = machines.vote.run(command)
+    await poll(async () => (await membersOf('a')).includes('vote'))
+    await machines.a.stop('SIGTERM')
+    startServer('a', { a: 'a:7100' }, 'orders')
     expect(await ended).toEqual({ code: 1, output: expect.stringMatching(/\(orders\).* It has left\./) })
     await machines.a.ready(8080, '/state')
     // A supervisor starts it again.
-    expect(await machines.vote.run(BOOTSTRAP)).toEqual({
-      code: 1,
-      output: expect.stringContaining('It has not joined'),
-    })
-    expect(await membersOf('a')).toEqual(['a', 'b'])
-  })
-
-  it('a tiebreaker that is one of two voters stays when the server adds a state machine, and prints the way out', async () => {
-    const members = { a: 'a:7100', vote: 'vote:7100' }
-    machines.vote.start([...BOOTSTRAP.slice(0, -1), 'a=a:7100,vote=vote:7100'])
-    startServer('a', members)
-    await machines.a.ready(8080, '/write')
-    await machines.a.stop('SIGTERM')
-    startServer('a', members, 'orders')
-    await machines.vote.waitForOutput(/\(orders\) are unusable .* call cluster\.exclude\('vote'\)/)
-    await machines.a.ready(8080, '/write')
-    expect(await membersOf('a')).toEqual(['a', 'vote'])
+    expect(await machines.vote.run(command)).toEqual({ code: 1, output: expect.stringContaining('It has not joined') })
+    expect(await membersOf('a')).toEqual(['a'])
   })
 
   it('the `helios-raft vote` command prints a one-line error and exits with code 1 when its secret file is missing', async () => {

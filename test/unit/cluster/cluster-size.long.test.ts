@@ -60,6 +60,14 @@ describe('without shrinkOnClose', () => {
     },
   )
 
+  it('five voters that no option asks for become three when two close, with a warning', async () => {
+    await sim.grow([...'abcde'])
+    for (const id of 'de') await sim.close(id)
+    await sim.run(GONE_MS + ALIVE_MS)
+    expect(votersAt('a')).toBe(3)
+    expect(sim.warnings).toContainEqual(expect.stringContaining('a majority of only 3 disks'))
+  })
+
   it('two of five voters that crashed keep their votes until they are excluded', async () => {
     await sim.grow([...'abcde'])
     for (const id of 'de') await sim.kill(id)
