@@ -95,8 +95,9 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
-  // Two voters stop when either fails, so a replacement that crashed would take the sole voter down with it.
-  if (voters.length === 1 && set.length === 2) return false
+  // Two voters stop when either fails, so a replacement that crashed would take the sole voter down with it. But the
+  // operator asked for two copies if `members` lists both.
+  if (voters.length === 1 && set.length === 2 && !set.every(({ tags }) => tags?.members === 2)) return false
   // A tiebreaker must not end up with the only up-to-date copy.
   if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length

@@ -252,7 +252,8 @@ function tagsIn(
       .join(', ')
       .slice(0, MAX_STATES_TAG_LENGTH) || undefined
   const listed = Object.keys(options.members ?? {}).length
-  const size = { voters, members: listed > MIN_VOTERS ? listed : undefined, shrinkOnClose: shrinkOnClose || undefined }
+  const members = listed > MIN_VOTERS || (listed === 2 && isInitialMember) ? listed : undefined
+  const size = { voters, members, shrinkOnClose: shrinkOnClose || undefined }
   return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leadership, states, ...size }
 }
 

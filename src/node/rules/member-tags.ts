@@ -11,7 +11,7 @@ export interface MemberTags {
   readonly leadership?: 'prefer' | 'avoid' | undefined
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
-  /** The number of ids in the option `members`, if there are more than three. */
+  /** The number of ids in the option `members`, if there are more than three, or the member is one of two. */
   readonly members?: number | undefined
   /** The option `shrinkOnClose`, if it is set. */
   readonly shrinkOnClose?: true | undefined

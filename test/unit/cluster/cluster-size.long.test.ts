@@ -84,6 +84,25 @@ describe('without shrinkOnClose', () => {
     expect(sim.warnings).toContainEqual(expect.stringMatching(/^a: .*nothing can be written until 'a' is back/))
   })
 
+  it('the second of two listed members gets its vote back, so that writes are on two disks again', async () => {
+    await sim.bootstrap(['a', 'b'])
+    await sim.makeLeader('a')
+    // Earlier releases demote one of two voters when it closes, so every rolling upgrade passes through this state.
+    await sim.settled(sim.of('a').node.demote('b'))
+    await sim.close('b')
+    await sim.add('b')
+    expect(sim.voters).toEqual(['a', 'b'])
+  })
+
+  it('the replacement of the last of two listed members stays a spare until that one closes', async () => {
+    await sim.bootstrap(['a', 'b'])
+    await sim.close('b', { leave: true })
+    await sim.add('c', { members: { a: 'a', b: 'b' } })
+    expect(sim.voters).toEqual(['a'])
+    await sim.close('a')
+    await write('c')
+  })
+
   it('a cluster that went to two voters for a lost disk does not go on to one', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [wiped = '', other = ''] = sim.followers
@@ -137,13 +156,13 @@ describe('with shrinkOnClose', () => {
     expect(votersAt('a')).toBe(3)
   })
 
-  it('writes continue while one of two voters restarts, and it stays a spare', async () => {
+  it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
     await sim.bootstrap(['a', 'b'], () => SHRINKS)
     await sim.close('a')
     await write('b')
     const back = await sim.open('a', SHRINKS)
     await sim.until(() => back.health().ready)
-    expect(sim.voters).toEqual(['b'])
+    expect(sim.voters).toEqual(['a', 'b'])
   })
 
   it('two voters that close at the same moment both restart', async () => {

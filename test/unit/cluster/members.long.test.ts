@@ -73,7 +73,7 @@ describe('joining processes with a disk', () => {
   })
 
   it("member tags are preserved when the application replaces the member's metadata", async () => {
-    await sim.bootstrap(['a', 'b'], () => ({ zone: 'north' }))
+    await sim.bootstrap(['a', 'b', 'c'], () => ({ zone: 'north' }))
     await sim.run(ALIVE_MS)
     const { members } = await sim.settled(sim.of('a').node.updateMember('b', { metadata: { rack: '7' } }))
     expect(members[1]?.metadata).toEqual({ 'helios.votes': 'may', 'helios.zone': 'north', rack: '7' })
