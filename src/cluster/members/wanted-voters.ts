@@ -101,7 +101,8 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   // A tiebreaker must not end up with the only up-to-date copy.
   if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length
-  if (lost <= 0) return lost === 0 || set.length <= wanted
+  // A spare may be meant to replace a voter that is down. Growing instead would keep that voter, which never returns.
+  if (lost <= 0) return lost === 0 || (set.length <= wanted && set.every(({ isResponsive }) => isResponsive))
   if (set.length >= wanted) return true
   // A rollout adds voters that the operator never asked for, and they must not count against the majority once they have
   // closed. Those that the operator did ask for stay, as does any voter that merely fell silent.

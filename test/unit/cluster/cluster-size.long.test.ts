@@ -77,6 +77,19 @@ describe('without shrinkOnClose', () => {
     expect(sim.voters).toEqual(['a', 'b', 'c'])
   })
 
+  it('a rollout that kills each of three processes ends with three voters, and tolerates a failure', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    for (const [old = '', fresh = ''] of ['ad', 'be', 'cf']) {
+      const cluster = await sim.open(fresh)
+      await sim.until(() => cluster.health().ready)
+      await sim.kill(old)
+      await sim.run(ALIVE_MS)
+    }
+    await sim.run(GONE_MS + ALIVE_MS)
+    expect(sim.voters).toEqual(['d', 'e', 'f'])
+    expect(sim.leader.health().faultTolerance).toBe(1)
+  })
+
   it('one of two voters keeps its vote when it closes, and warns that writes stop', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('a')
