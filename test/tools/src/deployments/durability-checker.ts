@@ -1,6 +1,6 @@
 // Checks durability against the size that the operator asked for. The current configuration is no measure of that: a
 // cluster that wrongly shrank to one voter has every write on a majority of its voters.
-import type { LogIndex } from '../../../../dist/core/types.js'
+import type { Configuration, LogIndex } from '../../../../dist/core/types.js'
 import type { Fleet } from './fleet.js'
 import { hasResigned, type Pod } from './pod.js'
 
@@ -8,6 +8,8 @@ export class DurabilityChecker {
   readonly #fleet: Fleet
   /** The number of voters that the operator relies on. It grows with the cluster, and falls only at the operator's word. */
   #size = 1
+  /** The configuration at the previous check. A voter may lose its disk and be removed before the next one. */
+  #previous: Configuration | null = null
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet
@@ -36,6 +38,10 @@ export class DurabilityChecker {
     const isReleased = (pod: Pod): boolean =>
       pod.leaves || hasResigned(pod, fleet.settings) || (this.#size > 3 && !fleet.hasStore(pod))
     const kept = voters.filter((pod) => !isReleased(pod)).length
+    const previous = this.#previous ?? fleet.configuration
+    const wasWiped = (pod: Pod): boolean => !fleet.hasStore(pod, previous)
+    this.#previous = fleet.configuration
+    if (this.#size > 3 && [...fleet.pods.values()].some(wasWiped)) this.#size = Math.max(3, Math.min(this.#size, kept))
     if (kept < voters.length) this.#size = Math.min(this.#size, kept)
     else if (fleet.cluster.leader?.current?.observer.isChanging === false) this.#size = Math.max(this.#size, kept)
     this.#size = Math.min(this.#size, fleet.requestedVoters)
