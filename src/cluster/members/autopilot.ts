@@ -79,7 +79,10 @@ export class Autopilot {
     }
     const fields = { node: node.id, voters: voters.join(), gained: promoted.join(), lost: demoted.join() }
     logger.info(fields, 'The set of voters has changed')
-    if (demoted.length <= promoted.length || voters.length >= wanted) return
+    // A rollout that has replaced the oldest voters returns to the size that it began with, which needs no warning.
+    const oldestKept = Math.min(...seen.flatMap(({ id, addedAt }) => (voters.includes(id) ? addedAt : [])))
+    const isRollout = seen.every(({ id, addedAt }) => !demoted.includes(id) || addedAt < oldestKept)
+    if (isRollout || demoted.length <= promoted.length || voters.length >= wanted) return
     const text = `Voters that closed have lost their votes, so writes are kept on a majority of only ${voters.length} disks`
     logger.warn(fields, `${text}: set the option voters to the number that you want`)
   }

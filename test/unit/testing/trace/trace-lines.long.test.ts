@@ -11,7 +11,16 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   preVoteResponse: ['type', 'term', 'round', 'voteGranted'],
   requestVote: ['type', 'term', 'lastLogIndex', 'lastLogTerm', 'leadershipTransfer'],
   requestVoteResponse: ['type', 'term', 'voteGranted'],
-  appendEntries: ['type', 'term', 'addedAt', 'prevLogIndex', 'prevLogTerm', 'leaderCommit', 'entries'],
+  appendEntries: [
+    'type',
+    'term',
+    'addedAt',
+    'prevLogIndex',
+    'prevLogTerm',
+    'leaderCommit',
+    'entries',
+    'prevTermTimestamp',
+  ],
   appendEntriesResponse: ['type', 'term', 'addedAt', 'outcome', 'index', 'hintIndex', 'hintTerm'],
   heartbeat: [
     ...(['type', 'term', 'addedAt', 'prevLogIndex', 'prevLogTerm', 'leaderCommit', 'round'] as const),
