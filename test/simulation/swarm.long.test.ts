@@ -34,7 +34,7 @@ describe('a simulator run', () => {
 describe('seeded bugs', () => {
   it.each([
     // A rare bug, so start at a seed that is known to find it.
-    ['commit-old-term', 15n, 100],
+    ['commit-old-term', 173n, 100],
     ['answers-do-not-wait', 1n, 10],
     ['truncate-always', 1n, 10],
   ])(

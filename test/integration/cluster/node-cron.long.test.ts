@@ -84,6 +84,7 @@ const isRun = ({ begun }: Event): boolean => begun !== undefined
 it('node-cron never starts a run twice across kills, and reports interrupted and missed runs', async () => {
   const office = new CronProcesses(await freePorts(3))
   for (const id of IDS) office.start(id)
+  for (const each of IDS) await office.next(({ id }) => id === each, 0)
   await office.next(isRun)
 
   for (let kills = 0; kills < 3; kills++) {
@@ -91,6 +92,8 @@ it('node-cron never starts a run twice across kills, and reports interrupted and
     await office.kill(leader)
     await office.next(isRun)
     office.start(leader)
+    // SIGUSR2 would kill a process that is still starting.
+    await office.next(({ id, role }) => id === leader && role !== undefined)
     await office.next(isRun)
   }
 
