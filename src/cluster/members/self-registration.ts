@@ -103,7 +103,9 @@ export class SelfRegistration {
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
     const mayBeRemoved = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
-    if (mayBeRemoved && !this.#wasRemoved) node.rejoin()
+    // A spare asks as soon as it has no leader, because that also dials a sole voter that restarts with an empty disk.
+    const isLeaderless = own?.suffrage === 'learner' && status.leader === null
+    if ((mayBeRemoved || isLeaderless) && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
     if (liveness.isExcluded) {
       // Wait until the leader has moved the vote, and until everything that this process held is released.

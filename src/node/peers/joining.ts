@@ -21,6 +21,11 @@ import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocatio
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
+/**
+ * The same for a member without a leader. A spare sends no vote requests, so only these attempts dial a sole voter that
+ * has lost its disk, and they must arrive while it waits for that (H49).
+ */
+const LONGEST_MEMBER_PAUSE_MS = 500
 /** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
 const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
@@ -214,7 +219,7 @@ export class Joining {
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
       await this.#pause(isTransient ? this.#runtime.settings.heartbeatIntervalMs : pauseMs)
-      if (!isTransient) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+      if (!isTransient) pauseMs = Math.min(2 * pauseMs, this.#isInDoubt ? LONGEST_MEMBER_PAUSE_MS : LONGEST_PAUSE_MS)
     }
     this.#isActive = false
   }

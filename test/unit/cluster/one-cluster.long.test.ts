@@ -53,6 +53,27 @@ function withService(fault: () => Error | null): Transport {
   return transport
 }
 
+describe('a spare whose sole voter is down', () => {
+  test('a spare dials its sole voter often enough to reach it before it creates a second cluster', async () => {
+    const aliveMs = 60_000
+    const transport = all.network.transport('b')
+    const whoIsAt = transport.whoIsAt!.bind(transport)
+    let dialCount = 0
+    transport.whoIsAt = (address) => {
+      dialCount += 1
+      return whoIsAt(address)
+    }
+    await all.add('a', { ...ALONE, aliveMs })
+    await all.add('b', { transport, aliveMs })
+    await all.kill('a')
+    for (let period = 0; period < 20; period++) {
+      dialCount = 0
+      await all.run(1_400)
+      expect({ period, isDialled: dialCount > 0 }).toEqual({ period, isDialled: true })
+    }
+  })
+})
+
 describe('an initial member with an empty disk and join', () => {
   test.each(['EAI_AGAIN', 'ETIMEDOUT', 'EHOSTUNREACH'])(
     'creates no cluster while its probe fails with %s, says why, and then rejoins',
