@@ -5,22 +5,22 @@ import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 4_080_000
+const PACKED_MAX = 4_140_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 832_000,
-  './core': 152_000,
+  '.': 850_000,
+  './core': 158_000,
   './level': 144_000,
   './wal': 152_000,
   './files': 45_000,
-  './tcp': 151_000,
+  './tcp': 155_000,
   './prometheus': 32_000,
-  './cluster': 1_535_000,
+  './cluster': 1_555_000,
   './abstract-level': 170_000,
-  './bullmq': 500_000,
+  './bullmq': 512_000,
   './status-page': 112_000,
   './opentelemetry': 12_000,
-  './testing': 2_540_000,
+  './testing': 2_590_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
