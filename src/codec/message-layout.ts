@@ -22,7 +22,7 @@ import { changeOrNone, configurationOrNone, text } from './membership-fields.js'
 type Fields<M extends Message> = { readonly [Name in Exclude<keyof M, 'type' | 'prevTermTimestamp'>]: Field<M[Name]> }
 
 /** An optional last field, which a flag in the header announces. A sender omits it for peers below `EXTENSIONS_SINCE`. */
-export interface Extension<M extends Message = Message, T = unknown> {
+interface Extension<M extends Message = Message, T = unknown> {
   readonly name: string
   readonly field: Field<T>
   valueOf(message: M): T | undefined
