@@ -10,6 +10,7 @@ const FIRST_SEEDS: Record<string, bigint> = {
   'shrinks-after-pause': 47n,
   'crash-counts-as-close': 62n,
   'second-process-votes': 30n,
+  'smallest-voters-option-counts': 192n,
 }
 
 describe('the deployments profile', () => {
@@ -60,7 +61,7 @@ describe('the deployments profile', () => {
     'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
     async (bug, expected) => {
       let check = null
-      for (let seed = FIRST_SEEDS[bug] ?? 1n; seed <= 150n && check !== expected; seed++)
+      for (let seed = FIRST_SEEDS[bug] ?? 1n; seed <= 200n && check !== expected; seed++)
         check = (await runSeed(seed, { profile: 'deployments', bug })).check
       expect(check).toBe(expected)
     },
