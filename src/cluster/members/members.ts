@@ -89,7 +89,7 @@ export class Members {
     return leaves ? this.#registration.leave() : this.#registration.closeGracefully()
   }
 
-  /** Logs each change that leaves fewer than three voters, whoever made it. */
+  /** Logs each change that leaves fewer than three voters, on any node's request. */
   #warnOfFewVoters(): void {
     const { node, logger, liveness } = this.#monitor.engine
     let before = votersIn(node.status().configuration)

@@ -26,12 +26,13 @@ interface FittedHead {
 export function snapshotHead(whole: SnapshotHead, { protocol, messageBytes }: Receiver): FittedHead {
   const { termHistory = [], ...meta } = whole.meta
   const plain = { ...whole, meta }
-  const count = protocol < EXTENSIONS_SINCE ? 0 : Math.floor((messageBytes - sizeOf(plain)) / 2 / TERM_START_BYTES)
+  const plainBytes = sizeOf(plain)
+  const count = protocol < EXTENSIONS_SINCE ? 0 : Math.floor((messageBytes - plainBytes) / 2 / TERM_START_BYTES)
   const kept = count > 0 ? termHistory.slice(-count) : []
   const head = kept.length > 0 ? { ...whole, meta: { ...meta, termHistory: kept } } : plain
   return {
     head,
-    extraBytes: Math.max(0, sizeOf(plain) - messageOverheadBytes),
+    extraBytes: Math.max(0, plainBytes - messageOverheadBytes),
     spareBytes: messageBytes - sizeOf(head),
   }
 }

@@ -7,6 +7,7 @@ import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 // eslint-disable-next-line helios/public-only -- no public option replaces the timers of a transport
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../src/transports/tcp/platform.js'
 import { poll } from '../../support/poll.mjs'
+import { append } from '../../support/solo-core.js'
 
 export const KIND = { controlHello: 0, bulkHello: 1, message: 2, ping: 3, pong: 4, refused: 5 } as const
 
@@ -75,15 +76,7 @@ export function bulk(number: number, sizeBytes: number): Message {
 /** A bulk message that Raft retransmits, unlike `bulk`, and that a full queue therefore drops first. */
 export function entries(sizeBytes: number): Message {
   const entry = { index: 1, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) } as const
-  return {
-    type: 'appendEntries',
-    term: 1,
-    addedAt: 0,
-    prevLogIndex: 0,
-    prevLogTerm: 0,
-    leaderCommit: 0,
-    entries: [entry],
-  }
+  return append({ term: 1, entries: [entry] })
 }
 
 export class Node implements TransportLocal {

@@ -218,7 +218,7 @@ describe('a diskless process', () => {
     expect(failures[0]?.message).toContain('a in join now leads to another one')
   })
 
-  test('keeps its data while its cluster is down and an older one answers at a join address', async () => {
+  test('a diskless process keeps its data while its cluster is down and an older one answers at a join address', async () => {
     await all.add('b', ALONE)
     await all.kill('b')
     await all.add('a', ALONE)

@@ -22,7 +22,7 @@ function createAlone(traits: Partial<Transport>, clock: TestClock | undefined, s
 }
 
 describe('the only initial member, with an empty store', () => {
-  it('creates its cluster after 1.5 s if it has a fixed address, and does not wait at its next start', async () => {
+  it('a lone initial member creates its cluster after 1.5 s if it has a fixed address, and does not wait at its next start', async () => {
     const [clock, storage] = [new TestClock(), memoryStorage()]
     const { node, hasCluster } = createAlone(ROUTED, clock, storage)
     await node.start()
@@ -37,7 +37,7 @@ describe('the only initial member, with an empty store', () => {
     expect(again.node.isLeader).toBe(true)
   })
 
-  it('creates no cluster if a member of an existing one dials it meanwhile', async () => {
+  it('a lone initial member creates no cluster if a member of an existing one dials it while it waits', async () => {
     const clock = new TestClock()
     const { node, seen, hasCluster } = createAlone(ROUTED, clock)
     await node.start()

@@ -69,7 +69,7 @@ describe.each([
     expect(a.failures.map(({ code }) => code)).toEqual(codes)
   })
 
-  it('keeps serving its writes if it was restarted, however young it is', async () => {
+  it('a restarted cluster of one keeps serving its writes when an old member returns, however young it is', async () => {
     const storage = memoryStorage()
     const first = await startAlone(storage)
     await first.write()
