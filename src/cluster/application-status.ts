@@ -5,7 +5,7 @@ import type {
   HolderStatus,
   JobFailure,
   QueueStatus,
-} from '../node/rules/application-status.js'
+} from '../node/reporting/application-status.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import type { Engine } from './engine/engine.js'
 import type { BullTable } from './state/bullmq/table.js'

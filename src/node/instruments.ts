@@ -1,6 +1,6 @@
 // Attaches instruments to a node when it is created, and detaches them after it has stopped. Errors thrown while detaching are logged.
 // Instruments never change what the node does.
-import { type CoreObserver, INTERNALS } from './rules/internals.js'
+import { type CoreObserver, INTERNALS } from './runtime/internals.js'
 import type { InstrumentFor } from './options/instrumentation.js'
 import type { Lifecycle } from './lifecycle.js'
 import { reportError } from './platform/fallback-logger.js'

@@ -1,7 +1,7 @@
 // The metrics of a cluster's budgets. A node that wasn't started by `openCluster` has no samples. Their only label is
 // the name of the budget, so no text of the application or its users reaches Prometheus.
 import { Counter, Gauge } from 'prom-client'
-import { type BudgetReading, usageOfNode } from '../node/rules/budget-usage.js'
+import { type BudgetReading, usageOfNode } from '../node/reporting/budget-usage.js'
 import type { Labels, Shape } from './shape.js'
 
 interface Source {

@@ -1,7 +1,7 @@
 // The gauges of helios-raft/prometheus. Each reads one number from a status; docs/how-to/watch-a-cluster.md lists them.
-import type { PeerStatus } from '../node/driver/peer-status.js'
-import type { RaftStatus } from '../node/driver/status.js'
-import { faultToleranceOf } from '../node/rules/deprecated.js'
+import type { PeerStatus } from '../node/reporting/peer-status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
+import { faultToleranceOf } from '../node/reporting/deprecated.js'
 
 export interface Reading<Args extends readonly unknown[]> {
   readonly name: string

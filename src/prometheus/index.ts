@@ -1,7 +1,7 @@
 // helios-raft/prometheus: exports a node's metrics to a registry of prom-client, which the user installs.
 import { type OpenMetricsContentType, type Registry, register as globalRegistry } from 'prom-client'
 import type { Instrumentation } from '../node/raft-node.js'
-import { INTERNALS } from '../node/rules/internals.js'
+import { INTERNALS } from '../node/runtime/internals.js'
 import { checkGivenKeys, checkMethods, checkObject, refuse, show } from '../option-checks.js'
 import { processWide } from '../process-wide.js'
 import { RaftMetrics } from './raft-metrics.js'

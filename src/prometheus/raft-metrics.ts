@@ -2,7 +2,7 @@
 // neither does a peer that is no longer a member.
 import { Counter, Gauge } from 'prom-client'
 import type { AnyRaftNode } from '../node/raft-node.js'
-import type { RaftStatus } from '../node/driver/status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
 import { makeBudgetMetrics } from './budget-metrics.js'
 import { Growth } from './growth.js'
 import type { AnyRegistry, Labels, Shape } from './shape.js'

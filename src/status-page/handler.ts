@@ -1,7 +1,7 @@
 // Answers a request with the page, or with this node's status as JSON. All viewers share one query of the cluster, so many viewers
 // cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
-import type { ApplicationStatus } from '../node/rules/application-status.js'
+import type { ApplicationStatus } from '../node/reporting/application-status.js'
 import { isError } from '../values.js'
 import type { StatusPoller } from './status-poller.js'
 import { overviewOf } from './overview.js'

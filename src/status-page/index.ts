@@ -1,7 +1,7 @@
 // helios-raft/status-page: a status page of the cluster, for any HTTP server.
 import type { Clock } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
-import { applicationOfNode } from '../node/rules/application-status.js'
+import { applicationOfNode } from '../node/reporting/application-status.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { inBackground } from '../timers.js'
 import { currentQueue, type PageCluster, type PageQueue } from './deprecated.js'

@@ -2,8 +2,8 @@
 import type { Member, NodeId } from '../core/types.js'
 import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
 import { startupRestoreOf, transferOf } from '../node/diagnosis/snapshot-findings.js'
-import type { PeerStatus } from '../node/driver/peer-status.js'
-import type { RaftStatus } from '../node/driver/status.js'
+import type { PeerStatus } from '../node/reporting/peer-status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
 
 /** Lag duration after which a member is shown as behind. Shorter lags are normal. */
 const BEHIND_MS = 2_000

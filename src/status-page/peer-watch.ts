@@ -4,8 +4,8 @@
 import type { NodeId } from '../core/types.js'
 import { evidenceOf } from '../node/diagnosis/evidence.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
-import type { PeerStatus } from '../node/driver/peer-status.js'
-import type { RaftStatus } from '../node/driver/status.js'
+import type { PeerStatus } from '../node/reporting/peer-status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
 import type { PageEvent, Timeline } from './timeline.js'
 
 type Contact = 'heard' | 'silent' | 'refused'

@@ -1,5 +1,5 @@
 // Validates what `others` returns, which may come from another machine or another program.
-import type { RaftStatus } from '../node/driver/status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
 
 type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean

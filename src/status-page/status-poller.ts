@@ -1,6 +1,6 @@
 // Asks the other members for their statuses. All share one deadline, so a member that hangs can't block the page.
 import type { Member } from '../core/types.js'
-import type { RaftStatus } from '../node/driver/status.js'
+import type { RaftStatus } from '../node/reporting/status.js'
 import { hasCode, isError, isPromise } from '../values.js'
 import { isStatus } from './remote-status.js'
 

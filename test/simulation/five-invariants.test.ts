@@ -9,7 +9,7 @@ import {
   stateMachineSafety,
 } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
-import type { Internals } from '../../src/node/rules/internals.js'
+import type { Internals } from '../../src/node/runtime/internals.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { BUGS } from '../../src/testing/bugs/index.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'

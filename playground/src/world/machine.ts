@@ -18,7 +18,7 @@ import {
   type SnapshotMeta,
   termAt,
 } from 'helios-raft/core'
-import type { Internals, SteppedCore } from '../../../dist/node/rules/internals.js'
+import type { Internals, SteppedCore } from '../../../dist/node/runtime/internals.js'
 import { SIMULATION_EPOCH_MS } from '../../../dist/testing/world/virtual-clock.js'
 import { type Disk, restoredFrom } from './disk.js'
 

@@ -1,7 +1,7 @@
 // Simulates a cluster in virtual time. Events run one at a time and all randomness comes from the seed, so the same
 // scene and actions produce the same run. Writes a trace in the simulator's format, which `npm run replay` can read.
 import { bootstrapConfiguration, type CoreEvent, type Message, type NodeId, type Output } from 'helios-raft/core'
-import type { Internals } from '../../../dist/node/rules/internals.js'
+import type { Internals } from '../../../dist/node/runtime/internals.js'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
 import { traceHeader } from '../../../dist/testing/trace/format.js'
 import { TraceWriter } from '../../../dist/testing/trace/trace-writer.js'

@@ -1,6 +1,6 @@
 // The arrows of src/node, from the ground up: see src/node/README.md.
 import { BROWSER_SAFE } from './builtins.js'
-import { GROUND } from './library.js'
+import { GROUND, STATUS_FORMATTING } from './library.js'
 
 /** A folder of the node: it runs in a browser, and may always throw a RaftError. */
 function folder(name, { values = [], types = [], packages = [] }) {
@@ -10,21 +10,22 @@ function folder(name, { values = [], types = [], packages = [] }) {
 export const node = [
   folder('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
   folder('rules', { values: ['core'] }),
+  folder('failures', { values: ['core'] }),
   folder('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
   folder('disks', {
-    values: ['codec', 'option-checks.ts', 'node/platform', 'node/rules'],
+    values: ['codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces'],
   }),
   folder('replicated', {
     values: ['codec', 'node/disks', 'node/platform', 'node/rules'],
     types: ['core', 'interfaces'],
   }),
-  folder('runtime', { types: ['core', 'interfaces', 'node/rules', 'node/options', 'node/replicated'] }),
+  folder('runtime', { values: ['core', 'node/rules'], types: ['interfaces', 'node/options', 'node/replicated'] }),
   folder('log', {
-    values: ['node/platform', 'node/rules'],
+    values: ['node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
   }),
-  folder('agreement', { values: ['node/rules'], types: ['core', 'node/options', 'node/runtime'] }),
+  folder('agreement', { values: ['node/failures'], types: ['core', 'node/options', 'node/runtime'] }),
   folder('calls', {
     values: ['core', 'node/platform', 'node/rules', 'node/agreement'],
     types: ['interfaces', 'node/options', 'node/runtime'],
@@ -34,7 +35,7 @@ export const node = [
     types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   folder('peers', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/options'],
+    values: ['core', 'codec', 'node/platform', 'node/failures', 'node/options'],
     types: ['interfaces', 'node/runtime', 'node/log'],
   }),
   folder('channels', {
@@ -50,35 +51,33 @@ export const node = [
   }),
   folder('snapshots', {
     values: [
-      'core',
-      'codec',
-      'node/platform',
-      'node/rules',
-      'node/options',
-      'node/log',
-      'node/calls',
-      'node/peers',
-      'node/disks',
+      ...['core', 'codec', 'node/platform', 'node/rules', 'node/failures', 'node/options'],
+      ...['node/log', 'node/calls', 'node/peers', 'node/disks'],
     ],
     types: ['interfaces', 'node/runtime'],
   }),
   folder('recovery', {
     values: [
-      ...['core', 'codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options'],
+      ...['core', 'codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/failures', 'node/options'],
       ...['node/disks', 'node/replicated', 'node/peers', 'node/snapshots'],
     ],
     types: ['interfaces', 'node/runtime'],
+  }),
+  folder('reporting', {
+    values: ['core', 'node/platform', 'node/failures', 'node/options', 'node/peers'],
+    types: ['interfaces', 'node/runtime', 'node/log', 'node/agreement', 'node/snapshots'],
   }),
   folder('driver', {
     values: [
       ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/runtime', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
+      ...['node/failures', 'node/reporting'],
     ],
     types: ['interfaces', 'node/recovery', 'node/agreement'],
   }),
-  folder('diagnosis', { values: ['node/rules', 'node/driver/rollback-text.ts'], types: ['core', 'node/driver'] }),
+  folder('diagnosis', { values: STATUS_FORMATTING, types: ['core', 'node/reporting'] }),
   folder('api', {
-    types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/driver'],
+    types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/reporting'],
   }),
   folder('*.ts', { values: ['core', 'option-checks.ts', 'node'], types: ['interfaces'] }),
 ]

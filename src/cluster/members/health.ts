@@ -1,7 +1,7 @@
 // Computes how many more failures the cluster can tolerate, as numbers and as text.
 import type { CurrentHealth } from '../deprecated.js'
 import { exclusionText } from '../state/excluded.js'
-import { failureTolerance, weakerHalf } from '../../node/rules/failure-tolerance.js'
+import { failureTolerance, weakerHalf } from '../../node/reporting/failure-tolerance.js'
 import { majorityZoneOf } from './zones.js'
 import type { Presence } from './presence.js'
 import type { MembersView } from './monitor.js'

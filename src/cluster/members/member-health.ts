@@ -1,9 +1,9 @@
 // One process's current view of the members' health. The leader is in direct contact with every member. Other processes
 // rely on the heartbeats in the log, so they notice a killed process a few seconds later.
 import type { Configuration, Member } from '../../core/types.js'
-import type { PeerStatus } from '../../node/driver/peer-status.js'
-import type { RaftStatus } from '../../node/driver/status.js'
-import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
+import type { PeerStatus } from '../../node/reporting/peer-status.js'
+import type { RaftStatus } from '../../node/reporting/status.js'
+import { type MemberTags, tagsOf } from '../../node/options/member-tags.js'
 import type { Presence } from './presence.js'
 
 export interface MemberHealth {

@@ -9,12 +9,12 @@ import { Autopilot } from './autopilot.js'
 import { exclude, readmit } from './exclusion.js'
 import { Readiness } from './readiness.js'
 import { fewVotersWarning, healthOf, quoteIds } from './health.js'
-import type { MemberTags } from '../../node/rules/member-tags.js'
+import type { MemberTags } from '../../node/options/member-tags.js'
 import { votersIn } from './member-health.js'
 import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
 import { MIN_VOTERS } from './shrinking.js'
-import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 
 /** Default timeout of `exclude`, as a multiple of `aliveMs`: enough for the leader to give up on a silent member. */
 const EXCLUSION_TIMEOUT = 3

@@ -2,11 +2,11 @@
 // way to wait for membership events.
 import type { Configuration, Member } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
-import type { RaftStatus } from '../../node/driver/status.js'
+import type { RaftStatus } from '../../node/reporting/status.js'
 import type { Engine } from '../engine/engine.js'
 import { type WaitOptions, Waiters } from '../engine/waiters.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
-import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
+import { type MemberTags, tagsOf } from '../../node/options/member-tags.js'
 import { isExcluded } from '../state/excluded.js'
 import { LeadershipBackoff } from './leadership-backoff.js'
 import { Presence } from './presence.js'

@@ -4,7 +4,7 @@ import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { exclusionText } from '../state/excluded.js'
 import { quorumLossWarning } from './health.js'
-import { hasTags, tagsOf, withTags } from '../../node/rules/member-tags.js'
+import { hasTags, tagsOf, withTags } from '../../node/options/member-tags.js'
 import { type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
 

@@ -1,6 +1,6 @@
 // Decides when a cluster may have fewer voters, and so keep fewer copies of a write. Neither a shutdown nor a silence
 // shows what the operator intends, so only the members' options count.
-import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 
 /** The fewest voters that tolerate a failure. */

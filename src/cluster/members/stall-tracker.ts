@@ -2,8 +2,8 @@
 // link that loses large packets shows in the member's match index. A hung state machine shows only in that its process
 // stops sending heartbeats through the log. Waiting for the leader to write a snapshot is no stall, and neither is
 // installing one, up to a limit.
-import type { PeerStatus } from '../../node/driver/peer-status.js'
-import type { RaftStatus } from '../../node/driver/status.js'
+import type { PeerStatus } from '../../node/reporting/peer-status.js'
+import type { RaftStatus } from '../../node/reporting/status.js'
 import type { Engine } from '../engine/engine.js'
 import { BEHIND, LONG_GONE } from './member-health.js'
 import type { Presence } from './presence.js'

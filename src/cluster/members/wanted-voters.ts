@@ -1,7 +1,7 @@
 // Chooses the voters, as a pure function. It scores every set that differs from the current one by at most two removals
 // and two additions, or by replacing all voters that are gone, and picks the best. Only a strictly better set causes a
 // change, so the choice can't oscillate.
-import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 import { hasResigned, MIN_VOTERS, requestedVoters } from './shrinking.js'
 import { countFailureDomains, majorityZoneOf, survivesZone, zoneOf, zonesOf } from './zones.js'

@@ -1,5 +1,5 @@
 // Pure functions on the zones of members. A member without a zone is a failure domain of its own.
-import { failureTolerance } from '../../node/rules/failure-tolerance.js'
+import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 
 type MemberList = readonly MemberHealth[]

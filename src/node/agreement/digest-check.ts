@@ -6,7 +6,7 @@ import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
 import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
-import { divergedError } from '../rules/failures.js'
+import { divergedError } from '../failures/failures.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Interval between two comparisons, in election timeouts. */

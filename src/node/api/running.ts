@@ -1,8 +1,8 @@
 // The methods of `RaftNode` for starting, monitoring and stopping it. The class implements this interface, and its page in
 // docs/reference/api is generated from it. A test runs each example on that page with the page's `cluster.mjs`.
 import type { Member, NodeId, Term } from '../../core/types.js'
-import type { RaftNodeEvents } from '../driver/node-events.js'
-import type { RaftStatus } from '../driver/status.js'
+import type { RaftNodeEvents } from '../reporting/node-events.js'
+import type { RaftStatus } from '../reporting/status.js'
 import type { CallOptions, StopOptions } from '../options/call-options.js'
 import type { SettingChanges } from '../options/settings.js'
 

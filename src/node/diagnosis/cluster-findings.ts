@@ -1,12 +1,12 @@
 // Findings that require comparing several statuses: members that are down, dialled at the wrong address, unreachable or
 // lagging.
 import type { Member, NodeId } from '../../core/types.js'
-import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
-import type { PeerStatus } from '../driver/peer-status.js'
-import type { RaftStatus } from '../driver/status.js'
-import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
-import { tagsOf } from '../rules/member-tags.js'
-import { faultToleranceOf } from '../rules/deprecated.js'
+import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../reporting/large-message-text.js'
+import type { PeerStatus } from '../reporting/peer-status.js'
+import type { RaftStatus } from '../reporting/status.js'
+import { failureTolerance, weakerHalf } from '../reporting/failure-tolerance.js'
+import { tagsOf } from '../options/member-tags.js'
+import { faultToleranceOf } from '../reporting/deprecated.js'
 import { type Evidence, isRunning } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { isUnderRepair, findStandstill } from './rollback-findings.js'

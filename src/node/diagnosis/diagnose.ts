@@ -1,7 +1,7 @@
 // Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
 import type { NodeId } from '../../core/types.js'
-import type { RaftStatus } from '../driver/status.js'
-import { withDeprecatedFinding } from '../rules/deprecated.js'
+import type { RaftStatus } from '../reporting/status.js'
+import { withDeprecatedFinding } from '../reporting/deprecated.js'
 import { distantVoters, evenVoters, largeMessageFindings, leaderless, peerFindings } from './cluster-findings.js'
 import { evidenceOf } from './evidence.js'
 import type { CurrentFinding, Finding } from './finding.js'

@@ -1,8 +1,8 @@
 // Organises the statuses of several nodes: which nodes belong to the same cluster, which is the leader, and who the
 // members are.
 import type { Configuration, Member, NodeId } from '../../core/types.js'
-import type { RaftStatus } from '../driver/status.js'
-import { bootstrapIdOf } from '../rules/deprecated.js'
+import type { RaftStatus } from '../reporting/status.js'
+import { bootstrapIdOf } from '../reporting/deprecated.js'
 
 export interface Evidence {
   /** Nodes of the cluster that most statuses belong to, plus nodes that haven't joined a cluster yet. */

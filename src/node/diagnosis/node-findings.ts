@@ -1,5 +1,5 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow, its clock is off, or it belongs to another cluster.
-import { bootstrapIdOf } from '../rules/deprecated.js'
+import { bootstrapIdOf } from '../reporting/deprecated.js'
 import type { Evidence } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'

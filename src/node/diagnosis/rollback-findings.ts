@@ -1,7 +1,7 @@
 // Findings for a rolled-back disk (H131): a member that is being repaired, or voters that can't elect a leader.
-import type { PeerStatus } from '../driver/peer-status.js'
-import { entriesText, lostEntriesText, ROLLBACK_CAUSE, standstillAdvice } from '../driver/rollback-text.js'
-import type { RaftStatus } from '../driver/status.js'
+import type { PeerStatus } from '../reporting/peer-status.js'
+import { entriesText, lostEntriesText, ROLLBACK_CAUSE, standstillAdvice } from '../reporting/rollback-text.js'
+import type { RaftStatus } from '../reporting/status.js'
 import type { Evidence } from './evidence.js'
 import { type CurrentFinding, finding, formatIds } from './finding.js'
 

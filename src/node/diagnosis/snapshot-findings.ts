@@ -1,9 +1,9 @@
 // Findings about members that catch up from a snapshot, or restore one while they start. Both take minutes for a large
 // state, and a restart only makes them begin again.
 import type { NodeId } from '../../core/types.js'
-import type { PeerStatus } from '../driver/peer-status.js'
-import type { RaftStatus } from '../driver/status.js'
-import { type ByteProgress, progressIn, progressText } from '../rules/progress-text.js'
+import type { PeerStatus } from '../reporting/peer-status.js'
+import type { RaftStatus } from '../reporting/status.js'
+import { type ByteProgress, progressIn, progressText } from '../reporting/progress-text.js'
 import { type CurrentFinding, finding } from './finding.js'
 
 /** Returns the restore that a node is doing within `start`, when its role is still `stopped`; null if there is none. */

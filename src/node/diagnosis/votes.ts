@@ -2,7 +2,7 @@
 // spares and removes members that stay down, so findings shouldn't advise doing that by hand. The member tags show
 // whether a cluster runs autopilot.
 import type { Member, NodeId } from '../../core/types.js'
-import { tagsOf } from '../rules/member-tags.js'
+import { tagsOf } from '../options/member-tags.js'
 import type { Evidence } from './evidence.js'
 import { formatIds } from './finding.js'
 

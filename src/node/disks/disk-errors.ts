@@ -2,7 +2,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
-import { causesOf, CORRUPTION_ADVICE } from '../rules/failures.js'
+import { causesOf, CORRUPTION_ADVICE } from '../failures/failures.js'
 
 /** The primary result codes with which SQLite reports a damaged file: SQLITE_CORRUPT and SQLITE_NOTADB. */
 const SQLITE_CORRUPTION = [11, 26]

@@ -2,8 +2,8 @@
 // that ends earlier (H131). It is written only when an election is near or the node stops, and deleted once the log has
 // those entries. No other operation waits for it.
 import { textOf } from '../../errors.js'
-import { storeError, systemCodeOf } from '../rules/failures.js'
-import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../rules/markers.js'
+import { storeError, systemCodeOf } from '../failures/failures.js'
+import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../failures/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 
 const FULL_DISK_CODES: readonly (string | null)[] = ['ENOSPC', 'EDQUOT']

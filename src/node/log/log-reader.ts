@@ -4,7 +4,7 @@
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
-import { CORRUPTION_ADVICE } from '../rules/failures.js'
+import { CORRUPTION_ADVICE } from '../failures/failures.js'
 
 export class LogReader {
   readonly #store: LogStore

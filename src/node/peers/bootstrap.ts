@@ -16,7 +16,7 @@ import type { SplitBrainGuard } from './split-brain-guard.js'
 import { bootstrapNodeOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
-import { tagsOf } from '../rules/member-tags.js'
+import { tagsOf } from '../options/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
 interface Context {

@@ -23,7 +23,7 @@ import {
   runOf,
   traitsOf,
 } from './store-identity.js'
-import { tagsOf } from '../rules/member-tags.js'
+import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Versions of the wire format that this version of the library speaks. */

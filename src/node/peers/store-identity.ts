@@ -6,7 +6,7 @@ import type { Configuration, NodeId } from '../../core/types.js'
 import { isSameMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
 import type { FixedOptions } from '../options/options.js'
-import { tagsOf } from '../rules/member-tags.js'
+import { tagsOf } from '../options/member-tags.js'
 
 /** Number of leading hex digits in a store id that hold its creation time (wall clock, ms). */
 const TIME_DIGITS = 12

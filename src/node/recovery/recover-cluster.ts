@@ -16,7 +16,7 @@ import { ChunkBuffer } from '../platform/peekable-stream.js'
 import { DISK_RULES } from '../rules/disk-rules.js'
 import { randomId } from '../peers/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
-import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../rules/markers.js'
+import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, checkMethods, refuse, show } from '../../option-checks.js'
 import {

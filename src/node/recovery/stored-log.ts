@@ -6,7 +6,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { CORRUPTION_ADVICE } from '../rules/failures.js'
+import { CORRUPTION_ADVICE } from '../failures/failures.js'
 import { readConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry } from '../../core/types.js'
 

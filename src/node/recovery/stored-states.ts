@@ -6,8 +6,8 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { StateCorruption } from '../disks/disk-errors.js'
 import type { DiskStates } from '../disks/disk-states.js'
 import type { FixedOptions } from '../options/options.js'
-import { CORRUPTION_ADVICE, damageText } from '../rules/failures.js'
-import { DAMAGED_STATE_MARKER } from '../rules/markers.js'
+import { CORRUPTION_ADVICE, damageText } from '../failures/failures.js'
+import { DAMAGED_STATE_MARKER } from '../failures/markers.js'
 import { holds, positionOf } from './stored-log.js'
 
 /** Call `disks.close` afterwards, also if this rejects. @throws RaftError RAFT_CORRUPTION, RAFT_IDENTITY, RAFT_STORAGE */

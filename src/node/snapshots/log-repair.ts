@@ -5,7 +5,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { FixedOptions } from '../options/options.js'
-import { damageText } from '../rules/failures.js'
+import { damageText } from '../failures/failures.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { Snapshotter } from './snapshotter.js'
 

@@ -1,5 +1,5 @@
 // What is wrong with the application although Raft may be healthy, above the fold, with links to the tables.
-import type { ApplicationStatus } from '../../node/rules/application-status.js'
+import type { ApplicationStatus } from '../../node/reporting/application-status.js'
 import type { Overview } from '../overview.js'
 import { NEARLY_FULL, percentOf } from './budgets.js'
 import { counted } from './format.js'

@@ -1,6 +1,6 @@
 // The table of the budgets that are in use, fullest first.
-import type { ApplicationStatus } from '../../node/rules/application-status.js'
-import type { BudgetReading } from '../../node/rules/budget-usage.js'
+import type { ApplicationStatus } from '../../node/reporting/application-status.js'
+import type { BudgetReading } from '../../node/reporting/budget-usage.js'
 import { bytes, count } from './format.js'
 import { html, type Markup } from './markup.js'
 import { table, tableRow } from './table.js'

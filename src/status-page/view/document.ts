@@ -1,6 +1,6 @@
 // The whole page, and the content security policy that allows only its own script and style.
 import { createHash } from 'node:crypto'
-import type { ApplicationStatus } from '../../node/rules/application-status.js'
+import type { ApplicationStatus } from '../../node/reporting/application-status.js'
 import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
 import { attention } from './attention.js'

@@ -1,7 +1,7 @@
 // Renders the page's headline figures: throughput, commit latency, commit index and fault tolerance.
 import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
-import { faultToleranceOf } from '../../node/rules/deprecated.js'
+import { faultToleranceOf } from '../../node/reporting/deprecated.js'
 import { curve } from './curve.js'
 import { html, type Markup } from './markup.js'
 import { count, counted, duration } from './format.js'

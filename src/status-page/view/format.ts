@@ -1,7 +1,7 @@
 // Formats numbers, sizes and times for reading.
-import { count, short } from '../../node/rules/number-text.js'
+import { count, short } from '../../node/reporting/number-text.js'
 
-export { bytes, count } from '../../node/rules/number-text.js'
+export { bytes, count } from '../../node/reporting/number-text.js'
 
 const SECOND = 1_000
 const MINUTE = 60 * SECOND

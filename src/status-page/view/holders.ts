@@ -1,5 +1,5 @@
 // The tables of roles and locks: who holds each, for how long, and how many wait.
-import type { ApplicationStatus, Excerpt, HolderStatus } from '../../node/rules/application-status.js'
+import type { ApplicationStatus, Excerpt, HolderStatus } from '../../node/reporting/application-status.js'
 import type { MemberState } from '../member-state.js'
 import type { Overview } from '../overview.js'
 import { count, duration } from './format.js'

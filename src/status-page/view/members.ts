@@ -1,7 +1,7 @@
 // The tables of members: their states, their logs and their metadata. On a phone each row is a card.
 import { isRunning } from '../../node/diagnosis/evidence.js'
 import { voteLabels } from '../../node/diagnosis/votes.js'
-import { tagsOf, withoutTags } from '../../node/rules/member-tags.js'
+import { tagsOf, withoutTags } from '../../node/options/member-tags.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'

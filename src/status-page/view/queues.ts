@@ -1,5 +1,5 @@
 // The queues of a cluster and their failed jobs as tables. They never show job data.
-import type { ApplicationStatus, QueueStatus } from '../../node/rules/application-status.js'
+import type { ApplicationStatus, QueueStatus } from '../../node/reporting/application-status.js'
 import { html, type Markup } from './markup.js'
 import { type Cell, moreRow, table, tableRow } from './table.js'
 import { count, counted, duration } from './format.js'

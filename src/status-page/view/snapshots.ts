@@ -1,7 +1,7 @@
 // The tables of states on disk and of snapshots in progress. Each is left out while it would be empty. A malformed
 // field of another node's status is skipped, so that the rest of that status is still shown.
 import { transferOf } from '../../node/diagnosis/snapshot-findings.js'
-import { type ByteProgress, isCount, percentOf, progressIn, progressText } from '../../node/rules/progress-text.js'
+import { type ByteProgress, isCount, percentOf, progressIn, progressText } from '../../node/reporting/progress-text.js'
 import type { MemberView, Overview } from '../overview.js'
 import { bytes, count, counted, duration } from './format.js'
 import { html, type Markup } from './markup.js'

@@ -8,7 +8,7 @@ import type { Output } from '../../core/output.js'
 import { hasQuorum } from '../../core/quorum.js'
 import type { CoreState, PendingRead } from '../../core/state.js'
 import type { NodeId } from '../../core/types.js'
-import type { Internals } from '../../node/rules/internals.js'
+import type { Internals } from '../../node/runtime/internals.js'
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered, withFields } from './tampered-core.js'
 

@@ -4,7 +4,7 @@ import { termAt, truncateFrom } from '../../core/log-trail.js'
 import type { Quorum } from '../../core/quorum.js'
 import type { CoreState } from '../../core/state.js'
 import type { LogEntry, LogIndex, NodeId } from '../../core/types.js'
-import type { Internals } from '../../node/rules/internals.js'
+import type { Internals } from '../../node/runtime/internals.js'
 import type { BugTable } from './seeded-bug.js'
 import { alterMessages, sendBeforePersist, received, tampered, withMessage } from './tampered-core.js'
 

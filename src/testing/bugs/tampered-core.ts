@@ -3,7 +3,7 @@ import type { CoreEvent, ReceiveEvent } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { CoreOptions, CoreState, CoreView } from '../../core/state.js'
-import type { Internals, SteppedCore } from '../../node/rules/internals.js'
+import type { Internals, SteppedCore } from '../../node/runtime/internals.js'
 
 /** Hooks that alter the events and Outputs of a node's core, from its start until it crashes or stops. */
 export interface TamperHooks {

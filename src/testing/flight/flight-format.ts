@@ -2,7 +2,7 @@
 // each segment identifies the writer. Segments are self-contained and never refer to earlier ones.
 import { crc32 } from '../../codec/crc32.js'
 import type { CoreEvent, CoreOptions, CoreView, NodeId } from '../../core/index.js'
-import type { CoreStart } from '../../node/rules/internals.js'
+import type { CoreStart } from '../../node/runtime/internals.js'
 import { LIBRARY_VERSION } from '../trace/library-version.js'
 import { coreBuild } from './build.js'
 

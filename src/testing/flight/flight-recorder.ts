@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import type { NodeId } from '../../core/index.js'
 import type { Instrumentation } from '../../node/raft-node.js'
-import { type CoreObserver, INTERNALS } from '../../node/rules/internals.js'
+import { type CoreObserver, INTERNALS } from '../../node/runtime/internals.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { checkBoolean, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import { coreBuild } from './build.js'

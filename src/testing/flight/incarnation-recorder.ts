@@ -3,7 +3,7 @@
 // unfinished Output can't be serialized.
 import type { CoreEvent, CoreOptions, CoreView, NodeId, Output } from '../../core/index.js'
 import { textOf } from '../../errors.js'
-import type { CoreObserver, CoreStart } from '../../node/rules/internals.js'
+import type { CoreObserver, CoreStart } from '../../node/runtime/internals.js'
 import { hashOf } from '../trace/hash.js'
 import { FRAME, type FlightOrigin, flightHeader, frameOf, optionsAfter, RECORD } from './flight-format.js'
 import type { FlightSink } from './flight-sink.js'

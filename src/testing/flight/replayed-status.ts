@@ -1,6 +1,6 @@
 // The status of a node during a replay, limited to what the core knows. The driver's fields are empty or 0.
 import type { CoreOptions, CoreView, NodeId } from '../../core/index.js'
-import { type RaftStatus, runningStatus } from '../../node/driver/status.js'
+import { type RaftStatus, runningStatus } from '../../node/reporting/status.js'
 
 /** An event that `replay` fed to a node's core, with the node's resulting status. */
 export interface ReplayedStep {

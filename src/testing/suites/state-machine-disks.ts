@@ -9,7 +9,7 @@ import type { NamedDiskStates } from '../../node/disks/find-disks.js'
 import type { Receipt } from '../../node/disks/receipt.js'
 import { ignore } from '../../node/platform/promises.js'
 import { DISK_RULES, type DiskRules } from '../../node/rules/disk-rules.js'
-import { causesOf } from '../../node/rules/failures.js'
+import { causesOf } from '../../node/failures/failures.js'
 
 /** Where failure messages send the user. */
 export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'

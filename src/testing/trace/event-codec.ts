@@ -1,7 +1,7 @@
 // Encodes core events as JSON for trace lines, and decodes them. Bytes become base64, and Infinity becomes a string. An
 // impossible event is rejected, so that a corrupt line isn't mistaken for a divergence.
 import type { CoreEvent, LogEntry, Message, RestoredState } from '../../core/index.js'
-import type { CoreStart } from '../../node/rules/internals.js'
+import type { CoreStart } from '../../node/runtime/internals.js'
 import type { StepBody } from './format.js'
 
 type Fields = Readonly<Record<string, unknown>>

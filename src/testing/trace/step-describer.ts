@@ -3,7 +3,7 @@
 // modifies the core.
 import { lastTerm } from '../../core/log-trail.js'
 import type { CoreEvent, CoreView, LogIndex, Output, RoleChange, Term } from '../../core/index.js'
-import type { CoreStart } from '../../node/rules/internals.js'
+import type { CoreStart } from '../../node/runtime/internals.js'
 import { encodeEntry, encodeEvent, encodeRestored } from './event-codec.js'
 import type { StateView, StepBody } from './format.js'
 import { hashOf } from './hash.js'

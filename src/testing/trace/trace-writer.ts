@@ -1,7 +1,7 @@
 // Writes the full trace of a simulation: a header, then one line for each core step, each sent message and each process
 // event, in order. Created only when a trace is requested.
 import type { CoreEvent, CoreView, Message, NodeId, Output } from '../../core/index.js'
-import type { CoreStart } from '../../node/rules/internals.js'
+import type { CoreStart } from '../../node/runtime/internals.js'
 import { encodeEvent, encodeMessage } from './event-codec.js'
 import { StepDescriber } from './step-describer.js'
 import { type StepBody, type TraceFields, type TraceHeader, WORLD } from './format.js'

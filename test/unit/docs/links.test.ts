@@ -71,7 +71,7 @@ describe('reference pages', () => {
     ['options.md', 'src/transports/tcp/security/credential-options.ts', 'TcpCredentials'],
     ['options.md', 'src/transports/tcp/security/credential-options.ts', 'TcpTlsOptions'],
     ['options.md', 'src/transports/memory/links.ts', 'MemoryNetworkOptions'],
-    ['events-and-status.md', 'src/node/driver/node-events.ts', 'RaftNodeEvents'],
+    ['events-and-status.md', 'src/node/reporting/node-events.ts', 'RaftNodeEvents'],
   ])('the reference page %s has a row for each field of the type declared in %s as %s', (page, file, name) => {
     const rows = rowsOf(`docs/reference/${page}`)
     expect(fieldsOf(file, name).filter((field) => !rows.includes(field))).toEqual([])

@@ -1,7 +1,7 @@
 // Fuzz targets for the inputs of `replay` and the simulator: flight recordings, traces, scripts and seed lists.
 import { type CoreEvent, Output, RaftCore } from '../../../../dist/core/index.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
-import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../dist/node/rules/internals.js'
+import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../dist/node/runtime/internals.js'
 import { FRAME_HEADER_BYTES } from '../../../../dist/testing/flight/flight-format.js'
 import { flightRecorder } from '../../../../dist/testing/flight/flight-recorder.js'
 import { replay } from '../../../../dist/testing/flight/replay.js'

@@ -1,7 +1,7 @@
 // The settings of one run of the `deployments` profile, drawn from its seed. Each heartbeat is an entry replicated to
 // every process, so a run's cost is its length in `aliveMs` times the square of its process count. Most runs are
 // therefore small and short.
-import type { MemberTags } from '../../../../dist/node/rules/member-tags.js'
+import type { MemberTags } from '../../../../dist/node/options/member-tags.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'

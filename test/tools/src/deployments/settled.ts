@@ -1,6 +1,6 @@
 // The state to which a cluster must converge on its own once the faults stop. It is derived from the documentation, not
 // from the leader's own rule.
-import { tagsOf } from '../../../../dist/node/rules/member-tags.js'
+import { tagsOf } from '../../../../dist/node/options/member-tags.js'
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
 import { GONE, LONG_GONE } from './settings.js'

@@ -2,7 +2,7 @@
 import { type LogPosition, MemoryLogStore, memoryStorage, RaftError, type RestoredLog } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { COMMIT_INDEX_INTERVAL_MS } from '../../../../src/node/log/commit-index-writer.js'
-import { INTERNALS, internalsOf } from '../../../../src/node/rules/internals.js'
+import { INTERNALS, internalsOf } from '../../../../src/node/runtime/internals.js'
 import { preBootstrapped } from '../../../support/pre-bootstrapped.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 import { SingleNodeServer } from '../single-node-server.js'

@@ -6,7 +6,7 @@ import type { CoreEvent } from '../../../../src/core/event.js'
 import type { Output } from '../../../../src/core/output.js'
 import { RULES, type Rules } from '../../../../src/core/rules.js'
 import type { CoreOptions, CoreView } from '../../../../src/core/state.js'
-import type { Internals, SteppedCore, WriterPosition } from '../../../../src/node/rules/internals.js'
+import type { Internals, SteppedCore, WriterPosition } from '../../../../src/node/runtime/internals.js'
 import { runSeed, type SeedOptions } from '../../../tools/src/sim/run-seed.js'
 
 /**

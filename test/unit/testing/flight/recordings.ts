@@ -1,7 +1,7 @@
 // Builds test recordings, both from simulated clusters, whose traces contain every kind of core event, and from single
 // cores stepped by a test.
 import { type CoreEvent, type CoreOptions, Output, RaftCore } from '../../../../src/core/index.js'
-import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../src/node/rules/internals.js'
+import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../src/node/runtime/internals.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
 import { type FlightRecorder, flightRecorder, type FlightRecorderOptions } from '../../../../src/testing/index.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'

@@ -6,7 +6,7 @@ import type { RaftCore } from '../../core/raft-core.js'
 import type { Rules } from '../../core/rules.js'
 import type { CoreOptions, CoreView, RestoredState } from '../../core/state.js'
 import type { Configuration } from '../../core/types.js'
-import type { NodeRules } from './node-rules.js'
+import type { NodeRules } from '../rules/node-rules.js'
 
 /** Key of `Internals` in the options of a RaftNode. */
 export const INTERNALS: unique symbol = Symbol.for('helios-raft/internals')

@@ -1,6 +1,6 @@
 // Explains that a node is receiving or restoring a snapshot, which takes minutes for a large state.
 import type { CoreView } from '../../core/state.js'
-import { progressText } from '../rules/progress-text.js'
+import { progressText } from './progress-text.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
 
 interface Facts {

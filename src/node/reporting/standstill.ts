@@ -7,7 +7,7 @@ import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { LogStore } from '../../interfaces/log-store.js'
-import { KNOWN_COMMIT_MARKER } from '../rules/markers.js'
+import { KNOWN_COMMIT_MARKER } from '../failures/markers.js'
 
 /** What a voter without a leader is waiting for: a candidate that has the committed entries that the voter is missing. */
 export interface Standstill {

@@ -1,7 +1,7 @@
 // What a node logs about its bootstrap list at a restart, and about the election that creates a cluster.
 import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { INTERNALS } from '../../../../src/node/rules/internals.js'
+import { INTERNALS } from '../../../../src/node/runtime/internals.js'
 import { TestCluster, type TestNode } from '../../../support/test-cluster.js'
 
 let cluster: TestCluster

@@ -1,6 +1,6 @@
 // What a node logs after its process was paused (H105).
 import { describe, expect, it } from 'vitest'
-import { LONG_PAUSE_MS, PauseWatch } from '../../../../src/node/driver/pause-watch.js'
+import { LONG_PAUSE_MS, PauseWatch } from '../../../../src/node/reporting/pause-watch.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 
 async function started(ids = ['a', 'b', 'c']) {
