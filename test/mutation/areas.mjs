@@ -15,11 +15,7 @@ export const AREAS = {
   },
   state: {
     mutate: ['src/cluster/state/**/*.ts'],
-    judges: [
-      'test/unit/cluster/state/**/*.test.ts',
-      'test/unit/cluster/{cluster-state,golden,large-numbers,maps-model,queue-state,rate-state}.test.ts',
-      'test/unit/bullmq/{limits,random-commands}.test.ts',
-    ],
+    judges: ['test/unit/cluster/state/**/*.test.ts', 'test/unit/bullmq/{limits,random-commands}.test.ts'],
     leftOut: [],
   },
 }

@@ -1,4 +1,4 @@
-// Every BullMQ command type with every field it can have, for test/unit/cluster/golden.test.ts.
+// Every BullMQ command type with every field it can have, for test/unit/cluster/state/golden.test.ts.
 import {
   type ClusterCommand,
   FOURTH_VERSION_REQUEST,

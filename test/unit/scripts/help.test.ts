@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 it.each([
-  ['takeover', 'scripts/takeover.mjs'],
+  ['takeover', 'scripts/takeover/takeover.mjs'],
   ['upgrade-test', 'test/integration/upgrade/main.mjs'],
 ])('npm run %s prints its usage for --help, and rejects an unknown option', (name, program) => {
   const run = (argument: string) => spawnSync(process.execPath, [program, argument], { cwd: ROOT, encoding: 'utf8' })

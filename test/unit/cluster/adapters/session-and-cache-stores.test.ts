@@ -1,0 +1,164 @@
+// Logouts, answers that a process can't be sure of, and Keyv without a key prefix, in virtual time.
+import { promisify } from 'node:util'
+import { keyvStore, sessionStore } from 'helios-raft/cluster'
+import { Keyv } from 'keyv'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+let sim: EngineCluster
+let warnings: string[]
+
+beforeEach(async () => {
+  warnings = []
+  const warn = (_: object, text: string): void => void warnings.push(text)
+  sim = new EngineCluster(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
+  await sim.startAll()
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await sim.stop()
+})
+
+function storeIn({ cluster }: Process, options = {}) {
+  const store = sessionStore(cluster, options)
+  const call = (name: 'get' | 'set' | 'destroy' | 'length' | 'ids', ...values: unknown[]): Promise<any> =>
+    (promisify(store[name]) as (...values: unknown[]) => Promise<unknown>)(...values)
+  return Object.assign((...values: Parameters<typeof call>) => sim.settled(call(...values)), { begin: call })
+}
+
+describe.each([3, 4])('a logout under state version %i', (version) => {
+  async function twoStores(options = {}) {
+    if (version < 4) for (const { engine } of sim.processes.values()) vi.spyOn(engine.upgrade, 'want').mockReturnValue()
+    const [here, there] = [storeIn(sim.followers[0]!, options), storeIn(sim.leader, options)]
+    await sim.run(3_000)
+    expect(sim.leader.state.versionInForce >= 4).toBe(version === 4)
+    await there('set', 'id', { user: 'ada' })
+    expect(await here('get', 'id')).toMatchObject({ user: 'ada' })
+    return { here, there }
+  }
+
+  it('outlasts the save of a request that began before it', async () => {
+    const { here, there } = await twoStores()
+    await there('destroy', 'id')
+    expect(await here('get', 'id')).toBeNull()
+    await here('set', 'id', { user: 'ada', page: 2 })
+    expect(await there('get', 'id')).toBeNull()
+    expect(warnings).toEqual([expect.stringContaining('the save was dropped')])
+  })
+
+  it("outlasts a save from a process that hasn't applied it yet", async () => {
+    const { here, there } = await twoStores()
+    sim.delay(sim.followers[0]!, 40)
+    await there('destroy', 'id')
+    expect(sim.followers[0]!.cluster.map('sessions').has('id')).toBe(true)
+    await here('set', 'id', { user: 'ada', page: 2 })
+    expect(await there('get', 'id')).toBeNull()
+  })
+
+  it('leaves concurrent saves of a live session alone', async () => {
+    const { here, there } = await twoStores()
+    await sim.settled(Promise.all([1, 2, 3].map((page) => here.begin('set', 'id', { page }))))
+    expect([await there('get', 'id'), warnings]).toMatchObject([{ page: 3 }, []])
+  })
+
+  it.each([0, 1_000])('lets the id be used again after a logoutMs of %i', async (logoutMs) => {
+    const { here, there } = await twoStores({ logoutMs })
+    await here('destroy', 'id')
+    await sim.run(logoutMs)
+    await here('set', 'id', { user: 'bob' })
+    expect(await there('get', 'id')).toMatchObject({ user: 'bob' })
+  })
+})
+
+describe('sessions', () => {
+  it('a logout that a process learns from a snapshot is final too', async () => {
+    const [process, store] = [sim.leader, storeIn(sim.leader)]
+    const chunks = []
+    for await (const chunk of process.state.snapshot()) chunks.push(chunk)
+    await store('set', 'id', { user: 'ada' })
+    await process.state.restore(
+      (async function* () {
+        yield* chunks
+      })(),
+    )
+    const propose = vi.spyOn(process.engine, 'propose')
+    await store('set', 'id', { user: 'ada', page: 2 })
+    expect(propose).not.toHaveBeenCalled()
+  })
+
+  it('a session that expired during a request is saved again', async () => {
+    const store = storeIn(sim.leader, { ttlMs: 500 })
+    await store('set', 'id', { user: 'ada' })
+    await sim.runUntil(() => !sim.leader.cluster.map('sessions').has('id'))
+    await store('set', 'id', { user: 'ada', page: 2 })
+    expect(sim.leader.cluster.map('sessions').has('id')).toBe(true)
+  })
+
+  it('a process that is cut off serves what it knows, and fails for a login that it may have missed', async () => {
+    const isolated = sim.followers[0]!
+    const [here, there] = [storeIn(isolated), storeIn(sim.leader)]
+    for (const id of ['known', 'ended']) await here('set', id, { id })
+    await here('destroy', 'ended')
+    sim.cutOff(isolated)
+    await there('set', 'missed', { id: 'missed' })
+    expect([await here('get', 'known'), await here('get', 'ended')]).toMatchObject([{ id: 'known' }, null])
+    await expect(here('get', 'missed')).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
+  })
+
+  it("counts sessions without decoding them, and leaves out the application's keys", async () => {
+    const store = storeIn(sim.leader)
+    await sim.run(3_000)
+    await sim.settled(Promise.all(Array.from({ length: 50 }, (_, at) => store.begin('set', `${at}`, { at }))))
+    await sim.settled(sim.leader.cluster.map('sessions').set('other', null))
+    const entries = [...sim.leader.state.parts.maps.table('sessions')!.entries.values()]
+    const reads = entries.flatMap((entry) => [vi.spyOn(entry, 'bytes', 'get'), vi.spyOn(entry, 'value', 'get')])
+    vi.spyOn(Date, 'now').mockReturnValue(sim.clock.wallTime())
+    expect([await store('length'), (await store('ids')).length]).toEqual([50, 50])
+    expect(reads.filter(({ mock }) => mock.calls.length > 0)).toHaveLength(1)
+  })
+})
+
+describe('Keyv with useKeyPrefix: false', () => {
+  const keyvOf = (namespace: string) =>
+    new Keyv({ store: keyvStore(sim.leader.cluster.map('cache')), namespace, useKeyPrefix: false })
+  const storeBare = (key: string, value: string) =>
+    sim.settled(sim.leader.cluster.map('cache').set(key, JSON.stringify({ value })))
+
+  it('keeps namespaces apart, lists its keys as given, and clears only its own', async () => {
+    const [users, orders] = [keyvOf('users'), keyvOf('orders')]
+    await sim.settled(Promise.all([users.set('7', 'Ada'), orders.set('7', 'a book')]))
+    const listed = []
+    for await (const entry of users.iterator!('users')) listed.push(entry)
+    expect(listed).toEqual([['7', 'Ada']])
+    await sim.settled(keyvOf('users').clear())
+    expect([await users.get('7'), await orders.get('7')]).toEqual([undefined, 'a book'])
+  })
+
+  it('reads, replaces, deletes and clears the bare keys of an older release', async () => {
+    for (const key of ['read', 'replaced', 'deleted']) await storeBare(key, 'old')
+    const cache = keyvOf('cache')
+    await sim.settled(Promise.all([cache.set('replaced', 'new'), cache.delete('deleted')]))
+    expect(await cache.get(['read', 'replaced', 'deleted'])).toEqual(['old', 'new', undefined])
+    await storeBare('replaced', 'by an older member')
+    expect(await cache.get('replaced')).toBe('by an older member')
+    await sim.settled(keyvOf('cache').clear())
+    expect(await cache.get(['read', 'replaced'])).toEqual([undefined, undefined])
+  })
+})
+
+it('warns if two Keyvs with different namespaces share one store', () => {
+  const store = keyvStore(sim.leader.cluster.map('cache'))
+  const warningsAfter = (namespace: string) => new Keyv({ store, namespace }) && [...warnings]
+  expect(['users', 'users', 'orders'].map(warningsAfter)).toEqual([
+    [],
+    [],
+    [expect.stringContaining('its own keyvStore')],
+  ])
+})
+
+it('entryOf has the expiry of a key with a TTL only', async () => {
+  const map = sim.leader.cluster.map('codes')
+  await sim.settled(Promise.all([map.set('stays', 1), map.set('ends', 2, { ttlMs: 60_000 })]))
+  expect(map.entryOf('stays')).toEqual({ value: 1, version: 1 })
+  expect(map.entryOf('ends')!.expiresAt! - sim.clock.wallTime()).toBeCloseTo(60_000, -3)
+})

@@ -1,0 +1,51 @@
+// What the Socket.IO adapter does when the application's code throws, in virtual time.
+import { socketIoAdapter } from 'helios-raft/cluster'
+import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+let sim: EngineCluster
+let adapters: ClusterAdapterWithHeartbeat[]
+
+beforeEach(async () => {
+  sim = new EngineCluster()
+  adapters = []
+  await sim.startAll()
+  // The in-memory network has no connections of its own.
+  for (const one of 'abc') for (const other of 'abc'.replace(one, '')) sim.network.local(one).peerStatus(other, 'up')
+})
+afterEach(async () => {
+  for (const adapter of adapters) adapter.close()
+  vi.restoreAllMocks()
+  await sim.stop()
+})
+
+function adapterIn({ cluster }: Process, onEmit: (packet: unknown[]) => void = () => {}): ClusterAdapterWithHeartbeat {
+  const namespace = { name: '/', server: {}, _onServerSideEmit: onEmit }
+  const adapter = socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)(namespace)
+  adapters.push(adapter)
+  return adapter
+}
+
+it("keeps a listener's error on one line of the log", async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  adapterIn(sim.leader, ([text]) => {
+    throw new Error(`unknown command ${text}`)
+  })
+  await adapterIn(sim.followers[0]!).serverSideEmit(['x\n[INFO] raft: forged'])
+  await sim.runUntil(() => warn.mock.calls.length > 0)
+  expect(warn.mock.calls[0]![0]).toMatch(/^[^\n]*unknown command x[^\n]*forged$/)
+})
+
+it('goes on sending after a serverSideEmit that waited for the other servers has failed', async () => {
+  const heard: unknown[] = []
+  const adapter = adapterIn(sim.leader)
+  for (const follower of sim.followers) adapterIn(follower, ([text]) => heard.push(text))
+  vi.spyOn(ClusterAdapterWithHeartbeat.prototype, 'serverSideEmit').mockRejectedValueOnce(
+    new Error('the callback threw'),
+  )
+  const emits = [adapter.serverSideEmit(['question', () => {}]), adapter.serverSideEmit(['next'])]
+  expect(await sim.settled(Promise.allSettled(emits))).toMatchObject([{ status: 'rejected' }, { status: 'fulfilled' }])
+  await sim.runUntil(() => heard.length === 2)
+  expect(heard).toEqual(['next', 'next'])
+})

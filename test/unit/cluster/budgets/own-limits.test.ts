@@ -1,0 +1,69 @@
+// The option `limits`, and the defaults that follow from a process's memory.
+import { readFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
+import { expect, it, onTestFinished } from 'vitest'
+import { resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
+import { jobOf } from '../../bullmq/replica.js'
+import { BudgetReplica } from '../state/budget-replica.js'
+
+const MIB = 1024 * 1024
+const limitsFor = (oldSpace: number, total = 65_536) =>
+  resolveLimits({}, { heapBytes: (oldSpace + 48) * MIB, totalBytes: total * MIB }).limits
+
+it.each([256, 512, 1024, 2048, 4096])('limits.md lists the default limits for a heap of %i MiB', (heap) => {
+  const { memoryBytes, sessionBytes, cacheBytes, rateLimitBytes } = limitsFor(heap)
+  const cells = [memoryBytes, sessionBytes, cacheBytes, rateLimitBytes].map(
+    (bytes) => `${Math.round(bytes / MIB).toLocaleString('en-US')} MiB`,
+  )
+  const page = readFileSync(new URL('../../../../docs/reference/limits.md', import.meta.url), 'utf8')
+  expect(page).toContain(`| ${heap} | ${cells.join(' | ')} |`)
+})
+
+it('a container that is smaller than the heap limit decides the default of memoryBytes', () => {
+  expect(limitsFor(4096, 512).memoryBytes).toBe(128 * MIB)
+})
+
+it("on Bun, which has no heap limit and reports a made-up one, the machine's memory decides", () => {
+  Object.assign(process.versions, { bun: '1.5.0' })
+  onTestFinished(() => void Reflect.deleteProperty(process.versions, 'bun'))
+  const totalBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
+  expect(resolveLimits()).toEqual(resolveLimits({}, { heapBytes: Number.POSITIVE_INFINITY, totalBytes }))
+})
+
+it('--max-old-space-size decides if V8 reports a much larger heap, as in Node 24', () => {
+  process.execArgv.push('--max-old-space-size=256')
+  onTestFinished(() => void process.execArgv.pop())
+  expect(resolveLimits().limits).toEqual(limitsFor(256))
+})
+
+it('a heap of 2 GiB allows a million jobs of 200 bytes in one queue of either kind', () => {
+  const replica = new BudgetReplica()
+  const adds = [
+    ['queues', 1, { type: 'add', queue: 'q', data: new Uint8Array(200) }],
+    ['bullmq', 1, { type: 'add', queue: 'q', now: 1, jobs: [jobOf({ data: 'x'.repeat(200) })] }],
+  ]
+  for (const add of adds) {
+    replica.apply(add)
+    const before = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.held.heap
+    replica.apply(add)
+    const jobBytes = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.held.heap - before
+    expect(jobBytes * 1_000_000).toBeLessThan(0.85 * limitsFor(2048).memoryBytes)
+  }
+})
+
+it('the default budgets shrink with a given memoryBytes, and a given budget stays', () => {
+  const { limits } = resolveLimits({ memoryBytes: 1_000_000, cacheBytes: 200 * MIB })
+  expect(limits).toMatchObject({ sessionBytes: 150_000, cacheBytes: 200 * MIB, rateLimitBytes: 40_000 })
+})
+
+it.each([
+  [5, 'limits is 5'],
+  [{ sessions: 5 }, "unknown limit of openCluster 'sessions'"],
+  [{ commandBytes: 2 * MIB }, 'node: { limits: { commandBytes } }'],
+  [{ sessionBytes: 64 }, 'limits.sessionBytes is 64'],
+  [{ memoryBytes: '1gb' }, "limits.memoryBytes is '1gb'"],
+  [{ jobs: 0 }, 'limits.jobs is 0'],
+  [{ jobs: 1_000_001 }, 'can only be lowered'],
+])('the limits %j are refused', (limits, text) => {
+  expect(() => resolveLimits(limits as never)).toThrow(text)
+})

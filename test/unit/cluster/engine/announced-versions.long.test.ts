@@ -1,0 +1,143 @@
+// The first use of a feature that needs a newer state version, while a member is down.
+import type { StateMachine } from 'helios-raft'
+import { type Cluster, type ClusterOptions, rateLimitStore } from 'helios-raft/cluster'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
+import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+let sim: ProcessCluster
+
+beforeEach(() => void (sim = new ProcessCluster()))
+afterEach(() => sim.stop())
+
+/** Options with an application state whose commands return the version in force. */
+function withOrders(version: number): ClusterOptions {
+  const orders: StateMachine = { version, apply: (_, entry) => entry.version, async *snapshot() {}, async restore() {} }
+  return { states: { orders } }
+}
+
+const addJob = (cluster: Cluster): Promise<unknown> => sim.settled(cluster.queue('mails').add('welcome'))
+const version = (): number | undefined => sim.leader.node.status().configuration.stateVersion
+
+async function kill(id: string): Promise<void> {
+  await sim.kill(id)
+  await sim.until(() => sim.leader.health().ready)
+}
+
+async function restart(id: string, options?: ClusterOptions): Promise<void> {
+  await sim.kill(id)
+  const cluster = await sim.open(id, options)
+  await sim.until(() => cluster.health().ready)
+}
+
+const FEATURES: Readonly<Record<string, (cluster: Cluster) => Promise<unknown>>> = {
+  'a queue': (cluster) => cluster.queue('mails').add('welcome'),
+  'cluster.write': (cluster) => cluster.write((writes) => writes.map('m').set('k', 1)),
+  'a rate limit': (cluster) =>
+    rateLimitStore(cluster, 'api', { failOpen: false }).take('ada', { limit: 9, windowMs: 60_000 }),
+}
+
+it.each(Object.keys(FEATURES).flatMap((feature) => ['leader', 'follower'].map((role) => [feature, role] as const)))(
+  'the first use of %s succeeds right after the %s was killed',
+  async (feature, role) => {
+    await sim.bootstrap(IDS)
+    await sim.until(() => version() === 2)
+    const [follower, survivor] = sim.followers
+    await sim.kill(role === 'leader' ? sim.leader.node.id : follower!)
+    await sim.settled(FEATURES[feature]!(sim.of(survivor!)))
+    expect(version()).toBeGreaterThan(2)
+  },
+)
+
+it.each([
+  ['learner', { votes: false }],
+  ['process without a disk', { storage: undefined }],
+])('the first job does not wait for the removal of a killed %s', async (_, options) => {
+  await sim.bootstrap(IDS)
+  await sim.add('d', options)
+  await sim.kill('d')
+  await addJob(sim.leader)
+  expect(sim.members).toContain('d')
+})
+
+it('the first job is accepted after the survivors restarted from snapshots, and the absent member catches up later', async () => {
+  await sim.bootstrap(IDS)
+  await kill('c')
+  await sim.run(2 * ALIVE_MS)
+  for (const id of ['a', 'b']) await sim.settled(sim.of(id).node.takeSnapshot())
+  for (const id of ['a', 'b']) await sim.kill(id)
+  for (const id of ['a', 'b']) await sim.open(id)
+  await addJob(sim.of('a'))
+  const returned = await sim.open('c')
+  await sim.until(() => returned.queue('mails').counts.waiting === 1)
+})
+
+it('the version stays as it is until a feature needs a newer one', async () => {
+  await sim.bootstrap(IDS)
+  await sim.run(ALIVE_MS)
+  const before = version()
+  await kill('c')
+  await sim.run(3 * ALIVE_MS)
+  expect([before, version()]).toEqual([2, 2])
+})
+
+it("the first job and the first command for the application's state are accepted while a member is down", async () => {
+  await sim.bootstrap(IDS, () => withOrders(2))
+  await kill('c')
+  await addJob(sim.leader)
+  expect(await sim.settled(sim.leader.state('orders').propose(1))).toBe(2)
+})
+
+it("a stopped member with an older version of the application's state holds back the upgrade", async () => {
+  await sim.bootstrap(IDS, () => withOrders(1))
+  await sim.until(() => version() === 3)
+  for (const id of ['a', 'b']) await restart(id, withOrders(2))
+  await kill('c')
+  await sim.run(3 * ALIVE_MS)
+  expect(version()).toBe(3)
+})
+
+it('a stopped member with maxVersion holds back the first job', async () => {
+  await sim.bootstrap(IDS)
+  sim.of('c').node.reconfigure({ maxVersion: 2 })
+  await sim.run(ALIVE_MS)
+  await kill('c')
+  await expect(addJob(sim.leader)).rejects.toMatchObject({
+    code: 'RAFT_VERSION',
+    message: expect.stringContaining('maxVersion'),
+  })
+})
+
+it('a stopped member that last ran a release without announcements holds back the first job', async () => {
+  await sim.bootstrap(IDS)
+  const unannounced = vi.spyOn(ClusterState.prototype, 'beforePropose').mockImplementation((command) => command)
+  await restart('c')
+  await sim.kill('c')
+  unannounced.mockRestore()
+  await sim.run(3 * ALIVE_MS)
+  await expect(addJob(sim.leader)).rejects.toMatchObject({
+    code: 'RAFT_VERSION',
+    message: expect.stringContaining("'c' isn't running"),
+  })
+})
+
+it('a member that was removed and added again does not inherit its announcement', async () => {
+  await sim.bootstrap(IDS)
+  await sim.add('d', { votes: false })
+  await sim.kill('d')
+  await sim.settled(sim.leader.node.removeMember('d'))
+  await sim.settled(sim.leader.node.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
+  await expect(addJob(sim.leader)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+})
+
+it('a member that was rolled back while it was down stops with RAFT_VERSION', async () => {
+  await sim.bootstrap(IDS, () => withOrders(2))
+  await kill('c')
+  await addJob(sim.leader)
+  const failure = sim.open('c', withOrders(1)).then(({ node }) => new Promise((_, reject) => node.on('fatal', reject)))
+  await expect(sim.settled(failure)).rejects.toMatchObject({
+    code: 'RAFT_VERSION',
+    message: expect.stringContaining('data is intact'),
+  })
+})

@@ -1,0 +1,58 @@
+// Concurrent calls of a process share log entries from state version 4.
+import { afterEach, describe, expect, it } from 'vitest'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+let cluster: EngineCluster
+afterEach(() => cluster.stop())
+
+async function startFollower(): Promise<Process> {
+  cluster = new EngineCluster()
+  await cluster.startAll()
+  await cluster.run(2_000)
+  return cluster.followers[0]!
+}
+
+/** Runs the calls, and returns how many entries they took. */
+async function entriesOf({ node }: Process, calls: () => Promise<unknown>[]): Promise<number> {
+  const before = node.status().lastIndex
+  await cluster.settled(Promise.all(calls()))
+  return node.status().lastIndex - before
+}
+
+const sets = ({ cluster: own }: Process, count: number) =>
+  Array.from({ length: count }, (_, at) => own.map('m').set(`${at}`, at))
+
+describe('concurrent calls of a process', () => {
+  it('share an entry across maps and queues, and each gets its own answer or refusal', async () => {
+    const process = await startFollower()
+    const [map, queue] = [process.cluster.map('m'), process.cluster.queue('q')]
+    await cluster.settled(queue.add(0))
+    await cluster.runUntil(() => process.state.versionInForce === 4)
+    const calls = [
+      map.set('a', 1),
+      map.set('a', 2, { ifVersion: 0 }),
+      queue.add(1, { id: 'x' }),
+      queue.add(2, { id: 'x' }),
+      map.set('b', new Uint8Array(2 ** 21)).catch(({ code }) => code),
+      map.delete('a'),
+    ]
+    expect(await entriesOf(process, () => calls)).toBe(1)
+    expect(await Promise.all(calls)).toMatchObject([1, null, { added: true }, { added: false }, 'RAFT_TOO_LARGE', true])
+    await cluster.run(100)
+    expect(new Set([...cluster.processes.values()].map(({ state }) => state.digest())).size).toBe(1)
+  })
+
+  it('have an entry each before version 4, which a few of them do not request', async () => {
+    const process = await startFollower()
+    expect(await entriesOf(process, () => sets(process, 50))).toBe(50)
+    await cluster.run(3_000)
+    expect(process.state.wantedVersion).toBe(1)
+  })
+
+  it('request version 4 once ten thousand could have shared an entry', async () => {
+    const process = await startFollower()
+    await entriesOf(process, () => sets(process, 10_001))
+    await cluster.runUntil(() => process.state.versionInForce === 4)
+    expect(await entriesOf(process, () => sets(process, 50))).toBe(1)
+  })
+})

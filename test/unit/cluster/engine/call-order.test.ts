@@ -1,0 +1,220 @@
+// The calls of one process take effect in call order, even if nothing awaits them and some are retried or must wait.
+import { RaftError } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+let sim: EngineCluster
+let own: Process
+beforeEach(async () => {
+  sim = new EngineCluster()
+  await sim.startAll()
+  own = sim.followers[0]!
+})
+afterEach(() => sim.stop())
+
+/** Has the process declared dead unawares. It makes one call before it learns of that, and then one each millisecond. */
+async function callsAcrossRegistrations<T>(call: (step: number) => Promise<T>): Promise<T[]> {
+  sim.cutOff(own)
+  await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
+  const calls = [call(0)]
+  const before = own.engine.liveness.registration
+  own.state.events.on('ended', () => queueMicrotask(() => void calls.push(call(calls.length))))
+  sim.heal(own)
+  while (own.engine.liveness.registration === before) await sim.run(1)
+  for (let count = 0; count < 20; count++) {
+    calls.push(call(calls.length))
+    await sim.run(1)
+  }
+  return sim.settled(Promise.all(calls))
+}
+
+/** Makes the state machine refuse commands for as long as `refusalOf` returns an error. */
+function refuseWhile(refusalOf: (command: unknown) => RaftError | null): void {
+  own.state.checkProposal = (command) => {
+    const error = refusalOf(command)
+    if (error !== null) throw error
+  }
+}
+
+const rising = (values: readonly unknown[]): number[] => values.map((_, at) => at)
+const jobsOf = (name: string): unknown[] =>
+  own.cluster
+    .queue(name)
+    .list('waiting')
+    .map(({ data }) => data)
+
+describe('calls across registrations', () => {
+  it('the last set wins when a process that was declared dead has to resend the earlier ones', async () => {
+    const map = own.cluster.map<number>('status')
+    const versions = await callsAcrossRegistrations((step) => map.set('step', step))
+    expect(versions.map((version) => version! - 1)).toEqual(rising(versions))
+    expect(map.get('step')).toBe(versions.length - 1)
+  })
+
+  it('jobs keep their order when a process that was declared dead has to resend the earlier ones', async () => {
+    await sim.settled(own.cluster.queue('first').add(null))
+    const added = await callsAcrossRegistrations((step) => own.cluster.queue('mails').add(step, { group: 'ada' }))
+    expect(jobsOf('mails')).toEqual(rising(added))
+  })
+})
+
+describe("commands for the application's state machine", () => {
+  /** The test's state machine has only the cluster's own parts, so a map write stands in for such a command. */
+  function proposeAsUser(key: string, timeoutMs = 5_000): Promise<unknown> {
+    const set = { type: 'set', map: 'status', key, value: Uint8Array.of(1) }
+    const command = Object.assign(['maps', sim.leader.engine.liveness.registration!.process, set], { part: 'orders' })
+    return own.engine.proposeToUserState(command as never, { timeoutMs })
+  }
+
+  function awaitUpgrade(): { end(): void } {
+    let isPending = true
+    const wanted = vi.spyOn(own.state, 'wantedVersion', 'get').mockReturnValue(own.state.versionInForce + 1)
+    const error = new RaftError('RAFT_VERSION', 'not every member knows the part', { retryable: true })
+    refuseWhile((command) => (isPending && 'part' in (command as object) ? error : null))
+    return {
+      end() {
+        isPending = false
+        wanted.mockRestore()
+      },
+    }
+  }
+
+  it("a command doesn't overtake the earlier set of a process that was declared dead", async () => {
+    sim.cutOff(own)
+    await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
+    const calls = [own.cluster.map('status').set('first', 1), proposeAsUser('second')]
+    sim.heal(own)
+    expect(await sim.settled(Promise.all(calls))).toMatchObject([1, { version: 2 }])
+  })
+
+  it('a command that times out while it waits for an earlier call is rejected, and holds back no later one', async () => {
+    const map = own.cluster.map('status')
+    sim.cutOff(own)
+    await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
+    const [first, second, third] = [map.set('first', 1), proposeAsUser('second', 50), map.set('third', 1)]
+    const message = expect.stringContaining('the earlier calls of this process')
+    await expect(sim.settled(second)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected', message })
+    sim.heal(own)
+    expect(await sim.settled(Promise.all([first, third]))).toEqual([1, 2])
+  })
+
+  it('a command that waits for an upgrade holds back later commands for its state, but no map write', async () => {
+    const upgrade = awaitUpgrade()
+    const first = proposeAsUser('first')
+    expect(await sim.settled(own.cluster.map('status').set('other', 1), 100)).toBe(1)
+    upgrade.end()
+    const calls = [first, proposeAsUser('second')]
+    expect(await sim.settled(Promise.all(calls))).toMatchObject([{ version: 2 }, { version: 3 }])
+  })
+
+  it('a command that times out behind one that waits for an upgrade rejects with RAFT_VERSION', async () => {
+    const upgrade = awaitUpgrade()
+    const first = proposeAsUser('first')
+    const second = proposeAsUser('second', 1_000)
+    await expect(sim.settled(second)).rejects.toMatchObject({ code: 'RAFT_VERSION', outcome: 'rejected' })
+    upgrade.end()
+    await sim.settled(first)
+  })
+})
+
+describe('calls that wait', () => {
+  it("a worker's command that is retried after an overload isn't overtaken by its next one", async () => {
+    const { engine } = own
+    const send = (key: string) =>
+      engine.proposeUntilApplied(engine.liveness.registration!.process, 'maps', {
+        ...{ type: 'set', map: 'status', key, value: Uint8Array.of(1) },
+      })
+    refuseWhile(() => new RaftError('RAFT_OVERLOADED', 'too many proposals wait'))
+    const first = send('first')
+    await sim.run(10)
+    refuseWhile(() => null)
+    expect(await sim.settled(Promise.all([first, send('second')]))).toMatchObject([{ version: 1 }, { version: 2 }])
+  })
+
+  it("the first jobs of a cluster keep their order while they wait for the queues' version", async () => {
+    const queue = own.cluster.queue('mails')
+    const calls: Promise<unknown>[] = []
+    own.state.events.on('raised', () => void calls.push(queue.add(calls.length)))
+    while (queue.counts.waiting === 0) {
+      calls.push(queue.add(calls.length))
+      await sim.run(1)
+    }
+    await sim.settled(Promise.all(calls))
+    expect(jobsOf('mails')).toEqual(rising(calls))
+  })
+
+  it('sets, deletes and updates of one key take effect in call order, although the updates conflict', async () => {
+    const map = own.cluster.map<string>('status')
+    const append = (text: string) => map.update('text', (value = '') => value + text)
+    const calls = [
+      map.set('text', 'a'),
+      append('b'),
+      append('c'),
+      map.set('text', 'x'),
+      append('y'),
+      map.delete('text'),
+    ]
+    const results = await sim.settled(Promise.all([...calls, append('z')]))
+    expect(results.filter((result) => typeof result === 'string')).toEqual(['ab', 'abc', 'xy', 'z'])
+    expect(map.get('text')).toBe('z')
+    expect(own.engine.turns.isIdle).toBe(true)
+  })
+
+  it('a set waits for an update that keeps conflicting for longer than the timeout of a call', async () => {
+    const map = own.cluster.map('status')
+    const until = sim.clock.now() + 6_000
+    sim.delay(own, 100)
+    const updated = map.update('step', () => {
+      if (sim.clock.now() < until) void sim.leader.cluster.map('status').set('step', 'of the leader')
+      return 'older'
+    })
+    await sim.settled(Promise.all([updated, map.set('step', 'newer')]))
+    expect(map.get('step')).toBe('newer')
+  })
+
+  it("a set that waits for an update isn't overtaken by a later set of another map", async () => {
+    const [data, flags] = [own.cluster.map('data'), own.cluster.map('flags')]
+    const order: string[] = []
+    const updated = data.update('page', () => 'draft')
+    const sets = [data.set('page', 'final'), flags.set('published', true)]
+    await sim.settled(Promise.all([updated, ...sets.map((set, at) => set.then(() => order.push(`set ${at}`)))]))
+    expect(order).toEqual(['set 0', 'set 1'])
+  })
+
+  it('an update holds back no change of another key', async () => {
+    const map = own.cluster.map<number>('status')
+    const calls = [map.set('busy', 1), map.update('busy', (value = 0) => value + 1), map.set('other', 1)]
+    await sim.settled(Promise.all(calls))
+    expect([map.entryOf('other')?.version, map.entryOf('busy')?.version]).toEqual([2, 3])
+  })
+
+  it("a set doesn't overtake a write of its key that waits behind a burst of jobs", async () => {
+    const [queue, map] = [own.cluster.queue('mails'), own.cluster.map('status')]
+    await sim.settled(queue.add(null))
+    const burst = Array.from({ length: 30 }, () => queue.add(new Uint8Array(100_000)))
+    const written = own.cluster.write((writes) => writes.map('status').set('step', 'older'))
+    await sim.settled(Promise.all([...burst, written, map.set('step', 'newer')]))
+    expect(map.get('step')).toBe('newer')
+    expect(own.engine.turns.isIdle).toBe(true)
+  })
+
+  it('a write waits for an earlier update of its key, and later jobs wait for the write', async () => {
+    const [queue, map] = [own.cluster.queue('mails'), own.cluster.map<number>('status')]
+    await sim.settled(own.cluster.queue('first').add(null))
+    const calls = [map.set('step', 1), map.update('step', (value = 0) => value + 1)]
+    const written = own.cluster.write((writes) => {
+      writes.map('status').set('step', 10)
+      writes.queue('mails').add(0)
+    })
+    await sim.settled(Promise.all([...calls, written, queue.add(1)]))
+    expect([map.get('step'), jobsOf('mails')]).toEqual([10, [0, 1]])
+  })
+
+  it("a long key that begins with a byte order mark isn't overtaken once every member can store it", async () => {
+    const map = own.cluster.map('status')
+    await sim.runUntil(() => own.engine.upgrade.isSupported)
+    expect(await sim.settled(Promise.all([map.set(`\ufeff${'k'.repeat(100)}`, 1), map.set('plain', 1)]))).toEqual([
+      1, 2,
+    ])
+  })
+})

@@ -1,0 +1,218 @@
+// A cluster keeps fewer copies of a write only when the operator says so, and logs a warning when it does.
+import { memoryStorage } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ALIVE_MS, GONE_MS, LONG_GONE_MS, ProcessCluster } from '../process-cluster.js'
+
+const SHRINKS = { shrinkOnClose: true }
+let sim: ProcessCluster
+
+beforeEach(() => {
+  sim = new ProcessCluster()
+})
+afterEach(() => sim.stop())
+
+const write = (id: string, key = 'k'): Promise<unknown> => sim.settled(sim.of(id).map('m').set(key, id))
+const votersAt = (id: string): number => sim.of(id).health().voters
+const sizeWarnings = (): readonly string[] => sim.warnings.filter((text) => /votes? now/.test(text))
+
+describe('without shrinkOnClose', () => {
+  it.each([undefined, 3])(
+    'a crash, a restart much later and a lost disk lose no confirmed write (voters: %s)',
+    async (voters) => {
+      await sim.bootstrap(['a', 'b', 'c'], () => ({ voters }))
+      await sim.kill('c')
+      await write('a', 'confirmed')
+      await sim.run(5 * ALIVE_MS)
+      await sim.close('b')
+      await expect(write('a', 'on one disk')).rejects.toMatchObject({ name: 'RaftError' })
+      await sim.kill('a')
+      for (const id of ['b', 'c']) await sim.open(id, { voters })
+      await write('c')
+      expect(sim.of('c').map('m').has('confirmed')).toBe(true)
+    },
+  )
+
+  it.each([
+    ['listed', 5 * ALIVE_MS],
+    ['grown', 200],
+    ['grown', 5 * ALIVE_MS],
+  ])('a %s cluster that is stopped with pauses of %i ms restarts without the last process', async (kind, pauseMs) => {
+    await (kind === 'listed' ? sim.bootstrap(['a', 'b', 'c']) : sim.grow(['a', 'b', 'c']))
+    for (const id of ['a', 'b', 'c']) {
+      await sim.close(id)
+      await sim.run(pauseMs)
+    }
+    for (const id of ['a', 'b']) await sim.open(id)
+    await write('b')
+  })
+
+  it.each(['members', 'voters'])(
+    'five voters that %s asks for are stopped slowly, and restart without the last two',
+    async (option) => {
+      const options = option === 'voters' ? { voters: 5 } : {}
+      await (option === 'voters' ? sim.grow([...'abcde'], options) : sim.bootstrap([...'abcde']))
+      for (const id of 'abcde') {
+        await sim.close(id)
+        await sim.run(GONE_MS + ALIVE_MS)
+      }
+      for (const id of 'abc') await sim.open(id, options)
+      await write('a')
+    },
+  )
+
+  it('five voters that no option asks for become three when two close, with a warning', async () => {
+    await sim.grow([...'abcde'])
+    for (const id of 'de') await sim.close(id)
+    await sim.run(GONE_MS + ALIVE_MS)
+    expect(votersAt('a')).toBe(3)
+    expect(sim.warnings).toContainEqual(expect.stringContaining('a majority of only 3 disks'))
+  })
+
+  it('two of five voters that crashed keep their votes until they are excluded', async () => {
+    await sim.grow([...'abcde'])
+    for (const id of 'de') await sim.kill(id)
+    await sim.run(LONG_GONE_MS + ALIVE_MS)
+    expect(sim.voters).toHaveLength(5)
+    for (const id of 'de') await sim.settled(sim.of('a').exclude(id))
+    expect(sim.voters).toEqual(['a', 'b', 'c'])
+  })
+
+  it('a rollout that kills each of three processes ends with three voters, and tolerates a failure', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    for (const [old = '', fresh = ''] of ['ad', 'be', 'cf']) {
+      const cluster = await sim.open(fresh)
+      await sim.until(() => cluster.health().ready)
+      await sim.kill(old)
+      await sim.run(ALIVE_MS)
+    }
+    await sim.run(GONE_MS + ALIVE_MS)
+    expect(sim.voters).toEqual(['d', 'e', 'f'])
+    expect(sim.leader.health().faultTolerance).toBe(1)
+  })
+
+  it('one of two voters keeps its vote when it closes, and warns that writes stop', async () => {
+    await sim.bootstrap(['a', 'b'])
+    await sim.close('a')
+    expect(votersAt('b')).toBe(2)
+    expect(sim.warnings).toContainEqual(expect.stringMatching(/^a: .*nothing can be written until 'a' is back/))
+  })
+
+  it('the second of two listed members gets its vote back, so that writes are on two disks again', async () => {
+    await sim.bootstrap(['a', 'b'])
+    await sim.makeLeader('a')
+    // Earlier releases demote one of two voters when it closes, so every rolling upgrade passes through this state.
+    await sim.settled(sim.of('a').node.demote('b'))
+    await sim.close('b')
+    await sim.add('b')
+    expect(sim.voters).toEqual(['a', 'b'])
+  })
+
+  it('the replacement of the last of two listed members stays a spare until that one closes', async () => {
+    await sim.bootstrap(['a', 'b'])
+    await sim.close('b', { leave: true })
+    await sim.add('c', { members: { a: 'a', b: 'b' } })
+    expect(sim.voters).toEqual(['a'])
+    await sim.close('a')
+    await write('c')
+  })
+
+  it('a cluster that went to two voters for a lost disk does not go on to one', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    const [wiped = '', other = ''] = sim.followers
+    const leader = sim.leader.node.id
+    await sim.kill(wiped)
+    await sim.open(wiped, { storage: memoryStorage() })
+    await sim.until(() => sim.voters.length === 2)
+    await sim.kill(wiped)
+    await sim.close(other)
+    expect(votersAt(leader)).toBe(2)
+    expect(sizeWarnings()).toContainEqual(expect.stringContaining('writes stop if either is down'))
+  })
+
+  it('`voters: 1` takes effect only once every process has it', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    for (const id of ['a', 'b', 'c']) {
+      expect(sim.voters).toHaveLength(3)
+      await sim.close(id)
+      await sim.add(id, { voters: 1 })
+      if (id === 'a') await sim.makeLeader(id)
+      await sim.run(ALIVE_MS)
+    }
+    expect(sim.voters).toHaveLength(1)
+    expect(sizeWarnings()).toContainEqual(expect.stringContaining('confirmed writes are lost if its disk fails'))
+  })
+})
+
+describe('with shrinkOnClose', () => {
+  it.each(['cb', 'ab', 'ba'])('a cluster of three shrinks to one when %s close in turn, and warns', async (order) => {
+    await sim.grow(['a', 'b', 'c'], SHRINKS)
+    for (const id of order) await sim.close(id)
+    const [last = ''] = sim.running.keys()
+    await write(last)
+    expect(sim.voters).toEqual([last])
+    expect(sizeWarnings()).toContainEqual(expect.stringContaining(`${last}: Only '${last}' votes now`))
+  })
+
+  it('a voter that crashed keeps its vote, and so does one that closes much later', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], () => SHRINKS)
+    await sim.kill('c')
+    await sim.run(5 * ALIVE_MS)
+    await sim.close('b')
+    expect(votersAt('a')).toBe(3)
+  })
+
+  it('a voter that was restarted without the option keeps its vote', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], () => SHRINKS)
+    await sim.close('c')
+    await sim.add('c')
+    for (const id of ['c', 'b']) await sim.close(id)
+    expect(votersAt('a')).toBe(3)
+  })
+
+  it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
+    await sim.bootstrap(['a', 'b'], () => SHRINKS)
+    await sim.close('a')
+    await write('b')
+    const back = await sim.open('a', SHRINKS)
+    await sim.until(() => back.health().ready)
+    expect(sim.voters).toEqual(['a', 'b'])
+  })
+
+  it('two voters that close at the same moment both restart', async () => {
+    await sim.bootstrap(['a', 'b'], () => SHRINKS)
+    await Promise.all(['a', 'b'].map((id) => sim.close(id)))
+    for (const id of ['a', 'b']) await sim.open(id, SHRINKS)
+    await sim.until(() => sim.of('a').health().ready && sim.of('b').health().ready)
+  })
+
+  it('a tiebreaker is not left as the only voter', async () => {
+    await sim.bootstrap(['a', 'b'], (id) => (id === 'b' ? { leadership: 'avoid' } : SHRINKS))
+    await sim.run(ALIVE_MS)
+    await sim.close('a')
+    expect(votersAt('b')).toBe(2)
+  })
+})
+
+describe('the warning about fewer than three voters', () => {
+  it.each([
+    ['leave', () => sim.close('c', { leave: true })],
+    ['exclude', () => sim.settled(sim.of('a').exclude('c'))],
+    ['removeMember', () => sim.settled(sim.of('a').node.removeMember('c'))],
+  ])('each remaining process warns once when %s leaves two voters', async (_, remove) => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    await remove()
+    await sim.run(ALIVE_MS)
+    const text = "Only 'a' and 'b' vote now: writes stop if either is down. Three voters tolerate a failure"
+    for (const id of ['a', 'b'])
+      expect(sizeWarnings().filter((each) => each.startsWith(`${id}: ${text}`))).toHaveLength(1)
+  })
+
+  it('a process that catches up does not warn about a past reduction of the voters', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    // Many messages of entries, so that the new process sees the old configurations one by one.
+    for (let at = 0; at < 20; at++) await sim.settled(sim.of('a').map('m').set('k', 'x'.repeat(500_000)))
+    await sim.close('c', { leave: true })
+    await sim.add('d')
+    expect(sizeWarnings().filter((text) => text.startsWith('d:'))).toEqual([])
+  })
+})

@@ -1,0 +1,114 @@
+// `cluster.exclude` and `cluster.readmit`.
+import { memoryStorage } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { ALIVE_MS, GONE_MS, ProcessCluster } from '../process-cluster.js'
+
+const TEXT = /'c' is excluded from the cluster, .* call cluster\.readmit\('c'\) on a member/
+let sim: ProcessCluster
+
+beforeEach(async () => {
+  sim = new ProcessCluster()
+  await sim.bootstrap(['a', 'b', 'c'])
+})
+afterEach(() => sim.stop())
+
+describe('exclude', () => {
+  it('concurrent calls for every voter leave one process that can readmit the others', async () => {
+    const calls = ['a', 'b', 'c'].map((id) => sim.of('a').exclude(id === 'a' ? 'b' : id === 'b' ? 'c' : 'a'))
+    const outcomes = await sim.settled(Promise.allSettled(calls))
+
+    expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected'])
+    expect(sim.of('a').health().excluded).toEqual(['b', 'c'])
+    await sim.settled(sim.of('a').readmit('b'))
+    await sim.until(() => sim.of('b').health().ready)
+  })
+
+  it.each(['a', 'c'])('a running leader excluded by %s loses its role, and a spare takes its vote', async (caller) => {
+    await sim.add('spare')
+    await sim.settled(sim.leader.node.transferLeadership('c'))
+    let signal: AbortSignal | undefined
+    sim.of('c').lead('mailer', (held) => new Promise(() => (signal = held.signal)))
+    await sim.until(() => signal !== undefined)
+
+    await sim.settled(sim.of(caller).exclude('c'))
+    await sim.run(GONE_MS)
+
+    expect([signal?.aborted, sim.leader.leaderOf('mailer')]).toEqual([true, null])
+    expect([sim.members, sim.voters]).toEqual([0, 1].map(() => ['a', 'b', 'spare']))
+    expect(sim.leader.health().excluded).toEqual(['c'])
+    expect(sim.of('c').health()).toMatchObject({ ready: false, text: expect.stringMatching(TEXT) })
+  })
+
+  it.each([
+    ['running', 'its disk'],
+    ['down', 'its disk'],
+    ['down', 'an empty disk'],
+    ['down', 'no disk'],
+  ])('a process excluded while %s stays out after a restart with %s, and says why', async (state, disk) => {
+    if (state === 'down') await sim.kill('c')
+    await sim.settled(sim.of('a').exclude('c'))
+    if (state === 'running') await sim.close('c')
+    sim.warnings.length = 0
+    const voters = new Set<string>()
+    sim.of('a').node.on('configuration', () => voters.add(sim.voters.join()))
+    const diskless = { storage: undefined, members: undefined, join: 'a' }
+    const options = disk === 'its disk' ? {} : disk === 'no disk' ? diskless : { storage: memoryStorage() }
+
+    const back = await sim.open('c', options)
+    let hasRun = false
+    back.lead('mailer', () => void (hasRun = true))
+    await sim.run(2 * GONE_MS)
+
+    expect([hasRun, sim.members, [...voters]]).toEqual([false, ['a', 'b'], ['a,b']])
+    expect(sim.warnings).toContainEqual(expect.stringMatching(TEXT))
+    await expect(sim.settled(back.map('m').set('k', 1))).rejects.toThrow(TEXT)
+  })
+
+  it('an excluded process that was just added gets aliveMs to answer before the leader removes it', async () => {
+    await sim.kill('c')
+    await sim.settled(sim.of('a').exclude('c'))
+    const { node } = sim.leader
+    await sim.settled(node.addMember({ id: 'c', address: 'c', suffrage: 'learner' }))
+    await sim.run(ALIVE_MS / 2)
+    expect(sim.members).toContain('c')
+    await sim.until(() => !sim.members.includes('c'), ALIVE_MS)
+  })
+
+  it('excluding a voter is rejected if the others would have no majority', async () => {
+    await sim.close('b')
+    await expect(sim.settled(sim.of('a').exclude('c'))).rejects.toThrow(
+      "'c' can't be excluded: the others would have no majority while 'b' is down. Start 'b' first",
+    )
+    expect(sim.of('a').health().excluded).toBeUndefined()
+  })
+})
+
+describe('readmit', () => {
+  it.each(['running', 'down'])('a process readmitted while %s returns and gets its vote back', async (state) => {
+    await sim.settled(sim.of('a').exclude('c'))
+    await sim.run(ALIVE_MS)
+    if (state === 'down') await sim.close('c')
+    await sim.settled(sim.of('b').readmit('c'))
+    if (state === 'down') await sim.open('c')
+    await sim.until(() => sim.of('c').health().ready)
+    await sim.settled(sim.of('c').map('m').set('k', 1))
+    expect([sim.voters, sim.leader.health().excluded]).toEqual([['a', 'b', 'c'], undefined])
+  })
+
+  it('a running process whose address is unknown returns at its next start, as its health says', async () => {
+    await sim.settled(sim.of('a').exclude('d'))
+    await sim.open('d')
+    await sim.run(GONE_MS)
+    await sim.settled(sim.of('a').readmit('d'))
+    await sim.run(GONE_MS)
+    expect(sim.of('d').health().text).toContain("restart this process if it doesn't return")
+    await sim.close('d')
+    const back = await sim.open('d')
+    await sim.until(() => back.health().ready)
+  })
+
+  it('readmitting an id that is not excluded changes nothing', async () => {
+    await sim.settled(sim.of('a').readmit('other'))
+    expect(sim.members).toEqual(['a', 'b', 'c'])
+  })
+})

@@ -1,0 +1,227 @@
+// What keeps a queue's work from being lost or repeated, on a cluster of one process in virtual time: failed jobs,
+// values that can't be stored, and schedules whose rule fails.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Queue } from '../../../../src/cluster/index.js'
+import { DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/budgets.js'
+import { QUEUE_LIMITS, RETENTION_MS } from '../../../../src/cluster/state/queues/limits.js'
+import { RaftError } from '../../../../src/errors.js'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+let sim: EngineCluster
+let own: Process
+let queue: Queue<any, any>
+let logged: string[]
+
+beforeEach(async () => {
+  logged = []
+  const record = (fields: object, text: string): void => void logged.push(`${text} ${JSON.stringify(fields)}`)
+  sim = new EngineCluster(['a'], { logger: { debug() {}, info() {}, warn: record, error: record } })
+  own = (await sim.startAll())[0]!
+  queue = own.cluster.queue('mails')
+})
+afterEach(() => sim.stop())
+
+const linesWith = (text: string): string[] => logged.filter((line) => line.includes(text))
+const limit = (limits: Partial<StateLimits>): unknown =>
+  Object.defineProperty(own.state, 'limits', { value: { ...DEFAULT_LIMITS, ...limits }, configurable: true })
+const resultOf = async (data: unknown, options = {}) =>
+  sim.settled((await sim.settled(queue.add(data, options))).result())
+
+async function stayOnVersion2(): Promise<void> {
+  const current = own.state.ownSupport!
+  own.state.ownSupport = () => ({ ...current(), parts: { cluster: 3 } })
+  await sim.run(1_000)
+}
+
+async function failJobs(count: number): Promise<void> {
+  queue.work(() => Promise.reject(new Error('503')))
+  await sim.settled(Promise.all(Array.from({ length: count }, () => queue.add(1, { attempts: 1 }))))
+  await sim.runUntil(() => queue.counts.failed === count)
+}
+
+describe('failed jobs', () => {
+  it('a queue that is full of failed jobs refuses adds and writes, and names the calls that free it', async () => {
+    await failJobs(3)
+    limit({ jobs: 3 })
+    const message =
+      /limit of 3 jobs; queue 'mails' holds the most, with 0 unfinished and 3 failed.*retryFailed.*deleteFailed/
+    await expect(sim.settled(queue.add(1))).rejects.toThrow(message)
+    await expect(sim.settled(own.cluster.write((writes) => writes.queue('mails').add(1)))).rejects.toThrow(message)
+    expect(await sim.settled(queue.deleteFailed())).toBe(3)
+    expect((await sim.settled(queue.add(1))).added).toBe(true)
+  })
+
+  it('an add that is refused for memory names the heap', async () => {
+    await failJobs(1)
+    limit({ memoryBytes: 1_000 })
+    await expect(sim.settled(queue.add(1))).rejects.toThrow(/1000 bytes of heap.*--max-old-space-size/)
+  })
+
+  it.each([2, 4])(
+    'under version %i, retryFailed runs each failed job once, although they fail again',
+    async (version) => {
+      if (version === 2) await stayOnVersion2()
+      await failJobs(5)
+      const { dueAtOnce } = QUEUE_LIMITS
+      Object.assign(QUEUE_LIMITS, { dueAtOnce: 2 })
+      const count = await sim.settled(queue.retryFailed()).finally(() => Object.assign(QUEUE_LIMITS, { dueAtOnce }))
+      await sim.runUntil(() => queue.counts.failed === 5)
+      expect([own.state.versionInForce, count]).toEqual([version, 5])
+      expect(queue.list('failed').map(({ failures }) => failures)).toEqual([2, 2, 2, 2, 2])
+    },
+  )
+
+  it('deleteFailed deletes nothing if it is given an argument', async () => {
+    await failJobs(1)
+    await expect(sim.settled((queue as any).deleteFailed('id'))).rejects.toThrow('takes no arguments')
+    expect(queue.counts.failed).toBe(1)
+  })
+
+  it('a deleteFailed that is refused for an old member leaves no request for version 4', async () => {
+    await stayOnVersion2()
+    await failJobs(1)
+    await expect(sim.settled(queue.deleteFailed())).rejects.toMatchObject({
+      code: 'RAFT_VERSION',
+      message: expect.stringContaining("'a' runs an older release"),
+    })
+    expect([own.state.wantedVersion, own.state.versionInForce, queue.counts.failed]).toEqual([2, 2, 1])
+  })
+
+  it('deleteFailed waits for a member that is being upgraded', async () => {
+    const upgraded = own.state.ownSupport
+    await stayOnVersion2()
+    await failJobs(1)
+    const deleted = queue.deleteFailed()
+    await sim.run(500)
+    own.state.ownSupport = upgraded
+    expect(await sim.settled(deleted)).toBe(1)
+  })
+
+  it('the expiry of failed jobs is logged', async () => {
+    await failJobs(2)
+    const { failed } = RETENTION_MS
+    Object.assign(RETENTION_MS, { failed: 1 })
+    await sim.runUntil(() => queue.counts.failed === 0).finally(() => Object.assign(RETENTION_MS, { failed }))
+    expect(linesWith('failed 30 days ago')).toEqual([expect.stringContaining('"queue":"mails","count":2')])
+  })
+})
+
+describe("values that can't be stored", () => {
+  const cyclic: Record<string, unknown> = {}
+  cyclic['self'] = cyclic
+
+  it.each([
+    ['a Date', { paidAt: new Date(0) }, 4],
+    ['a Date', { paidAt: new Date(0) }, 2],
+    ['a class instance', new URL('https://example.com'), 4],
+    ['a cycle', cyclic, 4],
+    ['too many bytes', 'x'.repeat(1_000_001), 4],
+  ])(
+    'a job whose result has %s is done and keeps its id, and only result() rejects (%#)',
+    async (_, result, version) => {
+      if (version === 2) await stayOnVersion2()
+      let runs = 0
+      const outcome = (await sim.settled(queue.add(1, { id: 'x' }))).result()
+      queue.work(() => ((runs += 1), result))
+      await expect(sim.settled(outcome)).rejects.toMatchObject({
+        code: 'RAFT_INVALID_OPTION',
+        message: expect.stringMatching(/is done, but its result could not be stored: what the job returned/),
+      })
+      expect([(await sim.settled(queue.add(1, { id: 'x' }))).added, queue.get('x')?.state, runs]).toEqual([
+        false,
+        'done',
+        1,
+      ])
+      expect(queue.get('x')?.error?.message).toContain(version === 4 ? 'what the job returned' : "worker's log")
+      expect(linesWith('its result could not be stored')).toHaveLength(1)
+    },
+  )
+
+  it('under version 2, result() also rejects if it is called after the job is done', async () => {
+    await stayOnVersion2()
+    queue.work(({ data }) => (data === 'date' ? new Date(0) : undefined))
+    const [date, nothing] = await sim.settled(Promise.all([queue.add('date'), queue.add('nothing')]))
+    await sim.runUntil(() => queue.counts.done === 2)
+    await expect(sim.settled(date.result())).rejects.toThrow('is done, but its result could not be stored')
+    expect(await sim.settled(nothing.result())).toBeUndefined()
+    expect(queue.get(date.id)).not.toHaveProperty('result')
+  })
+
+  it('a result or an error that exceeds the command size limit does not change how the run ended', async () => {
+    const propose = own.engine.proposeUntilApplied.bind(own.engine)
+    own.engine.proposeUntilApplied = (process, part, command) =>
+      JSON.stringify(command).length > 500
+        ? Promise.reject(new RaftError('RAFT_TOO_LARGE', 'too large'))
+        : propose(process, part, command)
+    queue.work(({ attempt }) => (attempt === 1 ? Promise.reject(new Error('x'.repeat(900))) : 'x'.repeat(900)))
+    await expect(resultOf(1, { id: 'x', retryMs: 0 })).rejects.toThrow('could not be stored: too large')
+    expect(queue.get('x')).toMatchObject({ state: 'done', failures: 1 })
+  })
+
+  it("a progress value that can't be stored is dropped with a warning, and the job continues", async () => {
+    queue.work(({ progress }) => (progress(new Date(0)), progress('x'.repeat(9_000)), 'sent'))
+    expect(await resultOf(1, { attempts: 1 })).toBe('sent')
+    expect(linesWith('progress could not be stored')).toHaveLength(1)
+  })
+
+  it('a caller that waits for a result gets it, although the job is evicted by the next entry', async () => {
+    const outcome = (await sim.settled(queue.add(1))).result()
+    limit({ doneJobBytes: 0 })
+    queue.work(() => 'sent')
+    await sim.runUntil(() => queue.counts.waiting + queue.counts.running + queue.counts.done === 0)
+    expect(await sim.settled(outcome)).toBe('sent')
+  })
+})
+
+describe('schedules', () => {
+  const everySecond = (after: Date): Date => new Date(Math.floor(after.getTime() / 1_000 + 1) * 1_000)
+
+  it.each<[string, (after: Date) => unknown]>([
+    ['a past date', (after) => new Date(after.getTime() - 3_600_000)],
+    ['an invalid date', () => new Date(Number.NaN)],
+    ['nothing', () => undefined],
+    ['an error', () => JSON.parse('')],
+  ])('a rule that gives %s for a stretch of time is logged, and its schedule resumes afterwards', async (_, fail) => {
+    const badUntil = sim.clock.wallTime() + 2_000
+    const next = (after: Date) => (after.getTime() < badUntil ? (fail(after) as Date) : everySecond(after))
+    queue.work(() => {})
+    await sim.settled(queue.schedule('digest', { next }, 1))
+    await sim.runUntil(() => queue.counts.done >= 2, 8_000)
+    expect(linesWith('rule returned no date')).toHaveLength(2)
+  })
+
+  it('a run that fell due during a restart is made up, although the rule fails for the stored time', async () => {
+    const start = sim.clock.wallTime()
+    const due = new Date(start + 4_000)
+    const next = (after: Date) => (after.getTime() < start + 2_000 ? new Date(0) : after < due ? due : null)
+    await sim.settled(queue.schedule('digest', { next }, 1))
+    await sim.kill(own)
+    await sim.run(20_000)
+    queue = (await sim.start('a')).cluster.queue('mails')
+    await sim.settled(queue.schedule('digest', { next }, 1))
+    await sim.runUntil(() => queue.counts.waiting > 0, 3_000)
+    expect(queue.list('waiting').map(({ id }) => id)).toEqual([`digest@${due.getTime()}`])
+  })
+
+  it.each(['interval', 'rule'])('a schedule by %s runs once if its process restarts at the due time', async (kind) => {
+    const due = new Date(sim.clock.wallTime() + 10_000)
+    const rule = kind === 'rule' ? { next: (after: Date) => (after < due ? due : null) } : { everyMs: 10_000 }
+    await sim.settled(queue.schedule('digest', rule, 1))
+    await sim.run(9_500)
+    await sim.kill(own)
+    await sim.run(1_000)
+    queue = (await sim.start('a')).cluster.queue('mails')
+    await sim.settled(queue.schedule('digest', rule, 1))
+    queue.work(() => {})
+    await sim.run(3_000)
+    expect(queue.counts.done).toBe(1)
+  })
+
+  it('a scheduled run that is skipped because its queue is full is logged', async () => {
+    await failJobs(1)
+    limit({ jobs: 1 })
+    await sim.settled(queue.schedule('digest', { everyMs: 500 }, 1))
+    await sim.run(2_000)
+    expect(linesWith('A scheduled run was skipped')).toEqual([expect.stringContaining('"schedule":"digest"')])
+  })
+})
