@@ -1,5 +1,5 @@
-// Compares the Lua scripts of a BullMQ release with the ones that were last reviewed. The backend restates their rules,
-// and neither a list of methods nor our own tests can notice that BullMQ has changed one.
+// Compares the Lua scripts of a BullMQ release with the last reviewed ones. Our backend reimplements their logic, and
+// no other check notices when BullMQ changes a script.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
@@ -7,7 +7,7 @@ import { join, sep } from 'node:path'
 const REVIEWED = new URL('bullmq-scripts.json', import.meta.url)
 const COMMANDS = 'dist/esm/commands'
 
-/** Returns the hash of each script and include, by path. */
+/** Returns the hash of each of BullMQ's Lua scripts and includes, by path. */
 function hashesOf(bullmq) {
   const folder = join(bullmq, COMMANDS)
   const names = existsSync(folder) ? readdirSync(folder, { recursive: true }) : []
@@ -21,8 +21,8 @@ function hashesOf(bullmq) {
 }
 
 /**
- * Returns which scripts differ and what to do about it, or null if none does. A release that is older than the reviewed
- * one passes, because the review superseded its rules.
+ * Describes which Lua scripts differ from the reviewed ones and what to do about it; null if none differs. A release
+ * older than the reviewed one is not compared.
  */
 export function changedScripts(bullmq, reviewed = JSON.parse(readFileSync(REVIEWED, 'utf8'))) {
   const version = versionOf(bullmq)

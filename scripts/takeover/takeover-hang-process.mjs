@@ -1,5 +1,5 @@
-// One process of `npm run takeover -- --hang`. It stands for a role and reports when it starts and stops running it.
-// On request its log writes hang, as on a frozen disk, until it is told to continue.
+// One process of `npm run takeover -- --hang`. It competes for a role, and reports when it gains and loses the role. On
+// request, its log writes hang as on a frozen disk.
 import { openCluster } from '../../dist/cluster/index.js'
 import { walStorage } from '../../dist/stores/wal/index.js'
 
@@ -15,7 +15,7 @@ cluster.lead('mailer', async ({ signal }) => {
   await new Promise((resolve) => signal.addEventListener('abort', resolve))
   process.send({ type: 'ended', at: Date.now() })
 })
-// An unanswered write blocks the session, so that a hung process can't release its role itself: the worst case.
+// Keep a write pending. This blocks the session, so a hung process can't release its role, which is the worst case.
 const writeNow = () => cluster.map('writes').set(id, Date.now())
 setInterval(() => writeNow().catch(() => {}), 500)
 setInterval(

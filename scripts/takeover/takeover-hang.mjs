@@ -1,5 +1,6 @@
-// Measures how long a role is unattended after its holder's disk hangs, with three processes and the default timings:
-// once while the holder follows, and once while it leads. Throws if two ever ran the role concurrently.
+// Measures how long a role has no holder after its holder's disk hangs, with three processes and the default timings:
+// once with a follower as the holder, and once with the leader. Throws if two processes ever hold the role
+// concurrently.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -8,10 +8,10 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replaceAll(sep, '/
 const PROJECT = '(?:test/tools/|examples/atlas-kv/)?'
 const SOURCE = new RegExp(`^(${PROJECT})src/(.+)\\.ts$`)
 
-/** Matches the files that Vitest must leave to Node. */
+/** Matches the compiled files, which Node must load without Vitest's transform. */
 export const COMPILED = new RegExp(`^${ROOT.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')}${PROJECT}dist/`)
 
-/** A Vite plugin that resolves each source file of those projects to its compiled module. */
+/** A Vite plugin that resolves each imported TypeScript source file to its compiled module. */
 export const compiledForSources = {
   name: 'compiled-for-sources',
   enforce: 'pre',

@@ -1,4 +1,5 @@
-// Resolves abstract-level's encodings outside a database, so that commands and feeds encode exactly as one does.
+// Resolves abstract-level's encodings without a database, so that commands and change feeds encode data as a database
+// does.
 import { AbstractLevel } from 'abstract-level'
 import { textOf } from '../errors.js'
 import { refuse } from '../option-checks.js'
@@ -11,7 +12,11 @@ export interface Coder<T> {
 
 let resolver: AbstractLevel<Buffer> | null = null
 
-/** @param encoding - a name or an encoding object; `utf8` if undefined. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns the encoder and decoder for an encoding.
+ * @param encoding - a name or an encoding object; `utf8` if undefined.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function coderOf<T>(encoding: unknown): Coder<T> {
   resolver ??= new AbstractLevel({ encodings: { buffer: true } })
   try {
@@ -22,8 +27,8 @@ export function coderOf<T>(encoding: unknown): Coder<T> {
 }
 
 /**
- * An encoding that names no format counts as `buffer`, and abstract-level passes on whatever it returns. classic-level
- * takes strings and any Uint8Array there.
+ * Converts an encoding's output to a Buffer. Like classic-level, this also accepts a string or any Uint8Array, because
+ * abstract-level passes a custom encoding's output on unchecked.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function asBuffer(encoded: unknown): Buffer {

@@ -4,7 +4,7 @@ import { isRaftError, type RaftErrorCode, type RaftErrorOptions, textOf } from '
 import { lacksFiles } from '../stores/level/failures.js'
 import { hasCode, oneLine } from '../values.js'
 
-/** What went wrong. abstract-level itself throws further codes, such as LEVEL_INVALID_KEY. */
+/** The code of a `LevelError`. abstract-level itself throws further codes, such as LEVEL_INVALID_KEY. */
 export type LevelErrorCode =
   | 'LEVEL_ABORTED'
   | 'LEVEL_CONFLICT'
@@ -33,7 +33,7 @@ export class LevelError extends Error {
     { cause, outcome = 'rejected', retryable = false }: Pick<RaftErrorOptions, 'cause' | 'outcome' | 'retryable'> = {},
   ) {
     super(oneLine(message), cause === undefined ? undefined : { cause })
-    // abstract-level documents this name for an aborted iterator.
+    // abstract-level requires the error of an aborted iterator to be named `AbortError`.
     this.name = code === 'LEVEL_ABORTED' ? 'AbortError' : 'LevelError'
     this.code = code
     this.outcome = outcome
@@ -49,7 +49,7 @@ const CODES: Partial<Record<RaftErrorCode, LevelErrorCode>> = {
   RAFT_TOO_LARGE: 'LEVEL_TOO_LARGE',
 }
 
-/** Translates an error of the node. Mistakes in the program stay as they are. */
+/** Converts a RaftError to a LevelError. Programming errors, such as an invalid option, are returned unchanged. */
 export function fromNodeError(error: unknown, knownOutcome?: 'rejected'): unknown {
   if (!isRaftError(error) || error.code === 'RAFT_INVALID_OPTION') return error
   const code = CODES[error.code] ?? 'LEVEL_CONNECTION_LOST'
@@ -57,7 +57,7 @@ export function fromNodeError(error: unknown, knownOutcome?: 'rejected'): unknow
   return new LevelError(code, error.message, { cause: error, outcome: knownOutcome ?? error.outcome, retryable })
 }
 
-/** Translates an error of a read from LevelDB. */
+/** Converts an error from a LevelDB read to a LevelError. */
 export function fromReadError(error: unknown): unknown {
   if (error instanceof LevelError) return error
   if (hasCode(error, 'LEVEL_CORRUPTION')) return new LevelError('LEVEL_CORRUPTION', textOf(error), { cause: error })

@@ -23,11 +23,11 @@ export interface Bounds {
 
 export const ALL_KEYS: Range = { gte: '', lt: '\u0100', reverse: false }
 
-/** The keys of one named database. */
+/** The key range of one named database within a state. */
 export class KeySpace {
   readonly prefix: string
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
+  /** Validates the database's name. @throws RaftError RAFT_INVALID_OPTION */
   constructor(name: unknown) {
     const { nameLength } = LEVEL_LIMITS
     const isValid = typeof name === 'string' && name !== '' && name.length <= nameLength && isWellFormed(name)
@@ -44,7 +44,7 @@ export class KeySpace {
     return Buffer.from(key.slice(this.prefix.length), 'latin1')
   }
 
-  /** As in abstract-level, `gte` takes precedence over `gt`, and `lte` over `lt`. */
+  /** Converts range options to a range. As in abstract-level, `gte` takes precedence over `gt`, and `lte` over `lt`. */
   rangeOf({ gt, gte, lt, lte, reverse }: Bounds): Range {
     const lower = gt === undefined ? this.prefix : successor(this.keyOf(gt))
     const upper = lt === undefined ? this.prefix + ALL_KEYS.lt : this.keyOf(lt)
@@ -60,19 +60,19 @@ export function contains({ gte, lt }: Range, key: string): boolean {
   return key >= gte && key < lt
 }
 
-/** The part of `range` that is read up to and including `key`. */
+/** Returns the part of a range up to and including `key`, in reading order. */
 export function through({ gte, lt, reverse }: Range, key: string): Range {
   return reverse ? { gte: key, lt, reverse } : { gte, lt: successor(key), reverse }
 }
 
-/** The part of `range` that is read from `key` on; empty if `key` is outside. */
+/** Returns the part of `range` from `key` on, in reading order; empty if `key` is outside the range. */
 export function startingAt(range: Range, key: string): Range {
   const { gte, lt, reverse } = range
   if (!contains(range, key)) return { gte, lt: gte, reverse }
   return reverse ? { gte, lt: successor(key), reverse } : { gte: key, lt, reverse }
 }
 
-/** What is left of `range` once its beginning, `read`, has been read. */
+/** Returns the rest of a range after its first part, `read`. */
 export function remainder({ gte, lt, reverse }: Range, read: Range): Range {
   return reverse ? { gte, lt: read.gte, reverse } : { gte: read.lt, lt, reverse }
 }

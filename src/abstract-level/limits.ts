@@ -3,17 +3,17 @@
 const MIB = 1024 * 1024
 
 interface LevelLimits {
-  /** Iterators and snapshots that are open on one `LevelState`. */
+  /** Maximum number of open iterators and snapshots on one `LevelState`. */
   readonly views: number
-  /** Memory of committed write buffers that open iterators and snapshots still read from. */
+  /** Maximum size of the committed write buffers that open iterators and snapshots keep in memory. */
   readonly viewBytes: number
-  /** Memory of the writes of one `ReplicatedLevel` that wait for their turn. */
+  /** Maximum size of the queued writes of one `ReplicatedLevel`. */
   readonly queuedBytes: number
   /** Concurrent writes share a log entry up to this size. */
   readonly groupBytes: number
   /** A range is read in pages of at most this many entries. */
   readonly pageEntries: number
-  /** A page ends with the entry that reaches this size. */
+  /** A page of a range read ends once it holds this many bytes. */
   readonly pageBytes: number
   readonly nameLength: number
 }
@@ -28,5 +28,5 @@ export const LEVEL_LIMITS: LevelLimits = {
   nameLength: 255,
 }
 
-/** Approximate memory of one write besides its key and value, in bytes. */
+/** Approximate memory overhead of one write, besides its key and value, in bytes. */
 export const WRITE_OVERHEAD_BYTES = 256

@@ -4,11 +4,14 @@ import type { LogIndex } from '../core/types.js'
 import type { CallOptions, ReadConsistency } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 
-/** Options of `new LevelState`. They may differ from node to node. */
+/** Options of `new LevelState`. Each node may use different values. */
 export interface LevelStateOptions {
   /** Size of LevelDB's cache of uncompressed blocks. The system caches the files as well. @defaultValue 16 MiB */
   readonly cacheBytes?: number | undefined
-  /** Memory for the most recent changes, from which change feeds read. Each log entry counts 256 bytes extra. @defaultValue 16 MiB */
+  /**
+   * Memory for the most recent changes, from which change feeds read. Each log entry counts as its size plus 256 bytes.
+   * @defaultValue 16 MiB
+   */
   readonly feedBytes?: number | undefined
   /**
    * How much of LevelDB's tables each start verifies, chosen at random; `Infinity` for all. Reads are always verified.
@@ -19,27 +22,27 @@ export interface LevelStateOptions {
 
 /** What `LevelState.stats` returns. The counts are of this process, since the state was constructed. */
 export interface LevelStateStats {
-  /** Open iterators and snapshots. At 10,000, further ones are refused. */
+  /** Number of open iterators and snapshots. At 10,000, new ones are refused. */
   readonly openViews: number
-  /** Memory of old writes that only they keep. Above 256 MiB, further ones are refused. */
+  /** Bytes of old writes that only open iterators and snapshots retain. Above 256 MiB, new ones are refused. */
   readonly viewBytes: number
-  /** Calls that were refused with LEVEL_OVERLOADED. */
+  /** Number of calls that were refused with LEVEL_OVERLOADED. */
   readonly overloads: number
-  /** Conditional writes whose condition failed, including those that `update` and `transact` then retried. */
+  /** Number of conditional writes whose condition failed, including those that `update` and `transact` then retried. */
   readonly conflicts: number
-  /** Change feeds that ended with LEVEL_FEED_GAP. */
+  /** Number of change feeds that ended with LEVEL_FEED_GAP. */
   readonly feedGaps: number
 }
 
 /** How keys and values are stored, as in abstract-level. */
 export interface DatabaseEncodings<K, V> {
-  /** The name of an encoding, or an encoding object. @defaultValue 'utf8' */
+  /** The encoding of keys: a name or an encoding object. @defaultValue 'utf8' */
   readonly keyEncoding?: string | Transcoder.PartialEncoding<K> | undefined
-  /** The name of an encoding, or an encoding object. @defaultValue 'utf8' */
+  /** The encoding of values: a name or an encoding object. @defaultValue 'utf8' */
   readonly valueEncoding?: string | Transcoder.PartialEncoding<V> | undefined
 }
 
-/** The access of one command to the state. It is valid until `execute` has returned. */
+/** A command's access to the state, valid until `execute` returns. */
 export interface LevelTransaction {
   /**
    * Returns the database that a `ReplicatedLevel` of this name reads and writes.
@@ -56,23 +59,23 @@ export interface TransactionDatabase<K, V> {
   put(key: K, value: V): void
   /** Deletes a key, if it exists. */
   del(key: K): void
-  /** Reads a range into memory. Later commands wait in the meantime, so give a `limit` if it may be long. */
+  /** Reads a range into memory. Later commands wait for the read, so set `limit` if the range may be large. */
   entries(options?: EntriesOptions<K>): Promise<[K, V][]>
 }
 
 /** A range of keys, as in abstract-level. */
 export interface EntriesOptions<K> {
-  /** Only greater keys. @defaultValue no bound */
+  /** Reads only keys greater than this one. @defaultValue no bound */
   readonly gt?: K | undefined
-  /** Only this key and greater ones. @defaultValue no bound */
+  /** Reads only keys greater than or equal to this one. @defaultValue no bound */
   readonly gte?: K | undefined
-  /** Only smaller keys. @defaultValue no bound */
+  /** Reads only keys less than this one. @defaultValue no bound */
   readonly lt?: K | undefined
-  /** Only this key and smaller ones. @defaultValue no bound */
+  /** Reads only keys less than or equal to this one. @defaultValue no bound */
   readonly lte?: K | undefined
-  /** Begins with the greatest key. @defaultValue false */
+  /** Reads in descending key order. @defaultValue false */
   readonly reverse?: boolean | undefined
-  /** The maximum number of entries. @defaultValue all */
+  /** The maximum number of entries to read. @defaultValue all */
   readonly limit?: number | undefined
 }
 
@@ -106,13 +109,13 @@ export interface SnapshotOptions {
   readonly track?: boolean | undefined
 }
 
-/** The state as of one log index. Close it after use. */
+/** A consistent view of the state at one log index. Close the snapshot after use. */
 export interface ReplicatedSnapshot extends AbstractSnapshot {
   /** Resolves with the cursor of the last change that the snapshot includes. Pass it to `changes` as `after`, on any node. */
   cursor(): Promise<string>
 }
 
-/** The condition of a write. */
+/** The option that makes a write conditional. */
 export interface WriteCondition {
   /**
    * A `snapshot({ track: true })`. The write is rejected with LEVEL_CONFLICT unless every key that was read from it still has
@@ -131,18 +134,21 @@ export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
 
 /** Options of `ReplicatedLevel.changes`. */
 export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
-  /** The `cursor` of the last change or snapshot that was handled. @defaultValue the last change that this node has applied */
+  /**
+   * The feed starts after this `cursor`, taken from a change or a snapshot.
+   * @defaultValue the last change that this node has applied
+   */
   readonly after?: string | undefined
-  /** Ends the feed without an error. @defaultValue none */
+  /** Aborting this signal ends the feed without an error. @defaultValue none */
   readonly signal?: AbortSignal | undefined
 }
 
 /** What one log entry has written: one or more whole batches, or one command. */
 export interface LevelChange<K, V> {
-  /** The entry's index, the same on every node. */
+  /** The index of the log entry that made the change, the same on every node. */
   readonly index: LogIndex
-  /** Pass it to `changes` as `after` to continue with the next change, on any node. It may be stored. */
+  /** The change's position in the feed. It may be stored, and passed to `changes` as `after` to resume on any node. */
   readonly cursor: string
-  /** The last write of each key. */
+  /** The last write to each key in this log entry. */
   readonly operations: ({ type: 'put'; key: K; value: V } | { type: 'del'; key: K })[]
 }

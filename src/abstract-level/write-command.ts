@@ -10,7 +10,7 @@ const FORMAT = 1
 const NONE = -1
 const HASH_BYTES = 32
 
-/** A key, and bytes or none: the new value in a write, and the `fingerprint` of the expected value in a condition. */
+/** A key and optional bytes: the new value in a write, or the `fingerprint` of the expected value in a condition. */
 export type Pair = readonly [key: string, bytes: Buffer | null]
 
 export interface Batch {
@@ -18,19 +18,24 @@ export interface Batch {
   readonly writes: readonly Pair[]
 }
 
-/** It holds bytes, so a command that an application has parsed from JSON is never mistaken for it. */
+/**
+ * The command for a ReplicatedLevel's writes. Its field is a byte array, so no command parsed from JSON can be mistaken
+ * for it.
+ */
 export interface WriteCommand {
   readonly $level: Uint8Array
 }
 
-/** For each batch that was not applied: its position in the command, and that of its first failed condition. */
+/**
+ * For each batch that conflicted: the batch's position in the command, and the position of its first failed condition.
+ */
 export type Conflicts = readonly (readonly [batch: number, condition: number])[]
 
 export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)
 }
 
-/** What a condition compares: a short value itself, and otherwise its SHA-256. */
+/** Returns what a conditional write compares: the value itself if it is short, and otherwise its SHA-256. */
 export function fingerprint(value: Buffer | undefined): Buffer | null {
   if (value === undefined) return null
   return value.length < HASH_BYTES ? Buffer.from(value) : createHash('sha256').update(value).digest()
@@ -59,7 +64,10 @@ export function writeCommand(encodedBatches: readonly Buffer[]): WriteCommand {
   return { $level: Buffer.concat([Uint8Array.of(FORMAT), ...encodedBatches]) }
 }
 
-/** The values are views of the command. @throws RaftError RAFT_VERSION; RangeError if the command is malformed */
+/**
+ * Decodes a write command. The values share its memory.
+ * @throws RaftError RAFT_VERSION; RangeError if the command is malformed
+ */
 export function decodeBatches({ $level }: WriteCommand): readonly Batch[] {
   const bytes = Buffer.from($level.buffer, $level.byteOffset, $level.length)
   if (bytes[0] !== FORMAT)
@@ -70,7 +78,7 @@ export function decodeBatches({ $level }: WriteCommand): readonly Batch[] {
   return decodeEncodedBatches(bytes.subarray(1))
 }
 
-/** Decodes what `encodeBatch` has returned, or several of those in a row. @throws RangeError */
+/** Decodes one or more concatenated results of `encodeBatch`. @throws RangeError */
 export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
   let at = 0
   const skip = (length: number): number => {
@@ -82,7 +90,7 @@ export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
     const pairs: Pair[] = []
     while (pairs.length < count) {
       const key = bytes.toString('latin1', skip(bytes.readUInt32BE(skip(4))), at)
-      // A key outside every database could be taken for the summary.
+      // Require a database prefix, because a key without one could be mistaken for the summary record.
       if (!key.includes('\0')) throw new RangeError('a write to a LevelState is malformed: a key has no database')
       const length = bytes.readInt32BE(skip(4))
       pairs.push([key, length === NONE ? null : bytes.subarray(skip(length), at)])

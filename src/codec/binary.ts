@@ -145,7 +145,7 @@ export class ByteReader {
     return this.#payloads.subarray(start, start + length)
   }
 
-  /** Returns a view of the next bytes. Use only if the input is never modified. */
+  /** Returns the next bytes without copying them. Safe only if the input is never modified. */
   view(length: number, name: string): Uint8Array {
     this.need(length, name)
     this.#offset += length

@@ -28,7 +28,7 @@ export const jsonCodec: Codec<any> = Object.freeze({
   },
 })
 
-/** Like `jsonCodec`, but -0 becomes 0. See `resultCodecOf`. */
+/** The JSON codec for session results. Unlike `jsonCodec`, it encodes -0 as 0, so that sizes match earlier releases. */
 export const jsonResultCodec: Codec<unknown> = {
   encode: (value) => encoder.encode(JSON.stringify(plainValue(value, JSON_RULES).value)),
   decode: jsonCodec.decode,

@@ -1,8 +1,11 @@
-// Corrects the bytes that msgpackr wrote, where they would decode to a different value. Arrays and maps count their
-// items, not their bytes, so one pass over the tokens can change a string's length without tracking the nesting.
+// Patches msgpackr's output where it would decode to a different value. MessagePack arrays and maps store an item
+// count, not a byte length, so a single pass over the tokens can resize a string without tracking the nesting.
 import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
 
-/** msgpackr writes -0 as 0. This placeholder becomes an int 64, which no plain value does, as wide as a float 64. */
+/**
+ * Stands in for -0, which msgpackr would write as 0. It encodes as an int 64, which no other value does, and is then
+ * patched to a float 64.
+ */
 export const NEGATIVE_ZERO_PLACEHOLDER = 0n
 
 const INT_64 = 0xd3
@@ -14,15 +17,15 @@ const STR_32 = 0xdb
 
 /** Width of the length field of bin and str tokens, in bytes. */
 const LENGTH_BYTES: Readonly<Record<number, number>> = { 0xc4: 1, 0xc5: 2, 0xc6: 4, 0xd9: 1, 0xda: 2, 0xdb: 4 }
-/** Bytes that follow the first one in numbers and in the headers of arrays and maps. */
+/** For each MessagePack type byte of a number, array or map, the number of header bytes that follow it. */
 const FIXED_BYTES: Readonly<Record<number, number>> = {
   ...{ 0xcb: 8, 0xcc: 1, 0xcd: 2, 0xce: 4, 0xd0: 1, 0xd1: 2, 0xd2: 4, 0xd3: 8 },
   ...{ 0xdc: 2, 0xdd: 4, 0xde: 2, 0xdf: 4 },
 }
 
 /**
- * Repeats the leading U+FEFF of each long string, and turns each placeholder into -0. Returns `packed` itself if it
- * has neither.
+ * Doubles the leading U+FEFF of each long string, and replaces each `NEGATIVE_ZERO_PLACEHOLDER` with -0. Returns
+ * `packed` itself if nothing needs to change.
  * @param packed - a plain value as msgpackr encodes it
  */
 export function correctTokens(packed: Uint8Array): Uint8Array {

@@ -39,7 +39,7 @@ export const snapshotMeta: Field<SnapshotMeta> = {
     Object.fromEntries(META_FIELDS.map(([name, field]) => [name, field.read(reader, name)])) as unknown as SnapshotMeta,
 }
 
-/** Encoded size of one term of a history, in bytes. */
+/** Encoded size of one item in a snapshot's term history, in bytes. */
 export const TERM_START_BYTES = 24
 
 /** Field codec for a term history: a count, then the first index, term and timestamp of each term. */

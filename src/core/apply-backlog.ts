@@ -4,19 +4,27 @@
 import type { Core } from './core.js'
 import type { ApplyBacklog, CoreView } from './state.js'
 
-/** A node is behind from this backlog on, in election timeouts, until the backlog falls below `CAUGHT_UP_TIMEOUTS`. */
+/**
+ * A node counts as behind once its apply backlog reaches this many election timeouts, until it falls below
+ * `CAUGHT_UP_TIMEOUTS`.
+ */
 const BEHIND_TIMEOUTS = 2
 const CAUGHT_UP_TIMEOUTS = 1
 /**
- * A leader offers leadership from this backlog on, in election timeouts. It is well above `BEHIND_TIMEOUTS`, so that a
- * voter that is about as far behind declines, and leadership doesn't move between equals.
+ * A leader offers to transfer leadership once its apply backlog reaches this many election timeouts. The value is well
+ * above `BEHIND_TIMEOUTS`, so that a voter with a similar backlog declines and leadership doesn't bounce between them.
  */
 const FAR_BEHIND_TIMEOUTS = 5
-/** How long a leader that falls far behind during its term waits before its first offers, in election timeouts. */
+/**
+ * How long a leader with a long apply backlog waits before it first offers to transfer leadership, in election
+ * timeouts.
+ */
 const PATIENCE_TIMEOUTS = 10
-/** Maximum backoff between rounds of offers, in ms. It is long because leading may be what makes a node fall behind. */
+/**
+ * Maximum backoff between rounds of leadership offers, in ms. It is long because leading may itself cause the backlog.
+ */
 const MAX_PATIENCE_MS = 600_000
-/** The backoff is reset once the node has kept up for this multiple of it. */
+/** The backoff between leadership offers is reset once the node has had no backlog for this many backoff periods. */
 const HEALTHY_AFTER_FACTOR = 10
 
 /** Records the driver's estimate of how long applying the waiting entries will take. */
@@ -35,19 +43,20 @@ export function recordBacklog({ state, options }: Core, backlogMs: number): void
   state.applyStall = { ...state.applyStall, backlog }
 }
 
-/** Returns whether this node has a backlog that makes it decline leadership where another node can take it. */
+/** Returns whether this node's apply backlog is long enough that it declines offers of leadership. */
 export function isBehind({ applyStall }: Pick<CoreView, 'applyStall'>): boolean {
   return applyStall.backlog?.isBehind === true
 }
 
-/** Returns whether the node has kept up for long enough to drop the history of its backlog. */
+/** Returns whether the node has kept up with its log for long enough to reset its backlog state. */
 export function isBacklogOver(backlog: ApplyBacklog, now: number): boolean {
   return !backlog.isBehind && now - backlog.lateAt >= HEALTHY_AFTER_FACTOR * backlog.patienceMs
 }
 
 /**
- * Leader only: returns the backlog with its next backoff if a round of offers is due; otherwise null. A leader that was
- * elected with its backlog waits only until its peers have measured theirs, because no leadership task runs meanwhile.
+ * Leader only: if a round of leadership offers is due, returns the backlog state with its next backoff; otherwise null.
+ * A leader that was already behind when elected waits only until its peers have measured their own backlogs, because
+ * its leadership tasks can't start until it has caught up.
  */
 export function backlogAfterOffer({ state, options, rules }: Core): ApplyBacklog | null {
   const { backlog, askedAt, askedIn } = state.applyStall

@@ -87,9 +87,9 @@ export function declinesTransfer({ state, options }: Core): boolean {
 }
 
 /**
- * Returns the history with its next backoff if a new round of offers is due; otherwise null. A new leader first waits
- * to learn which peers are reachable. The leader also allows time for peers that stall on the same entry to detect
- * their own stall, so that they decline the offer and leadership doesn't move needlessly.
+ * Returns the stall state with its next backoff if a new round of leadership offers is due; otherwise null. A new
+ * leader first waits to learn which peers are reachable. The leader also allows time for peers that stall on the same
+ * entry to detect their own stall, so that they decline the offer and leadership doesn't move needlessly.
  */
 function nextRound(core: Core): ApplyStall | null {
   const { state, options, rules } = core

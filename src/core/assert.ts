@@ -6,7 +6,9 @@ export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'
 }
 
-/** The cluster contradicts this node's history, so this node may hold the last copy of committed entries. */
+/**
+ * Thrown when the leader's log contradicts this node's committed entries, of which this node may hold the last copy.
+ */
 export class HistoryConflict extends InvariantViolation {}
 
 /**

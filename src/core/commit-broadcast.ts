@@ -8,8 +8,8 @@ import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
- * Idle time after the last commit that ends a burst of entries, in ms. A caller that writes in a loop proposes again
- * sooner than this, even through a follower.
+ * A burst of entries counts as over after this long without a commit, in ms. A caller that writes in a loop proposes
+ * again sooner, even through a follower.
  */
 const BURST_GAP_MS = 2
 

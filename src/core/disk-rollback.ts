@@ -48,7 +48,7 @@ export function holdsKnownCommit(
   { state, rules }: { readonly state: CoreView; readonly rules: Core['rules'] },
   log: Pick<RequestVote, 'lastLogIndex' | 'lastLogTerm'>,
 ): boolean {
-  // A former leader or a restarted node knows more than any leader has reported to it.
+  // A former leader or a restarted node may have a higher commit index than any leader has reported to it.
   const index = Math.max(state.knownCommitIndex, state.commitIndex)
   return rules.holdsKnownCommit(log, { index, term: state.knownCommitTerm })
 }

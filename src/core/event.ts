@@ -88,7 +88,7 @@ export interface AppliedEvent {
   readonly type: 'applied'
   readonly now: number
   readonly index: LogIndex
-  /** Estimated time to apply the committed entries that still wait, in ms. If absent, the last estimate stands. */
+  /** Estimated time to apply the remaining committed entries, in ms. If absent, the previous estimate still holds. */
   readonly backlogMs?: number | undefined
 }
 
@@ -194,9 +194,12 @@ export interface TransferEvent {
   readonly id: number
   /** The target voter, or null to choose the most up-to-date one. */
   readonly to: NodeId | null
-  /** Whether the target may decline because its state machine is stalled or behind. @defaultValue false */
+  /**
+   * Whether the target may decline the leadership transfer because its state machine is stalled or behind.
+   * @defaultValue false
+   */
   readonly isOffer?: boolean | undefined
-  /** When the timeout began, in ms, if this continues an offer that was declined. @defaultValue `now` */
+  /** When the transfer's timeout began, in ms; set when retrying after another voter declined. @defaultValue `now` */
   readonly startedAt?: number | undefined
 }
 
@@ -239,7 +242,10 @@ export interface ReconfigureEvent {
   readonly learnerBatchMs?: number | undefined
   readonly entryBytes?: number | undefined
   readonly stateVersion?: number | undefined
-  /** What the members have announced. @defaultValue the list of the previous event */
+  /**
+   * The state machine versions that members have announced through the log.
+   * @defaultValue the list of the previous event
+   */
   readonly announcedVersions?: readonly AnnouncedVersion[] | undefined
 }
 

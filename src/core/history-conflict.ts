@@ -9,7 +9,7 @@ import type { CoreState, CoreView } from './state.js'
 import { termInHistory, termStartOf } from './term-history.js'
 import type { LogIndex, SnapshotMeta, Term } from './types.js'
 
-/** Checks the entry before an AppendEntries, and those of its entries whose indexes this log has too. */
+/** Checks that an AppendEntries contradicts no committed entry of this log, in `prevLogIndex` or in its entries. */
 export function checkAppend(state: CoreView, message: AppendEntries): void {
   const { prevLogIndex, prevLogTerm, prevTermTimestamp, entries } = message
   checkLeaderEntry(state, prevLogIndex, prevLogTerm)
@@ -23,7 +23,7 @@ export function checkAppend(state: CoreView, message: AppendEntries): void {
   }
 }
 
-/** Checks the entries that a snapshot names, and that its history includes this node's last committed entry. */
+/** Checks that a leader's snapshot contradicts no committed entry of this log, and includes the last of them. */
 export function checkSnapshot(state: CoreView, meta: SnapshotMeta): void {
   const { lastIncludedIndex, lastIncludedTerm, termHistory = [] } = meta
   checkLeaderEntry(state, lastIncludedIndex, lastIncludedTerm)
@@ -36,8 +36,8 @@ export function checkSnapshot(state: CoreView, meta: SnapshotMeta): void {
 }
 
 /**
- * Returns the entries that a snapshot which has passed `checkSnapshot` replaces without including them: `none`, only
- * `uncommitted` ones, or `unknown` if it is from an older release or its term history begins too late to tell.
+ * Returns which local entries would be lost by installing a snapshot that has passed `checkSnapshot`: `none`, only
+ * `uncommitted` ones, or `unknown` if the snapshot's term history is missing or too short to tell.
  */
 export function entriesLostTo({ log, commitIndex }: CoreView, meta: SnapshotMeta): 'none' | 'uncommitted' | 'unknown' {
   const includes = (index: LogIndex): boolean =>
@@ -47,9 +47,9 @@ export function entriesLostTo({ log, commitIndex }: CoreView, meta: SnapshotMeta
   return includes(commitIndex) ? 'uncommitted' : 'unknown'
 }
 
-/** Checks the term that the leader's log has at `index`. */
+/** Checks that the leader's entry at `index`, of `term`, is consistent with this node's committed log. */
 export function checkLeaderEntry({ log, commitIndex }: CoreView, index: LogIndex, term: Term): void {
-  // Terms never fall along a log, which bounds the term of an entry that this node doesn't know.
+  // Terms never decrease along a log, so the term of the last committed entry bounds the terms of all other entries.
   if (index > commitIndex) {
     const committed = termAt(log, commitIndex) ?? 0
     const rule = "entry % is committed in term %, so the leader's later entry % is not of term %"
@@ -67,14 +67,16 @@ export function recordLeaderMatch(state: CoreState, index: LogIndex): void {
 }
 
 /**
- * Returns whether an index from the current leader means the same entry here. A higher index than commitIndex always
- * does, because this node gets there only by matching that leader's log.
+ * Returns whether an index from the current leader refers to the same entry in this node's log. An index above
+ * commitIndex always does, because this node commits it only after matching that leader's log.
  */
 export function isIndexVerified({ commitIndex, matchedTerm, currentTerm }: CoreView, index: LogIndex): boolean {
   return index > commitIndex || matchedTerm === currentTerm
 }
 
-/** Two elections in one term leave entries with equal indexes and terms, but their first timestamps differ. */
+/**
+ * Detects two leaders in one term: their entries have equal indexes and terms, but the term's first timestamps differ.
+ */
 function checkTermStart({ log }: CoreView, { term, timestamp }: { term: Term; timestamp: number }): void {
   const own = termStartOf(log.termHistory ?? [], term)?.timestamp ?? timestamp
   const rule = "term % has one leader, but it began at log time % here and at % in the leader's log"

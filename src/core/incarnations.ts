@@ -1,11 +1,11 @@
-// Relates a forwarded request to the incarnations of its sender that the leader has seen in this term (H66, H115).
-// Boot numbers are ordered only within one store: they start from the wall clock at the store's creation, so a
-// replacement store may have lower ones than the store that it replaces.
+// Decides which incarnation (run of a process) of a node sent a forwarded request, so that the leader can deduplicate
+// it (H66, H115). Boot numbers are ordered only within one store: they start from the wall clock at the store's
+// creation, so a replacement store may have lower ones than its predecessor.
 import type { Origin } from './state.js'
 
 /**
- * Number of earlier incarnations that a leader remembers for each node in one term; the oldest is evicted. Requests of
- * an evicted one are still ignored while the node keeps its store.
+ * Number of earlier incarnations that a leader remembers per node and term; the oldest is evicted. Requests from an
+ * evicted incarnation are still ignored as long as the node keeps its store.
  */
 export const MAX_EARLIER_INCARNATIONS = 64
 
@@ -25,7 +25,8 @@ export function recordOf<Record extends Origin<Record>>(
   if (held?.boot === sender.boot) return held
   const all = held === undefined ? [] : [...(held.earlier ?? []), { ...held, earlier: undefined }]
   const known = all.find(({ boot }) => boot === sender.boot)
-  // A delayed request may arrive after its node has connected with another store, so the recorded store takes priority.
+  // A delayed request may arrive after its sender has reconnected with a new store, so prefer the store id recorded
+  // earlier.
   const { storeId } = known ?? sender
   if (all.some((each) => each.storeId === storeId && each.boot > sender.boot)) return null
   const earlier = all.filter((each) => each !== known).slice(-MAX_EARLIER_INCARNATIONS)

@@ -20,7 +20,7 @@ export interface LogTrail {
   baseTerm: Term
   lastIndex: LogIndex
   readonly runs: TermRun[]
-  /** The latest terms of the log, including compacted ones. Immutable. @defaultValue none are known */
+  /** Where each recent term begins in the log, including compacted terms. Immutable. @defaultValue none are known */
   termHistory?: readonly TermStart[] | undefined
   /** Known configurations in ascending index order; the last one is current. Empty if none is known. */
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[]
@@ -63,7 +63,7 @@ export function matchesLeader(log: LogView, index: LogIndex, term: Term): boolea
   return index < log.baseIndex || hasEntry(log, index, term)
 }
 
-/** Appends entries `first..last` of one term. `timestamp` is that of the first. */
+/** Appends entries `first..last` of one term. `timestamp` is the first entry's timestamp. */
 export function appendRun(log: LogTrail, run: TermStart & { readonly last: LogIndex }): void {
   assert(
     run.first === log.lastIndex + 1 && run.last >= run.first,

@@ -13,7 +13,7 @@ export function broadcastAppends(core: Core): void {
   for (const [peer, progress] of core.state.progress) replicateTo(core, peer, progress)
 }
 
-/** Leader only, on each tick: sends the learners the entries that have waited for a whole interval. */
+/** Leader only, on each tick: sends learners their batched entries once the batch interval has passed. */
 export function sendDueLearnerBatch(core: Core): void {
   const { learnerBatch, now } = core.state
   if (learnerBatch === undefined || now < learnerBatch.dueAt) return
@@ -33,7 +33,7 @@ export function replicateTo(core: Core, peer: NodeId, progress: Progress): void 
   }
 }
 
-/** Leader only: sends an AppendEntries without entries, which checks that the peer has those before its next one. */
+/** Leader only: sends an AppendEntries without entries, to check that the peer's log matches up to its nextIndex. */
 export function sendEmptyAppend(core: Core, peer: NodeId, progress: Progress): void {
   sendAppend(core, peer, progress, firstToSend(core, progress) - 1)
 }

@@ -5,27 +5,29 @@ import type { LogIndex, SnapshotMeta, Term, TermStart } from './types.js'
 /** Maximum number of terms in a history. Every chunk of a snapshot carries them, at 24 bytes each. */
 export const MAX_TERM_HISTORY = 128
 
-/** Returns the history with one more term, without the oldest if it is full. */
+/** Appends a term to the history, dropping the oldest term if the history is full. */
 export function withTermStart(history: readonly TermStart[], start: TermStart): readonly TermStart[] {
   return [...history, start].slice(-MAX_TERM_HISTORY)
 }
 
-/** Returns the history of the entries up to and including `index`. */
+/** Returns the part of the term history that covers the entries up to and including `index`. */
 export function historyUpTo(history: readonly TermStart[], index: LogIndex): readonly TermStart[] {
   return history.filter(({ first }) => first <= index)
 }
 
-/** Returns the term of an entry that the history's log has or had; null if the history begins later. */
+/**
+ * Returns the term of the entry at `index`, even if it is compacted; null if the term history doesn't go back that far.
+ */
 export function termInHistory(history: readonly TermStart[], index: LogIndex): Term | null {
   return history.findLast(({ first }) => first <= index)?.term ?? null
 }
 
-/** Returns the start of a term; null if it has no entries or the history begins later. */
+/** Returns where a term begins in the log; null if it has no entries or the history doesn't go back that far. */
 export function termStartOf(history: readonly TermStart[], term: Term): TermStart | null {
   return history.findLast((start) => start.term === term) ?? null
 }
 
-/** Returns whether a snapshot's history, if it has one, ascends and ends in the snapshot's last term. */
+/** Returns whether a snapshot's term history, if it has one, is ascending and ends with the snapshot's last term. */
 export function isHistoryOf({ termHistory = [], lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): boolean {
   let last = { first: 0, term: 0 }
   for (const start of termHistory) {

@@ -91,8 +91,8 @@ export function checkTransferTimer(core: Core): void {
 }
 
 /**
- * Ends an offer whose target has answered a heartbeat that was sent after TimeoutNow. A target that had accepted would
- * be in a later term, so this one declined or missed the offer, and proposals need not wait for the timeout.
+ * Ends a leadership offer once its target answers a heartbeat that was sent after TimeoutNow. A target that had
+ * accepted would be in a later term, so it declined or missed the offer, and proposals need not wait for the timeout.
  */
 export function checkOfferDeclined({ state, output }: Core): void {
   if (state.transfer?.kind !== 'offer') return

@@ -83,10 +83,12 @@ export interface LogEntry {
 
 /** The first log entry of a term. */
 export interface TermStart {
-  /** Index of the entry. */
+  /** Index of the term's first entry. */
   readonly first: LogIndex
   readonly term: Term
-  /** Its timestamp, which tells apart two leaders that a rolled-back disk has elected in the same term. */
+  /**
+   * Timestamp of the term's first entry. It distinguishes two leaders of one term, which a rolled-back disk can cause.
+   */
   readonly timestamp: number
 }
 
@@ -105,19 +107,22 @@ export interface SnapshotMeta {
   /** The index of the entry that introduced `configuration`. */
   readonly configurationIndex: LogIndex
   /**
-   * The latest terms up to `lastIncludedIndex`, oldest first. With them, a receiver checks that the snapshot includes its
-   * own committed entries. A store should keep them with the other fields.
+   * Where each recent term up to `lastIncludedIndex` begins, oldest first. A receiver uses this to check that the
+   * snapshot includes its own committed entries, so a store should persist it with the other fields.
    * @defaultValue unknown, as in a backup or a snapshot of an older release
    */
   readonly termHistory?: readonly TermStart[] | undefined
 }
 
-/** The state machine version that a member last announced through the log. It counts while the member can't answer. */
+/**
+ * The state machine version that a member last announced through the log. The leader uses it while the member is
+ * unreachable.
+ */
 export interface AnnouncedVersion {
   readonly id: NodeId
   /** The member's `addedAt`, which distinguishes it from a later member with the same id. */
   readonly addedAt: LogIndex
   readonly version: number
-  /** The boot number that made the announcement, if that incarnation has closed or was declared dead; otherwise 0. */
+  /** The boot number of the process that announced the version, if it has closed or was declared dead; otherwise 0. */
   readonly endedBoot: number
 }

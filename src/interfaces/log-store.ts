@@ -101,15 +101,16 @@ export interface LogOpenOptions {
 }
 
 /**
- * Short named texts next to a log, which an operator can read and delete. The node records in them what a restart must
- * not erase. It uses them only while the log is open, possibly during a `write`, and never overlaps calls for one name.
+ * Short named texts stored next to a log, which an operator can read and delete. The node uses them for facts that must
+ * survive a restart. It accesses them only while the log is open, possibly during a `write`, and never concurrently for
+ * one name.
  */
 export interface LogMarkers {
   /** Resolves to the marker's text; null if there is none. */
   read(name: string): Promise<string | null>
   /** Replaces the marker atomically, or deletes it if `text` is null. Resolves once that is durable. */
   write(name: string, text: string | null): Promise<void>
-  /** Describes where the marker is kept, worded to follow "delete". */
+  /** Returns where the marker is stored, for an error message of the form "delete …". */
   describe(name: string): string
 }
 
@@ -162,8 +163,8 @@ export interface LogStore {
   /** Information about the store's location, valid while it is open. Omitted if there is nothing to report. */
   readonly storePlace?: StorePlace | undefined
   /**
-   * Keeps a node off after it has found that its cluster lost committed entries, and keeps a commit index that blocks
-   * an election. If omitted, a restart loses both.
+   * Storage for two facts: that the cluster has lost committed entries, which keeps this node from starting, and a
+   * commit index that blocks an election. If omitted, a restart loses both.
    */
   readonly markers?: LogMarkers | undefined
   /** Folders for states on disk, guarded by the log's lock. If omitted, such a state must choose its own location. */

@@ -2,7 +2,7 @@
 // so the application never computes, compares or skips one.
 import type { LogIndex } from '../core/types.js'
 
-/** What `StateDisk.open` is given. */
+/** The argument of `StateDisk.open`. */
 export interface StateOpenContext {
   /**
    * An existing folder for this state alone, next to the log and under its lock. Undefined if the log store has no
@@ -18,11 +18,14 @@ export interface StateOpenContext {
 
 /** What `StateDisk.commit` stores together with the changes. */
 export interface StateCommit {
-  /** The last applied entry. It rises with each commit. */
+  /** Index of the last applied entry, which increases with each commit. */
   readonly index: LogIndex
   /** The library's record of this commit, including the results of session commands. Store it unchanged under `index`. */
   readonly receipt: Uint8Array
-  /** Delete the receipts up to and including this index, because a start reads all that remain. It is always below `index`. */
+  /**
+   * Receipts up to and including this index should be deleted, because startup reads all stored receipts. Always below
+   * `index`.
+   */
   readonly keepAfter: LogIndex
 }
 

@@ -23,8 +23,8 @@ export interface TransportLocal {
    */
   accept(hello: Uint8Array): NodeId
   /**
-   * Delivers the hint with which an authenticated peer has refused this node's hello. Never throws. Without hints, a
-   * member that has lost its disk is added again only if it or the leader dials the other.
+   * Delivers the hint that an authenticated peer sent when it refused this node's hello. Never throws. If a transport
+   * doesn't deliver hints, a member that lost its disk is re-added only once it connects directly to the leader.
    * @param address - the address that this side dialled, if it did
    */
   receiveRefusalHint?(hint: string, address?: string): void

@@ -19,12 +19,15 @@ const METRICS: readonly (readonly [name: string, field: keyof BudgetReading, hel
   ['raft_budget_refused_total', 'refused', 'Items that a budget has refused since this process joined'],
 ]
 
-/** @param shapeOf - returns the configuration of a metric with these labels besides the common ones */
+/**
+ * Creates the budget metrics.
+ * @param shapeOf - returns the configuration of a metric with these labels besides the common ones
+ */
 export function makeBudgetMetrics(
   shapeOf: (name: string, help: string, own: readonly string[]) => Shape,
   sources: () => Iterable<Source>,
 ): void {
-  // `budget` isn't a reserved label, so an application may already use it for its own purposes.
+  // Prefix the label `budget` with `raft_` if the application already uses a label of that name.
   const label = shapeOf('', '', []).labelNames.includes('budget') ? 'raft_budget' : 'budget'
   for (const [name, field, help] of METRICS) {
     function collect(this: Counter | Gauge): void {

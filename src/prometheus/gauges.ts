@@ -114,7 +114,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   },
 ]
 
-/** A gauge with one sample for each value of its own label. */
+/** A gauge with one extra label, and one sample for each value of that label. */
 interface LabelledReading {
   readonly name: string
   readonly help: string

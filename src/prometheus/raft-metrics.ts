@@ -139,7 +139,7 @@ export class RaftMetrics {
       this.#gauge({ name, help }, (gauge, { labels }, status) => setKnown(gauge, labels, read(status)))
     }
     for (const { name, help, label: usual, read } of LABELLED_READINGS) {
-      // These labels aren't reserved, so an application may already use them for its own purposes.
+      // Prefix the label with `raft_` if the application already uses a label of the same name.
       const label = this.labelNames.includes(usual) ? `raft_${usual}` : usual
       this.#gauge({ name, help, own: [label] }, (gauge, { labels }, status) => {
         for (const [which, value] of read(status)) setKnown(gauge, { ...labels, [label]: which }, value)

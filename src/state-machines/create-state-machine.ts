@@ -22,11 +22,11 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
    * of the state, and store no object that exists outside it, such as a constant: copy them.
    */
   readonly apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>
-  /** See `StateMachine.beforePropose`. @defaultValue none */
+  /** Checks or converts a command before it is proposed, as `StateMachine.beforePropose` does. @defaultValue none */
   readonly beforePropose?: ((command: Command, context: { readonly version: number }) => unknown) | undefined
-  /** See `StateMachine.version`. @defaultValue 1 */
+  /** The state machine's version, as in `StateMachine.version`. @defaultValue 1 */
   readonly version?: number | undefined
-  /** See `StateMachine.digest`. @defaultValue none */
+  /** Returns a hash of the state for comparing replicas, as `StateMachine.digest` does. @defaultValue none */
   readonly digest?: ((state: State, context: { readonly version: number }) => string | Promise<string>) | undefined
 }
 
@@ -36,11 +36,11 @@ export interface PlainStateMachine<State extends object, Command, Result> extend
   readonly state: State
 }
 
-/** `fields` are the top-level fields of the writer's `initialState`. */
+/** The content of a snapshot. `fields` lists the top-level fields of `initialState` in the program that wrote it. */
 type StoredState = readonly [format: typeof FORMAT, fields: readonly string[], table: StateTable]
 
 interface DecodedState {
-  /** The top-level fields of the writer's `initialState`. */
+  /** The top-level fields of `initialState` in the program that wrote the snapshot. */
   readonly fields: readonly string[]
   /** The top-level fields of the state. */
   readonly values: ReadonlyMap<string, unknown>
@@ -75,7 +75,7 @@ export function createStateMachine<State extends object, Command, Result>(
     msgpackCodec.encode([FORMAT, fields, toTable(state, name)] satisfies StoredState)
   const initial = new Uint8Array(encode(initialState, 'initialState'))
 
-  // Always the same object, so that a copy such as `{ ...machine }` doesn't keep the state from before a restore.
+  // A restore reuses this state object, so that a copy such as `{ ...machine }` sees the restored state.
   const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
   replaceFields(state, decode(initial, state).values)
 
@@ -107,8 +107,8 @@ function checkOptions<State extends object, Command, Result>(
 }
 
 /**
- * Adds the fields that the snapshot's writer didn't know. A node that replays the log starts with them, and has them in
- * the order of `initial`, which a digest or a loop over the state can observe.
+ * Adds the fields that were added to `initialState` after the snapshot was written. They are ordered as in `initial`,
+ * to match a node that replays the log, because a digest or a loop over the state can observe the order.
  */
 function upgrade({ fields, values }: DecodedState, initial: DecodedState['values']): DecodedState['values'] {
   const notDeleted = [...initial].filter(([key]) => values.has(key) || !fields.includes(key))
@@ -120,7 +120,7 @@ function decode(bytes: Uint8Array, state: object): DecodedState {
     const [format, fields, table] = msgpackCodec.decode(bytes) as StoredState
     if (format === FORMAT) return { fields, values: fromTable(table, state) }
   } catch {
-    // Reported below. It is not RAFT_CORRUPTION, because the store has verified the checksum of these bytes.
+    // An undecodable snapshot is reported below as RAFT_VERSION, not RAFT_CORRUPTION, because its checksum was valid.
   }
   throw new RaftError(
     'RAFT_VERSION',

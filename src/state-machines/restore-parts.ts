@@ -45,7 +45,8 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       const isLast = at === sections.length - 1
       const reader = new SectionReader(pieces, isLast)
       const part = parts.get(section.name)
-      // Restoring its initial state would put a new part on disk into use, after which no older program could start.
+      // Don't restore an unused part's initial state to disk: that would mark the part as used, and older programs
+      // could no longer start.
       if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
         const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))

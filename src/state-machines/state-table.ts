@@ -1,11 +1,11 @@
 // Converts the state of `createStateMachine` to a plain value and back, without loss. The plain value is a table with
-// one row per object, in which objects refer to each other by row number. So an object that the state holds twice is
-// still one object after a restore; otherwise a restored node would diverge at the next change to it.
+// one row per object, and objects refer to each other by row number. This preserves shared references; otherwise a
+// restored node would diverge at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
 import { refuse } from '../option-checks.js'
 import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
 
-/** A row is the kind of an object, followed by its cells. Row 0 is the state itself. */
+/** A flattened state, with one row per object: its kind, followed by its contents. Row 0 is the state itself. */
 export type StateTable = readonly Row[]
 type Row = readonly [kind: number, ...cells: unknown[]]
 
@@ -16,16 +16,18 @@ type Row = readonly [kind: number, ...cells: unknown[]]
 const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
 type Kind = (typeof KINDS)[number]
 
-/** A cell is a primitive that MessagePack preserves, or an array of one of these tags and a payload. */
+/**
+ * Tags for values that MessagePack can't represent directly. Such a value is stored as an array of a tag and a payload.
+ */
 const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
 
 const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
-/** An object of the state, and where it was first found. */
+/** An object in the state, and where the traversal first reached it. */
 interface Found {
   readonly value: object
   readonly parent: Found | null
-  /** Its position among the parent's contents. */
+  /** The object's position among its parent's contents. */
   readonly at: number
 }
 
@@ -82,7 +84,7 @@ export function fromTable(table: StateTable, state: object): Map<string, unknown
   return fields
 }
 
-/** Replaces all fields of `state` with these, in their order. */
+/** Replaces all fields of `state` with `fields`, keeping their order. */
 export function replaceFields(state: object, fields: ReadonlyMap<string, unknown>): void {
   for (const key of Reflect.ownKeys(state)) Reflect.deleteProperty(state, key)
   for (const [key, value] of fields) setField(state, key, value)
@@ -91,11 +93,11 @@ export function replaceFields(state: object, fields: ReadonlyMap<string, unknown
 function primitiveCell(value: unknown): unknown {
   if (value === undefined) return [TAGS.undefined]
   if (typeof value === 'bigint') return [TAGS.bigint, String(value)]
-  // `slice` can leave half of a surrogate pair, which UTF-8 can't encode but JSON escapes.
+  // Store a string with a lone surrogate as JSON, which can escape it, because UTF-8 can't encode it.
   return typeof value === 'string' && !isWellFormed(value) ? [TAGS.illFormedString, JSON.stringify(value)] : value
 }
 
-/** Returns null for an instance of any other class, including a subclass of a supported one. */
+/** Returns the kind of a supported object; null for any other class, including a subclass of a supported one. */
 function kindOfObject(value: object): Kind | null {
   if (isPlainObject(value)) return Object.getPrototypeOf(value) === null ? 'NullPrototype' : 'Object'
   const name = classOf(value)
@@ -106,7 +108,7 @@ function kindOfObject(value: object): Kind | null {
 }
 
 function isDense(array: readonly unknown[]): boolean {
-  // Indexes come first, then `length`, then any other key.
+  // An array's own keys are its indexes, then `length`, then any named properties.
   const keys = Reflect.ownKeys(array)
   return keys.length === array.length + 1 && keys.at(-1) === 'length'
 }
@@ -117,9 +119,9 @@ function classOf(value: object): string {
   return typeof name === 'string' && name !== '' ? name : 'class instance'
 }
 
-/** Describes a property that `contentsOf` doesn't capture; null if there is none. */
+/** Describes a property of the object that a snapshot would lose; null if there is none. */
 function findLostProperty(value: object, kind: Kind): string | null {
-  // Listing the keys of a byte array would create a string per byte.
+  // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
   const keys = Reflect.ownKeys(value)
   if (!hasFields(kind)) return keys[0] === undefined ? null : `has the property '${String(keys[0])}'`
@@ -153,7 +155,9 @@ function contentsOf(value: object, kind: Kind): readonly unknown[] {
   return contents
 }
 
-/** Map keys are left out, because they are user data and errors are logged (H110). */
+/**
+ * Returns a value's path in the state, for an error message. Map keys are omitted, because they are user data (H110).
+ */
 function pathOf(last: Found | null, lastAt: number): string {
   let path = ''
   for (let parent = last, at = lastAt; parent !== null; { parent, at } = parent) {

@@ -12,7 +12,10 @@ import type { StatusPageQueue } from './view/queues.js'
 
 export type { MembersToAsk, Others, PageCluster, PageNode, PageQueue, PageRequest, PageResponse, StatusPageQueue }
 
-/** What `openCluster` returns. Pass it instead of its node, and the page also shows roles, locks, queues and budgets. */
+/**
+ * The object that `openCluster` returns. Given this instead of a node, the page also shows roles, locks, queues and
+ * budgets.
+ */
 export interface StatusPageCluster {
   /** The node of this process. */
   readonly node: PageNode

@@ -5,7 +5,7 @@ import { type Account, AS_JSON, type Entry, entryKey } from './ledger.js'
 export interface Audit {
   readonly entryCount: number
   readonly balanceCents: Readonly<Record<string, number>>
-  /** Empty if the books balance. */
+  /** The discrepancies that the audit found; empty if the books balance. */
   readonly problems: readonly string[]
 }
 
@@ -33,7 +33,7 @@ export class Books {
         }
         return
       } catch (error) {
-        // The node no longer holds the changes, but the entries are in the database.
+        // The change feed has dropped older changes, so read the missed entries from the database instead.
         if (!(error instanceof LevelError && error.code === 'LEVEL_FEED_GAP')) throw error
       }
     }
@@ -41,7 +41,7 @@ export class Books {
 
   /** Checks that each balance is the sum of its entries, and that all balances add up to zero. */
   async audit(): Promise<Audit> {
-    // One snapshot for both databases, so that transfers can continue meanwhile.
+    // Read both databases from one snapshot, so that the audit is consistent while transfers continue.
     const snapshot = await this.#snapshot()
     try {
       const balanceCents: Record<string, number> = {}
@@ -78,7 +78,7 @@ export class Books {
         if (operation.type === 'put' && operation.value.account === account) yield operation.value
   }
 
-  /** Unlike other calls, `snapshot` doesn't wait for the database to open. */
+  /** Takes a snapshot once the database is open. Unlike other calls, `snapshot()` doesn't wait for that by itself. */
   async #snapshot(): Promise<ReplicatedSnapshot> {
     await this.#entries.open({ passive: true })
     return this.#entries.snapshot()

@@ -4,7 +4,7 @@ import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 
 export interface Transfer {
   readonly type: 'transfer'
-  /** Chosen by the caller. A transfer that is sent again with the same id gets its first result. */
+  /** The transfer's id, chosen by the caller. Repeating a transfer with the same id returns the original result. */
   readonly id: string
   readonly from: string
   readonly to: string
@@ -14,7 +14,7 @@ export interface Transfer {
 export type Command = { readonly type: 'open'; readonly account: string; readonly overdraftCents: number } | Transfer
 export type Result = 'done' | 'account exists' | 'no such account' | 'insufficient funds'
 
-/** A value of the database `accounts`, whose keys are the names. */
+/** An account, as stored under its name in the database `accounts`. */
 export interface Account {
   readonly balanceCents: number
   readonly overdraftCents: number
@@ -24,10 +24,10 @@ export interface Account {
 /** A value of the database `entries`: one side of a transfer. */
 export interface Entry {
   readonly account: string
-  /** Counts from 1 in each account. */
+  /** The entry's position in its account, starting at 1. */
   readonly number: number
   readonly transferId: string
-  /** Negative if money left the account. */
+  /** The amount in cents; negative if money left the account. */
   readonly cents: number
   readonly balanceCents: number
   readonly timestamp: number
@@ -35,13 +35,13 @@ export interface Entry {
 
 export const AS_JSON = { valueEncoding: 'json' } as const
 
-/** Padded, so that the entries of an account are one range, in order. */
+/** Returns an entry's key. The number is zero-padded, so that an account's entries sort in order. */
 export function entryKey(account: string, number: number): string {
   return `${account}/${String(number).padStart(16, '0')}`
 }
 
 export class Ledger extends LevelState<Command, Result> {
-  /** Rejects what is wrong in any state, before it reaches the log. */
+  /** Rejects a malformed command before it reaches the log. */
   protected override validate(command: Command): void {
     const isOpen = command.type === 'open'
     for (const name of isOpen ? [command.account] : [command.from, command.to])
@@ -54,7 +54,7 @@ export class Ledger extends LevelState<Command, Result> {
     if (command.from === command.to) throw new Error('a transfer needs two different accounts')
   }
 
-  /** Refuses by returning a result, because an error would stop every node. */
+  /** Applies a command. An invalid command gets a refusal as its result, because throwing would stop every node. */
   protected override execute(command: Command, transaction: LevelTransaction, { timestamp }: ApplyContext): Result {
     if (command.type === 'open') {
       const accounts = transaction.database<string, Account>('accounts', AS_JSON)
@@ -62,7 +62,8 @@ export class Ledger extends LevelState<Command, Result> {
       accounts.put(command.account, { balanceCents: 0, overdraftCents: command.overdraftCents, entryCount: 0 })
       return 'done'
     }
-    // The cluster applies each proposal once. This also covers a caller that repeats it through another process.
+    // Look up the result by transfer id, so that a transfer that a caller repeats through another process is applied
+    // only once.
     const results = transaction.database<string, Result>('transfers')
     const result = results.get(command.id) ?? transfer(command, transaction, timestamp)
     results.put(command.id, result)

@@ -29,7 +29,10 @@ async function start(id: string): Promise<Server> {
   return server
 }
 
-/** Takes the servers in turn, as a load balancer would. Repeating is safe, because the ledger knows each transfer's id. */
+/**
+ * Sends a command to the servers in turn until one answers. Retries are safe, because the ledger detects repeated
+ * transfer ids.
+ */
 async function submit(command: Command): Promise<Result> {
   for (let attempt = 1; ; attempt++) {
     const server = running()[callCount++ % running().length]
@@ -43,7 +46,10 @@ async function submit(command: Command): Promise<Result> {
   }
 }
 
-/** Returns the deposits. They come from the account `bank`, so all balances add up to zero. */
+/**
+ * Opens the accounts and returns their initial deposits, which come from the account `bank` so that all balances add up
+ * to zero.
+ */
 async function openAccounts(): Promise<Transfer[]> {
   await submit({ type: 'open', account: 'bank', overdraftCents: CUSTOMERS.length * DEPOSIT_CENTS })
   const deposits = CUSTOMERS.map(
@@ -59,7 +65,7 @@ async function openAccounts(): Promise<Transfer[]> {
   return deposits
 }
 
-/** Small enough to succeed in any order. */
+/** Returns a payment that is small enough to succeed in whatever order the payments run. */
 function payment(at: number): Transfer {
   const [from = '', to = ''] = [at, at + 1].map((turn) => CUSTOMERS[turn % CUSTOMERS.length])
   return { type: 'transfer', id: `payment-${at + 1}`, from, to, cents: 100 + ((at * at) % 800) }

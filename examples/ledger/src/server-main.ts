@@ -12,7 +12,7 @@ const [id = '', directory = '', ...join] = process.argv.slice(2)
 // Exit with the parent, so that this process isn't orphaned.
 process.on('disconnect', () => process.exit())
 
-// Without `listen`, it takes a free port on loopback. A server that restarts needs a fixed one.
+// Without `listen`, the process gets a free loopback port. A real server needs a fixed port in order to restart.
 const cluster = await openCluster({
   id,
   directory,
@@ -29,7 +29,7 @@ const methods = {
   statement: (account: string, limit: number) => books.statement(account, limit),
   audit: () => books.audit(),
 
-  /** Follows an account until it has `count` entries, and returns them. */
+  /** Watches an account's entries until there are `count`, and returns them. */
   async watch(account: string, count: number) {
     const entries = []
     for await (const entry of books.follow(account)) if (entries.push(entry) === count) break
@@ -57,6 +57,6 @@ process.on('message', ({ number, method, args }: Request) => {
     (error: unknown) => reply({ error: String(error) }),
   )
 })
-// Number 0 reports the start.
+// Reply number 0 tells the parent that this process has started.
 const address = cluster.node.status().configuration.members.find((member) => member.id === id)?.address
 process.send?.({ number: 0, value: address } satisfies Reply)

@@ -7,7 +7,7 @@ const PROGRAM = fileURLToPath(new URL('server-main.js', import.meta.url))
 
 export class Server {
   readonly id: string
-  /** Resolves with its TCP address once it is a member and has caught up. */
+  /** Resolves with the process's TCP address once the process has joined the cluster and caught up. */
   readonly address: Promise<string>
   readonly #child: ChildProcess
   /** Resolves when the process has ended. */
@@ -32,7 +32,10 @@ export class Server {
     return this.#child.killed
   }
 
-  /** Rejects if the process ends first. A command may then have been applied or not. */
+  /**
+   * Calls a method in the server process. Rejects if the process exits first, in which case a command's outcome is
+   * unknown.
+   */
   call<Name extends keyof Methods>(method: Name, ...args: Parameters<Methods[Name]>): ReturnType<Methods[Name]> {
     const number = ++this.#lastNumber
     const reply = this.#replyTo(number)

@@ -6,7 +6,7 @@ type Command = { readonly set: string; readonly to: string }
 const createDictionary = () =>
   createStateMachine({
     initialState: { values: new Map<string, string>() },
-    /** Runs on each node, in the same order everywhere. Answers with the value that was there before. */
+    /** Applies a command, in the same order on every node. Returns the key's previous value. */
     apply({ values }, { set, to }: Command) {
       const before = values.get(set) ?? null
       values.set(set, to)

@@ -4,16 +4,19 @@ export type Command =
   | { readonly type: 'deposit'; readonly to: string; readonly amount: number }
   | { readonly type: 'transfer'; readonly from: string; readonly to: string; readonly amount: number }
 
-/** The receiver's new balance, or why nothing was changed. */
+/** A command's result: the receiving account's new balance, or the reason why the command was refused. */
 export type Result = { readonly balance: number } | { readonly refused: string }
 
 export interface Accounts {
-  /** 0 for an unknown account. */
+  /** Returns an account's balance; 0 for an unknown account. */
   balance(name: string): number
   setBalance(name: string, balance: number): void
 }
 
-/** Checks everything before the first change, and refuses with a value: an error would stop every node. */
+/**
+ * Applies a command. Validates before changing anything, and returns a refusal instead of throwing, which would stop
+ * every node.
+ */
 export function execute(command: Command, accounts: Accounts): Result {
   const { to, amount } = command
   if (!Number.isSafeInteger(amount) || amount <= 0) return { refused: 'invalid amount' }

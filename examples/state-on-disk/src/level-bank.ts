@@ -1,4 +1,4 @@
-// The bank on LevelDB. LevelState implements the contract, so only the accounts are left to do.
+// The bank on LevelDB. LevelState handles commits and snapshots, so this file only reads and writes accounts.
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { type Command, execute, type Result } from './bank.js'
 

@@ -1,5 +1,5 @@
-// The framing of the SQLite bank's snapshots: a stream of keys and values, each pair after its two lengths. Neither side
-// holds more than a chunk and a record in memory.
+// The format of the SQLite bank's snapshots: a stream of key-value pairs, each preceded by its two lengths. Encoding
+// and decoding hold at most one chunk and one record in memory.
 
 export type Pair = readonly [key: Uint8Array, value: Uint8Array]
 
@@ -19,7 +19,7 @@ export function encodeRecords(pairs: readonly Pair[]): Buffer {
   return bytes
 }
 
-/** Yields the records one by one, wherever the chunks were cut. */
+/** Decodes a stream of chunks into records. A record may span several chunks. */
 export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<[key: Buffer, value: Buffer]> {
   let rest = Buffer.alloc(0)
   for await (const chunk of chunks) {

@@ -25,7 +25,7 @@ export function Logs({ moment, hasBug }: { readonly moment: Moment; readonly has
           <span class="cell sample t1 open">x=2</span> not committed, and may still disappear
         </li>
       </ul>
-      {/* Empty logs have their rows too, so that the first entry doesn't resize the diagram. */}
+      {/* Render a row even for an empty log, so that the first entry doesn't resize the diagram. */}
       <div class="scroll" role="region" aria-labelledby="logs" tabIndex={0}>
         <table>
           <thead>

@@ -8,7 +8,7 @@ export const RADIUS = 31
 export const [WIDTH, HEIGHT] = [504, 420]
 /** The radii of the ellipse on which the nodes lie. */
 const [RADIUS_X, RADIUS_Y] = [158, 144]
-/** The baseline of a label above or below its node, and its largest sideways shift. */
+/** Label offsets from a node: the baseline above it, the baseline below it, and the largest sideways shift. */
 const [LABEL_ABOVE, LABEL_BELOW, LABEL_SHIFT] = [-(RADIUS + 18), RADIUS + 28, 34]
 
 export interface Position {

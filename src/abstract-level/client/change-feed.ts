@@ -12,22 +12,23 @@ import type { Link } from './link.js'
 
 export interface FeedOptions<K, V> {
   readonly after: Summary
-  /** Only keys that begin with it are reported, and without it. */
+  /** The feed reports only keys with this prefix, and strips the prefix from them. */
   readonly prefix: string
   readonly keys: Coder<K>
   readonly values: Coder<V>
-  /** Any of them ends the feed. */
+  /** The feed ends when any of these signals is aborted. */
   readonly signals: readonly AbortSignal[]
 }
 
 const ADVICE = 'read a snapshot, and continue after its cursor()'
 
-/** @throws LevelError LEVEL_FEED_GAP, LEVEL_DATABASE_NOT_OPEN */
+/** Creates a database's change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
   const ended = new AbortController()
   const feed = changesAfter(link, { ...options, signals: [...options.signals, ended.signal] })
   const [end, fail] = [feed.return.bind(feed), feed.throw.bind(feed)]
-  // A generator queues these behind a pending `next`, which waits for as long as nobody writes.
+  // Abort first, because a generator queues `return` and `throw` behind a pending `next`, which may wait forever for a
+  // write.
   feed.return = (value) => {
     ended.abort()
     return end(value)
@@ -68,7 +69,10 @@ async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): Asyn
   }
 }
 
-/** Checks that the cursor is from this history. It may come from a node that is ahead of this one. */
+/**
+ * Checks that the feed's cursor belongs to this cluster's history. The cursor may come from a node that is ahead of
+ * this one.
+ */
 async function checkStart(
   link: Link,
   { after, signals }: Pick<FeedOptions<unknown, unknown>, 'after' | 'signals'>,

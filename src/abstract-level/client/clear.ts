@@ -1,9 +1,13 @@
-// Deletes a range: the keys of one view, a page at a time. As in LevelDB, that is not atomic.
+// Deletes a range of keys, one page at a time. As in LevelDB, the deletion is not atomic.
 import { LevelError } from '../errors.js'
 import type { Range } from '../keys.js'
 import type { RangeSource } from './iterator.js'
 
-/** @param remove - deletes one key. Concurrent calls share log entries. @throws LevelError */
+/**
+ * Deletes the keys in a range, up to `limit`.
+ * @param remove - deletes one key. Concurrent calls share log entries.
+ * @throws LevelError
+ */
 export async function clearRange(
   source: RangeSource,
   { range, limit }: { readonly range: Range; readonly limit: number },

@@ -8,7 +8,7 @@ const MAX_TIMER_MS = 2 ** 31 - 1
 
 export class ConflictRetries {
   readonly #timeoutMs: number
-  /** For each contended key, the end of the last turn. */
+  /** For each contended key, a promise that resolves when the last queued retry has finished. */
   readonly #turns = new Map<string, Promise<void>>()
 
   constructor(timeoutMs: number) {
@@ -16,6 +16,7 @@ export class ConflictRetries {
   }
 
   /**
+   * Repeats `attempt` until its write has no conflict.
    * @param attempt - resolves with the conflict of its own write, if any
    * @throws LevelError LEVEL_CONFLICT after the timeout; what `attempt` throws
    */
@@ -34,7 +35,10 @@ export class ConflictRetries {
     }
   }
 
-  /** The turn begins at the deadline at the latest, because an earlier attempt may hang. */
+  /**
+   * Queues a retry behind earlier retries of the same key. The wait ends at the deadline, because an earlier retry may
+   * hang.
+   */
   #queueFor(key: string, deadline: number): { readonly begun: Promise<void>; readonly end: () => void } {
     const previous = this.#turns.get(key) ?? Promise.resolve()
     let resolveTurn: () => void

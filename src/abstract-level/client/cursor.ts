@@ -1,5 +1,5 @@
-// A position in the change feed. Besides the index it has the hash of all writes up to there, because a cluster that was
-// restored from a backup uses the same indexes for other changes.
+// A cursor is a position in the change feed: a log index, and the hash of all writes up to that index. The hash is
+// needed because a cluster that was restored from a backup reuses indexes for different changes.
 import { refuse, show } from '../../option-checks.js'
 import type { Summary } from '../state/records.js'
 
@@ -7,7 +7,7 @@ export function cursorOf({ index, hash }: Summary): string {
   return `${index}-${hash.toString(16)}`
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Parses a change feed cursor. @throws RaftError RAFT_INVALID_OPTION */
 export function parseCursor(cursor: unknown): Summary {
   const [, index, hash] = (typeof cursor === 'string' && /^(\d{1,16})-([\da-f]{1,8})$/.exec(cursor)) || []
   if (index === undefined || hash === undefined)

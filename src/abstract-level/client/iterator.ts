@@ -1,4 +1,4 @@
-// Iterates over a view, a page at a time. Between pages it holds no iterator of LevelDB, only the view.
+// Iterates over a point-in-time view of the database, a page at a time. No LevelDB iterator stays open between pages.
 import { AbstractIterator } from 'abstract-level'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
 import { LevelError } from '../errors.js'
@@ -17,7 +17,7 @@ export interface IteratorOptions extends Bounds {
   readonly snapshot?: unknown
 }
 
-/** The view that is read, and what to call when the iterator closes. */
+/** The point-in-time view that an iterator reads, and the function that releases it. */
 export interface RangeSource {
   readonly ready: Promise<View>
   close(): void
@@ -25,7 +25,7 @@ export interface RangeSource {
 
 type Item = [key: Buffer | undefined, value: Buffer | undefined]
 
-/** Many iterators want only an entry or two, so `next` reads ahead little at first. */
+/** Size of an iterator's first page. It is small because many iterators read only an entry or two. */
 const FIRST_PAGE_ENTRIES = 16
 
 export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
@@ -39,7 +39,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   #readAhead = FIRST_PAGE_ENTRIES
 
   constructor(db: object, options: IteratorOptions, space: KeySpace, pin: () => RangeSource) {
-    // This may throw, so it comes before anything that would have to be closed.
+    // Parse the range first, so that an invalid range throws before there is a view to close.
     const range = space.rangeOf(options)
     const source = pin()
     super(db, options as object)
@@ -79,7 +79,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   #take(): Item {
     const [key, sealed] = this.#page[this.#position++] as Entry
     const { keys, values } = this.#options
-    // A copy, because the caller may change it, and a write buffer is part of the replicated state.
+    // Copy the value, so that a caller that modifies it can't corrupt the replicated state.
     return [
       keys === false ? undefined : this.#space.bytesOf(key),
       values === false ? undefined : Buffer.from(valueOf(sealed)),
@@ -90,7 +90,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
     return sizeOf(this.#page.slice(this.#position)) >= LEVEL_LIMITS.pageBytes
   }
 
-  /** Adds to the entries that are held. If it fails, the iterator stays where it was. */
+  /** Appends the next page to the buffered entries. If the read fails, the iterator's position is unchanged. */
   async #readPage(neededCount: number): Promise<void> {
     const count = Math.max(neededCount, Math.min(this.#readAhead, this.limit - this.count))
     this.#readAhead = Math.min(4 * this.#readAhead, LEVEL_LIMITS.pageEntries)

@@ -1,11 +1,12 @@
-// A view that may still be waiting for its read barrier. `iterator()` and `snapshot()` are synchronous, and a barrier isn't.
+// A database view that may still be waiting for its read barrier. `iterator()` and `snapshot()` must return
+// synchronously, but the barrier is asynchronous.
 import { ignore } from '../../node/platform/promises.js'
 import { View } from '../state/view.js'
 
 export class PinnedView {
-  /** Rejects if the barrier failed or the view was refused. */
+  /** Resolves with the view after the read barrier. Rejects if the barrier fails or too many views are open. */
   readonly ready: Promise<View>
-  /** Null until it is ready. */
+  /** The view; null until the read barrier has passed. */
   view: View | null = null
 
   constructor(view: View | Promise<View>) {
@@ -14,7 +15,7 @@ export class PinnedView {
     this.ready.then((pinned) => (this.view = pinned), ignore)
   }
 
-  /** Doesn't wait for the barrier, which takes long without a quorum. */
+  /** Closes the view without waiting for the read barrier, which can take long without a quorum. */
   close(): void {
     if (this.view !== null) this.view.close()
     else this.ready.then((view) => view.close(), ignore)

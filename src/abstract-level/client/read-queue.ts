@@ -1,16 +1,16 @@
-// Serves the reads of one database. Those that are made together share a read barrier and one call of LevelDB.
-// abstract-level promises that a read doesn't see a later write of the same object, even one that isn't awaited. A read
-// can be served only after its barrier, so such a write waits for that: one round trip, however slowly the result is used.
+// Serves the reads of one database. Concurrent reads share a read barrier and one LevelDB call. abstract-level promises
+// that a read doesn't see a later write made through the same object, even if the read isn't awaited. Such a write
+// therefore waits until the read has passed its barrier, which takes one round trip.
 import { Queue } from '../../node/platform/queue.js'
 import type { Sealed } from '../state/records.js'
 import type { View } from '../state/view.js'
 import type { Pair } from '../write-command.js'
 import type { Link } from './link.js'
 
-/** Reads that wait for their barrier. */
+/** A group of reads that is waiting for its read barrier. */
 export interface PendingRead {
   readonly isPending: boolean
-  /** Never rejects. */
+  /** Resolves when later writes can no longer affect these reads. Never rejects. */
   readonly done: Promise<void>
 }
 
@@ -22,7 +22,7 @@ interface Waiter<T> {
 }
 
 class ReadGroup implements PendingRead {
-  /** Rises along the queue. */
+  /** The group's position in the queue; later groups have higher numbers. */
   readonly number: number
   readonly done: Promise<void>
   readonly keys: string[] = []
@@ -40,15 +40,18 @@ class ReadGroup implements PendingRead {
 
 export class ReadQueue {
   readonly #link: Link
-  /** They end in order, so a write waits only for the last one that concerns it, however many an outage has piled up. */
+  /**
+   * The pending read groups. They finish in order, so a write needs to wait only for the last group that reads its
+   * keys.
+   */
   readonly #pending = new Queue<ReadGroup>()
   readonly #lastOfKey = new Map<string, ReadGroup>()
   #lastWithView: ReadGroup | null = null
   #lastWithGet: ReadGroup | null = null
   readonly #running = new Set<Promise<void>>()
-  /** The group that has not asked for its barrier yet. */
+  /** The group that new reads join, because it hasn't requested its read barrier yet. */
   #gathering: ReadGroup | null = null
-  /** The groups that have passed their barrier, and wait for the next call of LevelDB. */
+  /** The read groups that have passed their barrier and are waiting for the next LevelDB call. */
   readonly #passed: ReadGroup[] = []
   #begun: Promise<void> = Promise.resolve()
 
@@ -56,7 +59,7 @@ export class ReadQueue {
     this.#link = link
   }
 
-  /** @throws LevelError */
+  /** Reads the keys at the database's consistency level. @throws LevelError */
   getMany(keys: readonly string[]): Promise<Values> {
     if (this.#link.consistency === 'local') return this.#link.store.getMany(keys)
     const group = this.#group()
@@ -70,7 +73,7 @@ export class ReadQueue {
     })
   }
 
-  /** Pins the state. The caller closes the view. @throws LevelError, only as a rejection */
+  /** Returns a point-in-time view of the state, which the caller must close. @throws LevelError, only as a rejection */
   view(): View | Promise<View> {
     if (this.#link.consistency !== 'local') {
       const group = this.#group()
@@ -84,7 +87,7 @@ export class ReadQueue {
     }
   }
 
-  /** Returns the last of the reads that would see these writes if they were sent now. */
+  /** Returns the latest pending read that would see `writes` if they were sent now; null if there is none. */
   thatWouldSee(writes: readonly Pair[]): PendingRead | null {
     if (this.#pending.size === 0) return null
     let last = this.#lastWithView
@@ -141,8 +144,8 @@ export class ReadQueue {
   }
 
   /**
-   * Resolves once the keys are being read. Calls from separate macrotasks have a barrier each, but the node passes many
-   * barriers together, and a call of LevelDB costs more than a key.
+   * Resolves once the group's keys are being read. Groups whose barriers pass together share one LevelDB call, because
+   * the cost of a call exceeds that of an extra key.
    */
   #get(group: ReadGroup): Promise<void> {
     if (this.#passed.push(group) === 1) this.#begun = Promise.resolve().then(() => this.#read(this.#passed.splice(0)))

@@ -39,9 +39,9 @@ import { Snapshot } from './snapshot.js'
 import { Conflict, WriteQueue } from './write-queue.js'
 
 type Format = string | Buffer | Uint8Array
-/** The class that `ReplicatedLevel` extends. */
+/** The abstract-level class that `ReplicatedLevel` extends. */
 type Base<K, V> = AbstractLevel<Format, K, V>
-/** Any parent of a sublevel or batch. */
+/** The type of the database that a sublevel or batch belongs to, which may be any Level. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter for a parent is invariant
 type AnyLevel = any
 type ReadOptions = { readonly snapshot?: unknown }
@@ -50,7 +50,7 @@ type Operation = WriteCondition & {
   readonly type: 'put' | 'del'
   readonly key: Buffer
   readonly value?: Buffer
-  /** Still set only if it belongs to another database. */
+  /** abstract-level clears this field unless the sublevel belongs to another database. */
   readonly sublevel?: unknown
 }
 
@@ -73,12 +73,12 @@ const NO_PAIRS: readonly Pair[] = []
  * await cluster.close()
  */
 export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Format, K, V> {
-  /** As in abstract-level, and with the option `ifUnchanged`. */
+  /** abstract-level's `put`, with the additional option `ifUnchanged`. */
   declare put: Base<K, V>['put'] &
     ((key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition) => Promise<void>)
-  /** As in abstract-level, and with the option `ifUnchanged`. */
+  /** abstract-level's `del`, with the additional option `ifUnchanged`. */
   declare del: Base<K, V>['del'] & ((key: K, options: AbstractDelOptions<K> & WriteCondition) => Promise<void>)
-  /** As in abstract-level, and with the option `ifUnchanged`. */
+  /** abstract-level's `batch`, with the additional option `ifUnchanged`. */
   declare batch: {
     (operations: AbstractBatchOperation<AnyLevel, K, V>[]): Promise<void>
     <Key = K, Value = V>(
@@ -87,9 +87,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     ): Promise<void>
     (): AbstractChainedBatch<AnyLevel, K, V>
   }
-  /** As in abstract-level. Without this declaration, the class is no `AbstractLevel` unless `skipLibCheck` is set. */
+  /** abstract-level's `hooks`, redeclared so that the class is assignable to `AbstractLevel` without `skipLibCheck`. */
   declare hooks: AbstractDatabaseHooks<AnyLevel>
-  /** As in abstract-level, and with the option `track`. */
+  /** abstract-level's `snapshot`, with the additional option `track`. */
   declare snapshot: (options?: SnapshotOptions) => ReplicatedSnapshot
   readonly #link: Link
   readonly #space: KeySpace
@@ -259,7 +259,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
       throw new LevelError('LEVEL_NOT_SUPPORTED', "clear isn't atomic, so it can't be conditional: use a batch")
     const wanted = { range: this.#space.rangeOf(options), limit: options.limit }
     const clearing = clearRange(this.#rangeSource(options), wanted, (key) => this.#write([[key, null]], NO_PAIRS))
-    // As a resource, so that `close` waits for it.
+    // Register the running `clear` as a resource, so that `close` waits for it.
     const resource = { close: () => clearing.catch(ignore) }
     this.attachResource(resource as never)
     await clearing.finally(() => this.detachResource(resource as never))
@@ -320,7 +320,7 @@ function manifestFor({ consistency }: Link): object {
   }
 }
 
-/** A copy, because the caller may change it, and a write buffer is part of the replicated state. */
+/** Copies a stored value, so that a caller that modifies it can't corrupt the replicated state. */
 function copyOf(sealed: Sealed | undefined): Buffer | undefined {
   return sealed === undefined ? undefined : Buffer.from(valueOf(sealed))
 }

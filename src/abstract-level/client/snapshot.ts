@@ -1,4 +1,5 @@
-// An explicit snapshot. With `track`, it records what was read, as the conditions of a later write.
+// The result of `db.snapshot()`. With `track`, it records each read, so that a later write can require those values to
+// be unchanged.
 import { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
@@ -12,13 +13,13 @@ import { cursorOf } from './cursor.js'
 import type { RangeSource } from './iterator.js'
 import { PinnedView } from './pinned-view.js'
 
-/** abstract-level's types omit the constructor. */
+/** abstract-level's type declarations omit the constructor of `AbstractSnapshot`. */
 const Base: new (options: object) => AbstractSnapshot = AbstractSnapshot
 
 export class Snapshot extends Base implements ReplicatedSnapshot {
   readonly #store: LevelStore
   readonly #pinned: PinnedView
-  /** The fingerprint of each value that was read; null without `track`. */
+  /** The fingerprint of each value read through this snapshot; null unless the option `track` is set. */
   readonly #reads: Map<string, Buffer | null> | null
 
   constructor(options: SnapshotOptions, store: LevelStore, view: View | Promise<View>) {
@@ -28,13 +29,16 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     this.#reads = options.track === true ? new Map() : null
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION unless `given` is a snapshot of `store` */
+  /**
+   * Validates an option that must be a snapshot.
+   * @throws RaftError RAFT_INVALID_OPTION unless `given` is a snapshot of `store`
+   */
   static of(option: string, given: unknown, store: LevelStore): Snapshot {
     if (given instanceof Snapshot && given.#store === store) return given
     return refuse(`${option} is ${show(given)}: give a snapshot of this database, or of another on the same LevelState`)
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
+  /** The recorded reads, as conditions for a write. @throws RaftError RAFT_INVALID_OPTION */
   get conditions(): Iterable<Pair> {
     return this.#reads ?? refuse('ifUnchanged needs a snapshot that records its reads: use snapshot({ track: true })')
   }
@@ -44,7 +48,8 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Sealed | undefined)[]> {
-    // abstract-level 3.1 releases its own reference too early in `has` and `hasMany`.
+    // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own too early in `has` and
+    // `hasMany`.
     this.ref()
     try {
       const values = await (await this.#pinned.ready).getMany(keys)

@@ -11,13 +11,13 @@ import type { PendingRead } from './read-queue.js'
 interface Write {
   readonly bytes: Buffer
   readonly conditions: readonly Pair[]
-  /** The last earlier read that must not see this write. */
+  /** The latest earlier read that must not see this write, and that the write therefore waits for. */
   readonly after: PendingRead | null
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
 }
 
-/** A write whose condition failed. */
+/** The error for a conditional write whose condition failed. */
 export class Conflict extends LevelError {
   readonly #key: string
 
@@ -29,7 +29,7 @@ export class Conflict extends LevelError {
     this.#key = key
   }
 
-  /** Not a property, so that logging the error doesn't log the application's data. */
+  /** Returns the conflicting key. The key is private, so that logging the error doesn't log application data. */
   static keyOf(conflict: Conflict): string {
     return conflict.#key
   }
@@ -46,7 +46,7 @@ export class WriteQueue {
     this.#link = link
   }
 
-  /** Copies the batch before it returns. @throws LevelError */
+  /** Queues a batch, and resolves when it is applied. The batch is copied synchronously. @throws LevelError */
   add(batch: Batch, after: PendingRead | null): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
@@ -64,7 +64,7 @@ export class WriteQueue {
 
   async #drain(): Promise<void> {
     do {
-      // The requests that a server handles in one turn share an entry, as do the callers that the last entry resumed.
+      // Wait for the end of this event loop turn, so that all writes made in it share one log entry.
       await this.#link.nextTurn()
       await (this.#queued.first as Write).after?.done
       await this.#send(this.#nextGroup())
@@ -72,7 +72,7 @@ export class WriteQueue {
     this.#draining = null
   }
 
-  /** The writes stay in the queue until they are settled. */
+  /** Returns the writes for the next log entry. They stay in the queue until they are settled. */
   #nextGroup(): readonly Write[] {
     const first = this.#queued.first as Write
     const group = [first]
@@ -91,16 +91,17 @@ export class WriteQueue {
     return write
   }
 
-  /** Never rejects. */
+  /** Proposes a group of writes as one command, and settles them. Never rejects. */
   async #send(group: readonly Write[]): Promise<void> {
     try {
       this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
     } catch (error) {
-      // A new leader with a lower limit may refuse a command that its predecessor has appended.
+      // Check the outcome too: a new leader with a lower size limit may refuse a command that its predecessor already
+      // appended.
       const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
       if (!isRefused) this.#fail(group.length, error)
       else if (group.length === 1) this.#take().reject(tooLargeError(group[0] as Write, error))
-      // The node's `commandBytes` is below the size of a group, so the writes are sent again in smaller ones.
+      // The group exceeded the node's `commandBytes`, so resend its writes in groups of half the size.
       else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
   }
@@ -111,11 +112,11 @@ export class WriteQueue {
       const { conditions, reject } = group[batch] as Write
       reject(new Conflict((conditions[condition] as Pair)[0]))
     }
-    // A rejected promise ignores this.
+    // Resolve the whole group; this has no effect on writes that were just rejected for a conflict.
     for (let count = group.length; count > 0; count -= 1) this.#take().resolve()
   }
 
-  /** Fails the queued writes too. Each group would otherwise wait for the same outage in turn. */
+  /** Rejects the sent writes and all queued ones, which would otherwise each wait out the same outage. */
   #fail(sentCount: number, error: unknown): void {
     if (hasCode(error, 'LEVEL_OVERLOADED')) this.#link.store.refusals.overloads += this.#queued.size
     for (let count = sentCount; count > 0; count -= 1) this.#take().reject(error)
@@ -136,7 +137,7 @@ export class WriteQueue {
   }
 }
 
-/** The message of an unknown outcome warns against a retry, which is wrong for a write that was never sent. */
+/** Words the error for a write that was never sent. Unlike the failed write before it, this write is safe to retry. */
 function unsentText({ code, message, outcome }: LevelError): string {
   const text = 'the write was not sent, because an earlier one failed'
   return outcome === 'unknown' ? `${text} with ${code}: it is safe to repeat this one` : `${text}: ${message}`

@@ -1,4 +1,5 @@
-// The most recent changes, in memory, for change feeds. It never waits for a reader: one that falls behind finds a gap.
+// Keeps the most recent changes in memory for change feeds. Writes never wait for a feed; a feed that falls behind gets
+// a gap error.
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
@@ -9,14 +10,14 @@ import type { Sealed, Summary } from './records.js'
 export type Writes = ReadonlyMap<string, Sealed | null>
 
 interface Change extends Summary {
-  /** A batch of sealed values, from `encodeBatch`. */
+  /** The change's writes, with checksummed values, as encoded by `encodeBatch`. */
   readonly bytes: Buffer
 }
 
 export class ChangeLog {
-  /** Called after each change, and when the log is reset. They run inside `apply`, so they only wake a reader. */
+  /** Listeners for each change and reset. They run inside `apply`, so they must do no more than wake a reader. */
   readonly listeners: Set<() => void> = new Set()
-  /** The log holds every change after this one. */
+  /** The position just before the oldest change that is still in memory. */
   floor: Summary = { hash: 0, index: 0 }
   readonly #maxBytes: number
   #changes = new Queue<Change>()
@@ -27,7 +28,7 @@ export class ChangeLog {
   }
 
   add({ hash, index }: Summary, writes: Writes): void {
-    // One copy outside Node's pool. A small value would keep a whole slab of others' garbage alive (H96).
+    // Allocate outside Node's buffer pool, where a small change would keep a whole slab alive (H96).
     const bytes = encodeBatch({ conditions: [], writes: [...writes] }, Buffer.allocUnsafeSlow)
     this.#changes.push({ hash, index, bytes })
     this.#sizeBytes += WRITE_OVERHEAD_BYTES + bytes.length
@@ -47,7 +48,7 @@ export class ChangeLog {
     for (const wake of this.listeners) wake()
   }
 
-  /** Whether this is the floor or one of the changes that are held. */
+  /** Whether the change log can continue from this position: it is `floor` or a change that is still in memory. */
   has({ hash, index }: Summary): boolean {
     const found = index === this.floor.index ? this.floor : this.firstAfter(index - 1)
     return found?.index === index && found.hash === hash

@@ -1,7 +1,7 @@
 // What a LevelStore needs from the disk. `level-databases.ts` implements it with LevelDB, and the simulator in memory.
 import type { AbstractIterator, AbstractIteratorOptions, AbstractLevel } from 'abstract-level'
 
-/** The reads of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
+/** The read methods of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
 export interface Reader extends Pick<AbstractLevel<unknown, string, Buffer>, 'getSync' | 'getMany' | 'snapshot'> {
   iterator(options: AbstractIteratorOptions<string, Buffer>): AbstractIterator<unknown, string, Buffer>
 }
@@ -12,14 +12,14 @@ export type Operation =
 
 export interface Database {
   readonly reader: Reader
-  /** Atomic, and durable once it resolves. Calls don't overlap. */
+  /** Writes the operations atomically, and resolves once they are durable. Calls never overlap. */
   write(operations: readonly Operation[]): Promise<void>
   close(): Promise<void>
   /** Closes and deletes the database. */
   destroy(): Promise<void>
 }
 
-/** The databases of one state: the current one, and the one that a restore fills beside it. */
+/** The databases of one state: the current one, and a second one while a snapshot is being restored. */
 export interface Databases {
   /** Opens the database of the last commit, and deletes all others. */
   openCurrent(): Promise<Database>

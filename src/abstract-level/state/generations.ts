@@ -1,9 +1,9 @@
-// Tracks the open databases of a store. One that a restore has replaced is deleted when its last view has closed.
+// Tracks the open databases of a store. A database that a restore has replaced is deleted when its last reader closes.
 import { textOf } from '../../errors.js'
 import type { Database } from './database.js'
 
 export class Generations {
-  /** The number of users of each database: the store itself, and its views. */
+  /** The reference count of each database, which includes the store itself and each open view. */
   readonly #users = new Map<Database, number>()
   readonly #deletions = new Set<Promise<void>>()
 
@@ -14,7 +14,7 @@ export class Generations {
 
   release(database: Database): void {
     const users = this.#users.get(database)
-    // A view may outlive its node.
+    // A view may be closed after its node has stopped and closed all databases.
     if (users === undefined) return
     this.#users.set(database, users - 1)
     if (users > 1) return
@@ -26,7 +26,7 @@ export class Generations {
     this.#deletions.add(deletion)
   }
 
-  /** Closes every database, whatever views are open, and deletes no further one. */
+  /** Closes every database, even if views of it are open. No database is deleted after this call. */
   async close(): Promise<void> {
     const closing = [...this.#users.keys()].map((database) => database.close())
     this.#users.clear()

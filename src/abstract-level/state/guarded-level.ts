@@ -1,5 +1,6 @@
-// One LevelDB of a state, with the guards of the LevelDB log store: its files are verified before LevelDB opens them, its
-// writes are numbered so that a lost one is noticed, and it is reopened after a shortage of file descriptors (H78, H81, H85).
+// The LevelDB of a state, with the same safeguards as the LevelDB log store: files are verified before opening, writes
+// are numbered so that a lost write is detected, and the database is reopened after file descriptors ran out (H78, H81,
+// H85).
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -17,7 +18,10 @@ import type { Database, Operation } from './database.js'
 export interface GuardedLevelOptions {
   /** Size of LevelDB's cache of uncompressed blocks. */
   readonly cacheBytes: number
-  /** Total size of the tables that a start verifies completely. Of the others it verifies the index and the filter. */
+  /**
+   * Total size of the tables that are fully verified at startup. In other tables, only the index and the filter are
+   * verified.
+   */
   readonly verifiedBytes: number
 }
 
@@ -25,16 +29,16 @@ const MIB = 1024 * 1024
 const TUNING = {
   // LevelDB keeps up to two write buffers in memory, and a start replays them.
   writeBufferSize: 16 * MIB,
-  // It keeps up to 1,000 tables open, each with an index of its blocks in memory.
+  // LevelDB keeps up to 1,000 tables open, each with an index of its blocks in memory.
   maxFileSize: 16 * MIB,
-  // A read that misses the cache decompresses a block; smaller blocks need a larger index.
+  // Small blocks are faster to decompress on a cache miss, but need a larger index.
   blockSize: 8 * 1024,
 }
-/** A file with one byte for each start since the database was last closed, or last verified in full. */
+/** A file that counts crashes: each start appends one byte, and a clean close or a full verification resets it. */
 const STARTS = 'unclosed-starts'
 /** LevelDB aborts the process on some damaged blocks, so after this many crashes in a row every table is verified. */
 const MAX_CRASHES = 5
-/** The node holds the lock on the directory, and stops if it loses it. */
+/** The database needs no lock of its own, because the node locks the directory and stops if it loses that lock. */
 const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
 
 export class GuardedLevel implements Database {
@@ -54,7 +58,7 @@ export class GuardedLevel implements Database {
     await ensureDirectory(location)
     await retryOnExhaustion(() => verifyAtStart(location, verifiedBytes), lacksFiles)
     return await retryOnExhaustion(async () => {
-      // Constructed only now, because a Level opens itself.
+      // Construct the database only after verifying its files, because a Level opens itself on construction.
       const database = new GuardedLevel(location, cacheBytes)
       await database.#open().catch(async (error: unknown) => {
         await database.#closeFiles()
@@ -65,7 +69,7 @@ export class GuardedLevel implements Database {
   }
 
   async write(operations: readonly Operation[]): Promise<void> {
-    // A write that lacked a descriptor has not reached the disk, so it is safe to repeat.
+    // A write that failed for lack of file descriptors has not reached the disk, so it is safe to retry.
     await retryOnExhaustion(async () => {
       if (this.#mustReopen) await this.#reopen()
       try {
@@ -77,7 +81,7 @@ export class GuardedLevel implements Database {
         throw error
       }
     }, lacksFiles)
-    // The write may have begun a new journal, whose name LevelDB doesn't sync.
+    // Sync the directory, because the write may have created a journal file whose directory entry LevelDB doesn't sync.
     await syncDirectory(this.location)
   }
 
@@ -93,7 +97,7 @@ export class GuardedLevel implements Database {
 
   async #open(): Promise<void> {
     await this.reader.open()
-    // The guard treats a missing journal as corruption.
+    // Make the journal's directory entry durable, because startup verification treats a missing journal as corruption.
     await syncDirectory(this.location)
     this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
   }
@@ -103,7 +107,7 @@ export class GuardedLevel implements Database {
    * of a follower's processor time, and these are encoded already.
    */
   #batch(operations: readonly Operation[], options: object): Promise<void> {
-    // The native code doesn't check this.
+    // classic-level's native code doesn't check that the database is open.
     if (this.reader.status !== 'open') throw notOpenError()
     return (this.reader as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
   }
@@ -117,7 +121,7 @@ export class GuardedLevel implements Database {
   }
 
   async #reopen(): Promise<void> {
-    // Check before closing, because reads still work until then.
+    // Check for free file descriptors before closing the database, so that reads keep working during a shortage.
     await needDescriptors(this.location, OPENING_FILES)
     await this.#closeFiles()
     await verify(this.location, 0)
@@ -145,7 +149,7 @@ async function verify(folder: string, verifiedBytes: number): Promise<void> {
   try {
     if (await hasDatabase(folder)) await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true })
   } catch (error) {
-    // Without the log's advice, because the node adds its own.
+    // Drop the log store's advice from the message, because the node adds advice for a damaged state.
     throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
   }
 }

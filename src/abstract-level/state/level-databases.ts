@@ -1,5 +1,5 @@
-// The folder of a LevelState. It holds numbered databases, so that a restore can fill a new one beside the old, and the
-// file `current`, which names the one that counts.
+// The folder of a LevelState. It holds numbered databases, so that a restore can fill a new database while the old one
+// stays intact, and a file that names the current database.
 import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { RaftError } from '../../errors.js'
@@ -20,7 +20,7 @@ export class LevelDatabases implements Databases {
   readonly #options: GuardedLevelOptions
   #newest = 0
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
+  /** Does no I/O, but requires a folder. @throws RaftError RAFT_INVALID_OPTION */
   constructor(folder: string | undefined, options: GuardedLevelOptions) {
     this.#folder =
       folder ??
@@ -28,7 +28,7 @@ export class LevelDatabases implements Databases {
     this.#options = options
   }
 
-  /** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+  /** Opens the current database, and deletes all others. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
   async openCurrent(): Promise<Database> {
     const names = await namesIn(this.#folder)
     const databases = names.filter((name) => DATABASE.test(name))
@@ -40,7 +40,8 @@ export class LevelDatabases implements Databases {
         'RAFT_CORRUPTION',
         `'${this.#folder}' has lost its current database, or the file '${CURRENT}'`,
       )
-    // An interrupted restore has left these, or a reader kept them past the last stop.
+    // Delete the other databases, which are left over from an interrupted restore or were still being read at the last
+    // stop.
     for (const name of databases)
       if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
     this.#newest = Number(DATABASE.exec(current)?.[1])
@@ -59,7 +60,10 @@ export class LevelDatabases implements Databases {
     await syncDirectory(this.#folder)
   }
 
-  /** Otherwise the state would look empty, and the node would take its folder for damaged. */
+  /**
+   * Refuses a folder with another program's files, which would otherwise look like an empty state and be treated as
+   * damaged.
+   */
   #refuseForeign(names: readonly string[]): void {
     const foreign = names.find((name) => !/^(\.|lost\+found$|Thumbs\.db$|desktop\.ini$)/.test(name))
     if (foreign === undefined) return

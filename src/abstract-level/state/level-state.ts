@@ -51,13 +51,13 @@ export const databasesOfOptions: WeakMap<LevelStateOptions, LevelStoreOptions['d
  * console.log(new Counters().stats().openViews) // 0
  */
 export class LevelState<Command = unknown, Result = unknown> implements StateMachine<Command, Result> {
-  /** Called by the node. */
+  /** The state's storage, which the node opens, commits and closes. */
   readonly disk: StateDisk
-  /** Called by the node. Implement `execute` instead. */
+  /** The node calls this for each command. Subclasses implement `execute` instead. */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   readonly #store: LevelStore
 
-  /** Does no I/O: the node opens the state when it starts. @throws RaftError RAFT_INVALID_OPTION */
+  /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: LevelStateOptions = {}) {
     checkGivenKeys(options, Object.keys(DEFAULTS), 'option of LevelState')
     const {
@@ -75,7 +75,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     storeOfState.set(this, this.#store)
     this.disk = this.#store.disk
     this.apply = (command, context) => this.#apply(command, context)
-    // A subclass's field of this name would silently replace it. Now it throws.
+    // Make a subclass that declares a field `apply` throw, instead of silently replacing this one.
     Object.defineProperty(this, 'apply', { configurable: false })
   }
 
@@ -105,14 +105,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return { get: (key) => database.get(key) }
   }
 
-  /** Returns what this process keeps open, and how many of its calls were refused. */
+  /** Returns the open iterators and snapshots of this process, and the numbers of refused calls. */
   stats(): LevelStateStats {
     return { ...this.#store.viewUsage, ...this.#store.refusals }
   }
 
-  /** Called by the node. Implement `validate` instead. */
+  /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */
   beforePropose(command: Command, context: { readonly version: number }): unknown {
-    // Refuse here what would stop every node that applies it.
+    // Reject a command that can't be applied before it is logged, because it would stop every node.
     if (isWriteCommand(command)) decodeBatches(command)
     else if (this.execute === undefined)
       refuse(
@@ -122,18 +122,18 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return command
   }
 
-  /** Called by the node. It covers every write so far, in order. */
+  /** Returns a hash of all writes so far, which the node uses to compare replicas. */
   digest(): string {
     const { hash, index } = this.#store.summary
     return `${hash.toString(16)}@${index}`
   }
 
-  /** Called by the node. */
+  /** Streams all keys and values. The node calls this to take a snapshot. */
   snapshot(): AsyncIterable<Uint8Array> {
     return this.#store.snapshot()
   }
 
-  /** Called by the node. */
+  /** Replaces all keys and values. The node calls this to restore a snapshot. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#store.restore(chunks)
   }
@@ -156,13 +156,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     const transaction = new Transaction(this.#store)
     const succeed = (result: Result): Result => {
       const writes = transaction.end()
-      // A node stops without waiting for `execute`, and the next node with this state applies the entry again.
+      // Discard the writes if the state was closed while `execute` ran, because the restarted node applies the entry
+      // again.
       if (this.#store.opening !== opening) throw notOpenError()
       this.#store.write(context.index, writes)
       return result
     }
     const fail = (error: unknown): never => {
-      // A failed read is the cause, however the application has wrapped its error.
+      // If a read failed, `end` throws that original error instead of the application's wrapper around it.
       transaction.end()
       throw error
     }

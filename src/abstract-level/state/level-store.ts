@@ -1,5 +1,5 @@
-// The keys and values of a LevelState, and its side of the `disk` contract. Writes gather in a buffer, and each commit
-// stores them with its receipt as one batch. A restore fills a new database, which the next commit makes the current one.
+// Stores the keys and values of a LevelState, and implements `StateDisk`. Writes are buffered, and each commit stores
+// them and its receipt as one batch. A restore fills a new database, which becomes the current one at the next commit.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
@@ -34,14 +34,14 @@ export interface LevelStoreOptions {
   readonly feedBytes: number
 }
 
-/** What exists from `open` until `close`. */
+/** The store's resources between `open` and `close`. */
 interface Opened {
   readonly databases: Databases
   readonly reportCorruption: StateOpenContext['reportCorruption']
   database: Database
-  /** The database of the last commit. It differs from `database` from a restore until the next commit. */
+  /** The database that holds the last commit. After a restore, it is the old database until the next commit. */
   committed: Database
-  /** Newest first: the buffer that takes writes, and the one that the running commit is storing. */
+  /** The write buffers, newest first: one takes new writes, and another exists while a commit is storing it. */
   layers: readonly [Layer, ...Layer[]]
   receiptKeys: string[]
 }
@@ -74,7 +74,7 @@ export class LevelStore {
     return this.#opened !== null
   }
 
-  /** Differs after each `close` and `open`. */
+  /** A token that changes whenever the store is closed or opened, so that callers can detect a reopening. */
   get opening(): object | null {
     return this.#opened
   }
@@ -100,7 +100,7 @@ export class LevelStore {
     this.changes.add(this.#summary, writes)
   }
 
-  /** @throws LevelError */
+  /** Reads a key synchronously. @throws LevelError */
   getSync(key: string): Sealed | undefined {
     const opened = this.#required()
     try {
@@ -110,7 +110,10 @@ export class LevelStore {
     }
   }
 
-  /** Reads the keys as of the call, or later if file descriptors are short. @throws LevelError */
+  /**
+   * Reads the keys' values at the time of the call, or later if it must wait for a file descriptor.
+   * @throws LevelError
+   */
   getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]> {
     return retryOnExhaustion(async () => {
       const opened = this.#required()
@@ -122,7 +125,7 @@ export class LevelStore {
     }, isShortage)
   }
 
-  /** Pins the present state for a client. @throws LevelError */
+  /** Returns a point-in-time view for a client, unless the limits on open views are reached. @throws LevelError */
   clientView(): View {
     const refusal = this.#views.refusal(buffersOf(this.#required().layers))
     if (refusal === null) return this.view()
@@ -131,7 +134,7 @@ export class LevelStore {
   }
 
   /**
-   * Pins the present state, whatever the limits: the state machine must work however many views clients keep open.
+   * Returns a point-in-time view, ignoring the limits on open views, so that clients can't block the state machine.
    * @param pending - writes that the view shows on top
    * @throws LevelError
    */
@@ -201,7 +204,7 @@ export class LevelStore {
   async #commit({ index, receipt, keepAfter }: StateCommit): Promise<void> {
     const opened = this.#required()
     const { database, committed, receiptKeys } = opened
-    // Before the first `await`: what is applied from now on belongs to the next commit.
+    // Swap the write buffer before the first `await`, so that later writes belong to the next commit.
     const [stored] = opened.layers
     const next = { buffer: new WriteBuffer() }
     opened.layers = [next, stored]
@@ -233,7 +236,7 @@ export class LevelStore {
 
   #failure(opened: Opened, error: unknown, isCurrent = true): unknown {
     if (opened !== this.#opened) return notOpenError()
-    // The node sees the errors of `apply`, but not those of a query.
+    // Report corruption here, because the node sees only errors thrown by `apply`, not those of a query.
     if (isCurrent && hasCode(error, 'LEVEL_CORRUPTION')) opened.reportCorruption(error)
     return fromReadError(error)
   }
@@ -249,7 +252,7 @@ async function fill(database: Database, chunks: AsyncIterable<Uint8Array>): Prom
   let bytes = 0
   const summary = await decodeSnapshot(chunks, async (entries) => {
     for (const [key, sealed] of entries) {
-      // Copied, because the stream may reuse its chunks.
+      // Copy the value, because the stream may reuse its chunks.
       addRecords(operations, key, Buffer.from(sealed))
       bytes += key.length + sealed.length
       if (bytes < LEVEL_LIMITS.pageBytes && operations.length < 2 * LEVEL_LIMITS.pageEntries) continue
@@ -262,7 +265,9 @@ async function fill(database: Database, chunks: AsyncIterable<Uint8Array>): Prom
   return summary
 }
 
-/** The node would otherwise report a full disk as a bug in the state machine. */
+/**
+ * Throws RAFT_STORAGE for a failed restore, so that the node doesn't report a full disk as a bug in the state machine.
+ */
 function failRestore(cause: unknown): never {
   const text = `a LevelState could not write the snapshot that it restores: ${textOf(cause)}`
   throw new RaftError('RAFT_STORAGE', `${text}; fix the disk or free space on it, then restart`, { cause })

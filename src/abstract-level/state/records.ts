@@ -1,13 +1,13 @@
-// The layout of a state in LevelDB. classic-level verifies no checksum when it reads, so each value has its own. That
-// can't reveal a record which a flipped bit has hidden, in whose place LevelDB returns nothing or an older value. So each
-// key has a second, small record, its witness, in another part of the key space, and every read compares the two.
+// The layout of a state in LevelDB. classic-level verifies no checksums on reads, so each value carries its own. A
+// flipped bit can also hide a record, so that LevelDB returns nothing or an older value. Each key therefore has a
+// second, small record, its witness, in another part of the key space, and every read compares the two.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { LevelError } from '../errors.js'
 import type { Operation } from './database.js'
 
-// The guard of the log store verifies the blocks with keys below 4 at every start. Key 0 holds the number of each write.
+// Key prefixes. Blocks with prefixes below 4 are verified at every start; prefix 0 holds the write counter.
 export const SUMMARY_KEY = '\x01'
 export const RECEIPTS: { readonly gte: string; readonly lt: string } = { gte: '\x02', lt: '\x03' }
 export const VALUES = '\x05'
@@ -15,15 +15,15 @@ export const WITNESSES = '\x06'
 
 const FORMAT = 1
 const CHECKSUM_BYTES = 4
-/** Checksum of the record (4), its size (4). */
+/** Size of a witness record: the value record's checksum (4 bytes) and size (4 bytes). */
 const WITNESS_BYTES = 8
-/** Format (1), hash (4), index (8). */
+/** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
 
-/** A value, preceded by the CRC-32 of its key and itself. */
+/** A stored value, preceded by the CRC-32 of its key and its content. */
 export type Sealed = Buffer
 
-/** What identifies the state apart from its keys. It is the same on every node. */
+/** A fingerprint of the state, which is the same on every node that has applied the same entries. */
 export interface Summary {
   /** A hash of all writes so far, in order. */
   readonly hash: number
@@ -38,7 +38,7 @@ export function seal(key: string, value: Uint8Array): Sealed {
   return sealed
 }
 
-/** Returns a view, which must not be modified. */
+/** Returns the value without its checksum. The result shares memory with `sealed`, and must not be modified. */
 export function valueOf(sealed: Sealed): Buffer {
   return sealed.subarray(CHECKSUM_BYTES)
 }
@@ -47,13 +47,13 @@ export function isIntact(key: string, sealed: Sealed): boolean {
   return sealed.length >= CHECKSUM_BYTES && sealed.readUInt32BE() === checksumOf(key, valueOf(sealed))
 }
 
-/** Whether a key's two records are both missing, or both intact and from the same write. */
+/** Whether a key's value record and witness record are both missing, or both intact and from the same write. */
 export function agree(key: string, sealed: Sealed | undefined, witness: Buffer | undefined): boolean {
   if (sealed === undefined || witness === undefined) return sealed === witness
   return sizeIn(witness) === sealed.length && isIntact(key, sealed) && witness.readUInt32BE() === sealed.readUInt32BE()
 }
 
-/** The size of the record that a witness stands for; -1 if the witness is damaged. */
+/** Returns the value record's size as stored in its witness record; -1 if the witness is damaged. */
 export function sizeIn(witness: Buffer): number {
   return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
 }
@@ -76,7 +76,7 @@ export function receiptKey(index: LogIndex): string {
   return RECEIPTS.gte + String(index).padStart(16, '0')
 }
 
-/** Returns the hash of the writes after one more. */
+/** Extends the running hash of all writes by one write. */
 export function nextHash(hash: number, key: string, sealed: Sealed | null): number {
   const FNV_PRIME = 0x01000193
   return Math.imul(hash ^ (sealed?.readUInt32BE() ?? ~crc32(key)), FNV_PRIME) >>> 0
@@ -88,7 +88,7 @@ export function encodeSummary({ hash, index }: Summary): Sealed {
   return seal(SUMMARY_KEY, bytes)
 }
 
-/** @throws LevelError LEVEL_CORRUPTION; RaftError RAFT_VERSION */
+/** Verifies and decodes the summary record. @throws LevelError LEVEL_CORRUPTION; RaftError RAFT_VERSION */
 export function decodeSummary(sealed: Sealed): Summary {
   if (!isIntact(SUMMARY_KEY, sealed)) throw corruptionError()
   const bytes = valueOf(sealed)
@@ -99,12 +99,12 @@ export function decodeSummary(sealed: Sealed): Summary {
   return { hash: bytes.readUInt32BE(1), index: bytes.readDoubleBE(5) }
 }
 
-/** It names no key, because keys are the application's data. */
+/** Returns the error for a damaged record. The message omits the key, because keys are application data. */
 export function corruptionError(): LevelError {
   return new LevelError('LEVEL_CORRUPTION', 'a record in LevelDB is missing, outdated or fails its checksum')
 }
 
 function checksumOf(key: string, value: Uint8Array): number {
-  // zlib resets the checksum when it is given an empty buffer that has no memory.
+  // Skip an empty value, because zlib resets the checksum when given an empty buffer.
   return value.length === 0 ? crc32(key) : crc32(value, crc32(key))
 }

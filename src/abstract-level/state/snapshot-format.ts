@@ -1,12 +1,13 @@
-// The snapshot of a LevelState: magic bytes, then records, each as key length (4), size (4), key and sealed value. The
-// summary comes last, so that a snapshot which ends early is noticed. Equal states give equal bytes.
+// The snapshot format of a LevelState: magic bytes, then records, each with key length (4 bytes), value size (4 bytes),
+// key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give equal
+// bytes.
 import { RaftError } from '../../errors.js'
 import { ChunkBuffer } from '../../node/platform/peekable-stream.js'
 import { equalBytes } from '../../values.js'
 import { decodeSummary, encodeSummary, isIntact, type Summary, SUMMARY_KEY } from './records.js'
 import type { Entry } from './verified-reads.js'
 
-/** "HRSTLEVL" in ASCII, and the format. */
+/** The first bytes of a snapshot: "HRSTLEVL" in ASCII, and the format number. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x4c, 0x45, 0x56, 0x4c, 1)
 const HEADER_BYTES = 8
 
@@ -20,7 +21,7 @@ export async function* encodeSnapshot(
 }
 
 /**
- * Passes the entries to `store` as they arrive, and returns the summary.
+ * Decodes a snapshot, passing its entries to `store` as they arrive, and returns its summary record.
  * @throws RaftError RAFT_VERSION, RAFT_CORRUPTION; what the stream or `store` throws
  */
 export async function decodeSnapshot(
@@ -44,7 +45,7 @@ export async function decodeSnapshot(
       const summary = entries.at(-1)?.[0] === SUMMARY_KEY ? entries.pop() : undefined
       await store(entries)
       if (summary === undefined) continue
-      // Read to the end, where the node reports a snapshot that fails its digest.
+      // Read the stream to its end, because a checksum mismatch of the snapshot is thrown only there.
       if (await stream.has(1)) throw damaged('continues after its end')
       return decodeSummary(summary[1])
     }
@@ -67,7 +68,9 @@ function encodeRecords(entries: readonly Entry[]): Uint8Array {
   return bytes
 }
 
-/** Decodes the complete records up to the summary, and returns how many bytes the next one needs. */
+/**
+ * Decodes the complete snapshot records in `held`, up to the summary, and returns how many bytes the next record needs.
+ */
 function decodeRecords(held: Uint8Array): { entries: Entry[]; usedBytes: number; nextBytes: number } {
   const bytes = Buffer.from(held.buffer, held.byteOffset, held.length)
   const entries: Entry[] = []

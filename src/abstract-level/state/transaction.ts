@@ -1,5 +1,5 @@
-// The reads and writes of one log entry. The writes take effect together when the entry has been applied, so no reader
-// sees a part of them, and an entry whose read failed for lack of file descriptors can be run again.
+// The reads and writes of one log entry. The writes take effect atomically at the end, so no reader sees a partial
+// result, and the entry can be run again if a read failed for lack of file descriptors.
 import { refuse } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'
 import type { Range } from '../keys.js'
@@ -12,7 +12,7 @@ import { WriteBuffer } from './write-buffer.js'
 export class Transaction {
   readonly #store: LevelStore
   readonly #writes = new Map<string, Sealed | null>()
-  /** The same writes in the form that a range read needs; null until there is one. */
+  /** The transaction's writes in sorted form; null until the first range read needs them. */
   #buffer: WriteBuffer | null = null
   #failure: { readonly error: unknown } | null = null
   #hasEnded = false
@@ -21,7 +21,7 @@ export class Transaction {
     this.#store = store
   }
 
-  /** The result must not be modified. */
+  /** Returns a key's value, including this transaction's writes. The caller must not modify the result. */
   get(key: string): Buffer | undefined {
     this.#checkActive()
     try {
@@ -32,7 +32,7 @@ export class Transaction {
     }
   }
 
-  /** @param value - null deletes the key */
+  /** Records a write in the transaction. @param value - null deletes the key */
   set(key: string, value: Uint8Array | null): void {
     this.#checkActive()
     const sealed = value === null ? null : seal(key, value)
@@ -43,14 +43,15 @@ export class Transaction {
   entries(range: Range, limit: number): Promise<readonly Entry[]> {
     this.#checkActive()
     const entries = this.#read(range, limit).catch((error: unknown) => this.#fail(error))
-    // The application may throw before it awaits this.
+    // Avoid an unhandled rejection if the application throws before it awaits the read.
     entries.catch(ignore)
     return entries
   }
 
   /**
-   * Returns the writes.
-   * @throws the error of a failed read, even if the application has caught it: on the other nodes the read succeeded
+   * Ends the transaction and returns its writes.
+   * @throws the error of a failed read, even if the application caught it, because the read succeeded on the other
+   * nodes
    */
   end(): Writes {
     this.#hasEnded = true

@@ -14,7 +14,7 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
   readonly #keys: Coder<K>
   readonly #values: Coder<V>
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
+  /** Validates the database's name and encodings. @throws RaftError RAFT_INVALID_OPTION */
   constructor(transaction: Transaction, name: string, encodings: DatabaseEncodings<K, V>) {
     checkGivenKeys(encodings, ['keyEncoding', 'valueEncoding'], 'option of database')
     this.#transaction = transaction

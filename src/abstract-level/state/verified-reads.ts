@@ -1,5 +1,5 @@
-// Reads committed records, and compares each with its witness (see `records.ts`). Throws LEVEL_CORRUPTION if they
-// differ, and otherwise what LevelDB throws.
+// Reads committed records, and checks each against its witness record (see `records.ts`). A mismatch throws
+// LEVEL_CORRUPTION; LevelDB's errors are passed on.
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { type Range, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -8,7 +8,7 @@ import { agree, corruptionError, type Sealed, sizeIn, VALUES, WITNESSES } from '
 
 export type Entry = readonly [key: string, sealed: Sealed]
 
-/** All entries of `range`, which is the beginning of the range that was asked for. */
+/** One page of a range read: `range` is the part of the requested range that `entries` covers. */
 export interface Page {
   readonly entries: readonly Entry[]
   readonly range: Range
@@ -16,9 +16,9 @@ export interface Page {
 
 type Iterator = AbstractIterator<unknown, string, Buffer>
 
-/** The caller must know that no commit of this key is in progress, or give a snapshot. */
+/** Reads and verifies one key. Without a snapshot, no commit of this key may be in progress. */
 export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapshot): Sealed | undefined {
-  // As bytes, because classic-level 3.0.0's `getSync` can cut off a string key that isn't ASCII.
+  // Pass the key as bytes, because classic-level 3.0.0's `getSync` can truncate a non-ASCII string key.
   const options = { keyEncoding: 'buffer', valueEncoding: 'buffer', snapshot }
   const sealed = reader.getSync<Buffer, Buffer>(Buffer.from(VALUES + key), options)
   const witness = reader.getSync<Buffer, Buffer>(Buffer.from(WITNESSES + key), options)
@@ -26,7 +26,7 @@ export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapsho
   return sealed
 }
 
-/** Without a snapshot, reads the state at the time of the call. */
+/** Reads and verifies several keys, from the snapshot if one is given and otherwise as of the call. */
 export async function readMany(
   reader: Reader,
   keys: readonly string[],
@@ -42,9 +42,9 @@ export async function readMany(
 }
 
 /**
- * Reads up to `count` entries. A LevelDB iterator skips a table that it can't read, and classic-level reports that only
- * at the end of the range. So the witnesses decide where the page ends, and the values are read to the end of just that
- * range.
+ * Reads up to `count` entries. A LevelDB iterator skips an unreadable table, and classic-level reports the error only
+ * at the end of the range. So the witness records determine the page's key range, and the values are read to the end of
+ * that range.
  */
 export async function readPage(
   reader: Reader,
@@ -54,7 +54,7 @@ export async function readPage(
 ): Promise<Page> {
   const iterators: Iterator[] = []
   const iterate = (table: string, { gte, lt, reverse }: Range): Iterator => {
-    // This throws if the snapshot is closed. classic-level would use its freed memory.
+    // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
     snapshot.ref()
     snapshot.unref()
     const options = {
@@ -110,7 +110,9 @@ async function readAll(iterator: Iterator, limit: number): Promise<Entry[]> {
   return entries
 }
 
-/** Moves the iterator to its end, where it reports a table that it has skipped. That needn't be corruption. */
+/**
+ * Moves the iterator to its end, where it throws if it has skipped an unreadable table. The cause may be an I/O error.
+ */
 async function throwIfUnreadable(iterator: Iterator): Promise<void> {
   iterator.seek('\0')
   await iterator.nextv(1)

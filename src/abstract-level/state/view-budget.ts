@@ -1,4 +1,5 @@
-// Counts the open views of a store and the memory that they keep, and refuses another one past the limits.
+// Counts a store's open views (iterators and snapshots) and the memory that they retain, and enforces the limits on
+// both.
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { WriteBuffer } from './write-buffer.js'
@@ -7,17 +8,20 @@ const ADVICE = 'close each iterator and snapshot after use, with `for await`, `a
 
 export class ViewBudget {
   count = 0
-  /** The number of views that read from each buffer. */
+  /** The number of open views that read from each write buffer. */
   readonly #pins = new Map<WriteBuffer, number>()
 
-  /** The memory of the buffers that only views keep. @param live - the buffers that the store itself needs */
+  /**
+   * Returns the size of the write buffers that only open views retain.
+   * @param live - the buffers that the store still needs
+   */
   bytesBesides(live: readonly WriteBuffer[]): number {
     let sum = 0
     for (const buffer of this.#pins.keys()) if (!live.includes(buffer)) sum += buffer.sizeBytes
     return sum
   }
 
-  /** Returns the reason to refuse another view, or null. */
+  /** Returns the error for opening another view if a limit is reached; otherwise null. */
   refusal(live: readonly WriteBuffer[]): LevelError | null {
     const { views, viewBytes } = LEVEL_LIMITS
     if (this.count < views && this.bytesBesides(live) <= viewBytes) return null

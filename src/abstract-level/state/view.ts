@@ -1,5 +1,5 @@
-// The state as of one index, however long it is read: a snapshot of LevelDB, and the write buffers that were not
-// committed yet. It holds no lock, so it never delays a write.
+// A point-in-time view of the state: a LevelDB snapshot plus the uncommitted write buffers. A view holds no lock, so it
+// never delays a write.
 import type { AbstractSnapshot } from 'abstract-level'
 import { contains, isEmpty, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -8,7 +8,7 @@ import type { Sealed, Summary } from './records.js'
 import { type Entry, type Page, readMany, readPage, readSync, sizeOf } from './verified-reads.js'
 import type { WriteBuffer } from './write-buffer.js'
 
-/** A write buffer, and the epoch at which it is read; the newest if there is none. */
+/** A write buffer and the version of it to read. Without `epoch`, the newest version is read. */
 export interface Layer {
   readonly buffer: WriteBuffer
   readonly epoch?: number
@@ -16,7 +16,7 @@ export interface Layer {
 
 /** What a view needs from its store. */
 export interface ViewOwner {
-  /** Returns the error for the caller, and reports corruption to the node. */
+  /** Converts a read error for the caller, and reports any corruption to the node. */
   failure(error: unknown): unknown
   release(): void
 }
@@ -28,10 +28,13 @@ export class View {
   readonly #layers: readonly Layer[]
   readonly #owner: ViewOwner
   #users = 1
-  /** About twice the entries of the last page if its bytes ended it, so that few witnesses are read in vain. */
+  /**
+   * Entry limit for the next page. It shrinks after a page that hit the byte limit, to avoid reading unneeded witness
+   * records.
+   */
   #pageEntries = LEVEL_LIMITS.pageEntries
 
-  /** @param layers - newest first */
+  /** @param layers - the uncommitted write buffers, newest first */
   constructor(reader: Reader, layers: readonly Layer[], summary: Summary, owner: ViewOwner) {
     this.summary = summary
     this.#reader = reader
@@ -52,11 +55,13 @@ export class View {
     return this.#using(() => lookUpMany(this.#reader, this.#layers, keys, this.#snapshot))
   }
 
-  /** Reads the beginning of a range: about `count` entries, or none if a full page of keys is deleted. */
+  /**
+   * Reads about `count` entries from the start of a range. The page is empty if all keys that it covers are deleted.
+   */
   page(range: Range, count: number): Promise<Page> {
     const { pageEntries } = LEVEL_LIMITS
     return this.#using(async () => {
-      // Buffered deletions count toward a page, so with a small `count` each few of them would cost a read of LevelDB.
+      // Grow the page while it comes back empty, so that skipping many uncommitted deletions takes few LevelDB reads.
       for (let size = Math.min(count, pageEntries); ; size = Math.min(8 * size, pageEntries)) {
         const page = await this.#page(range, size)
         if (page.entries.length > 0 || size === pageEntries || isEmpty(remainder(range, page.range))) return page
@@ -74,7 +79,7 @@ export class View {
     }
   }
 
-  /** Call it once. Reads in progress still complete. */
+  /** Releases the view once the reads in progress have completed. Must be called only once. */
   close(): void {
     this.#users -= 1
     if (this.#users > 0) return
@@ -128,7 +133,7 @@ export function lookUpSync(
   return buffered === undefined ? readSync(reader, key, snapshot) : (buffered ?? undefined)
 }
 
-/** Reads all keys as of the call: the layers are consulted, and LevelDB takes its snapshot, before the first `await`. */
+/** Reads all keys at one point in time: the write buffers and LevelDB are both consulted before the first `await`. */
 export async function lookUpMany(
   reader: Reader,
   layers: readonly Layer[],

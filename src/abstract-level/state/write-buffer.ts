@@ -1,21 +1,23 @@
-// The writes between two commits. A view pins the buffer instead of copying it: from then on, a write keeps the version
-// that it replaces.
+// Buffers the writes between two commits. A reader pins the buffer instead of copying it, and later writes then keep
+// the values that they replace.
 import { contains, type Range } from '../keys.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { Sealed } from './records.js'
 
-/** New keys are sorted in only when there are more than this, so that a range read after each write stays cheap. */
+/**
+ * New keys are merged into the sorted list only above this count, so that a range read after each write stays cheap.
+ */
 const MAX_UNSORTED = 64
 
 interface Version {
   readonly epoch: number
-  /** Null if the key was deleted. */
+  /** The value with its checksum; null if the key was deleted. */
   readonly sealed: Sealed | null
   readonly older: Version | undefined
 }
 
 export class WriteBuffer {
-  /** An upper bound of the buffer's memory. */
+  /** An upper bound on the write buffer's memory use, in bytes. */
   sizeBytes = 0
   readonly #versions = new Map<string, Version>()
   #sorted: readonly string[] = []
@@ -30,14 +32,14 @@ export class WriteBuffer {
     this.sizeBytes += WRITE_OVERHEAD_BYTES + key.length + (sealed?.length ?? 0)
   }
 
-  /** Returns null for a deleted key, and undefined for one that wasn't written by then. */
+  /** Returns a key's value as of `epoch`: null if it was deleted, and undefined if this buffer had no write of it. */
   get(key: string, epoch: number = this.#epoch): Sealed | null | undefined {
     let version = this.#versions.get(key)
     while (version !== undefined && version.epoch > epoch) version = version.older
     return version?.sealed
   }
 
-  /** Returns the epoch with which `get` reads the present content. */
+  /** Preserves the buffer's current content, and returns the epoch with which `get` reads it. */
   pin(): number {
     return this.#epoch++
   }
@@ -46,7 +48,9 @@ export class WriteBuffer {
     for (const [key, { sealed }] of this.#versions) visit(key, sealed)
   }
 
-  /** Returns the first `count` keys of `range` that were written in any epoch, in the range's direction. */
+  /**
+   * Returns the first `count` buffered keys in `range`, in the range's direction, including keys written after a pin.
+   */
   keysIn(range: Range, count: number): readonly string[] {
     if (this.#unsorted.length > MAX_UNSORTED) {
       this.#sorted = this.#sorted.concat(this.#unsorted).sort()

@@ -34,9 +34,9 @@ export class OwnAddress {
   /** This node's entry in the configuration, if its address is outdated; otherwise null. */
   #outdatedMember: Member | null = null
   #ownAddress: string | null = null
-  /** When to check next whether the node must move off loopback; never while a check is in progress. */
+  /** When to next check whether the node must move from loopback to a network address; Infinity during a check. */
   #relocateAtMs = Number.NEGATIVE_INFINITY
-  /** The configuration of the last check that needs no repetition. */
+  /** The last configuration whose addresses were fully checked for the need to move off loopback. */
   #relocatedFor: Configuration | null = null
   #request: AbortController | null = null
   #nextAtMs = Number.NEGATIVE_INFINITY
@@ -80,7 +80,7 @@ export class OwnAddress {
     this.#request?.abort()
   }
 
-  /** Covers a member that restarts on loopback, and one whose cluster gains its first member on another machine. */
+  /** Moves this node from loopback to a network address if a member is on another machine. */
   async #relocate(relocation: Relocation): Promise<void> {
     const { configuration, options, state } = this.#runtime
     this.#relocateAtMs = Number.POSITIVE_INFINITY

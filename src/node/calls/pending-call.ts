@@ -9,7 +9,9 @@ import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
 import { ignore } from '../platform/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
 
-/** Ends the message of a proposal whose outcome is unknown. A session replaces it, because its retries are safe. */
+/**
+ * The advice in the error for a proposal with an unknown outcome. Sessions replace it, because their retries are safe.
+ */
 export const CHECK_ADVICE = 'check whether it took effect before you retry'
 
 /** Deadline resolution, in ms. Calls that expire within the same interval share a timer. */

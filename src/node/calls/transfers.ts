@@ -17,7 +17,10 @@ import type { CallsRuntime } from '../runtime/runtime.js'
  */
 const MAX_PENDING_TRANSFERS = 1_024
 
-/** The time that one more offer needs, in heartbeat intervals. A decline shows in the answer to the next heartbeat. */
+/**
+ * The time needed to offer leadership to one more voter, in heartbeat intervals. A decline is seen at the next
+ * heartbeat.
+ */
 const OFFER_HEARTBEATS = 1.5
 
 interface TransferRequest {
@@ -29,9 +32,9 @@ interface TransferRequest {
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
   readonly insists: boolean
-  /** When the first offer or order began. */
+  /** When this call's first transfer attempt began; null until then. */
   startedAt: number | null = null
-  /** The voters that have declined so far. */
+  /** The voters that have declined leadership during this call. */
   readonly declined: NodeId[] = []
   /** The target chosen by the core; null until the transfer begins. */
   target: NodeId | null = null
@@ -119,8 +122,8 @@ export class Transfers {
   }
 
   /**
-   * Offers leadership to the next voter. A call that insists has one election timeout in all, and orders `to` to take
-   * over once no voter or no time is left. Returns whether the call continues.
+   * Offers leadership to the next voter after one has declined. A call with `insists` has one election timeout in
+   * total, and forces the transfer to `to` when no voter or time is left. Returns whether the call continues.
    */
   #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
     const { state, settings } = this.#runtime
@@ -144,11 +147,12 @@ export class Transfers {
     const { id: node, logger } = this.#runtime.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
-      // Proposals may have been held since an earlier offer, whose call may have ended by now.
+      // Release any proposals that were held back during an earlier offer of leadership, even if its call has ended.
       if (call?.target !== null) this.#runtime.onTransferEnded()
       // A transfer to this node itself succeeds trivially, because it is already the leader.
       if (outcome.reason === 'self') call?.resolve()
-      // An earlier offer of this call may have been accepted after all, so wait to learn the new leader.
+      // A voter may have accepted this call's earlier offer of leadership after all, so wait to learn who the new
+      // leader is.
       else if (outcome.reason === 'notLeader' && call !== undefined && call.target !== null) call.hasSteppedDown = true
       else call?.reject(this.#refusal(outcome.reason, call.to ?? call.target))
       return
@@ -173,7 +177,8 @@ export class Transfers {
       if (call !== undefined) call.hasSteppedDown = true
       return
     }
-    // When nodes stop together, targets disappear routinely. The shutdown warns if that leaves a problem.
+    // An unreachable target is normal when nodes stop together, so log it as info. The shutdown warns if no successor
+    // is found.
     const level = reason === 'unreachable' && this.#calls.refusesNew ? 'info' : 'warn'
     logger[level]({ node, to, reason }, 'Leadership transfer abandoned')
     call?.reject(this.#abandonedError(outcome))

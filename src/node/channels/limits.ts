@@ -13,7 +13,10 @@ interface ChannelLimits {
   readonly batchBytes: number
   /** Maximum backlog for one peer or one listener, measured by `weightOf`. */
   readonly waitingBytes: number
-  /** The same for a burst, while the peer is connected or the listener had read everything before it. */
+  /**
+   * The higher byte limit that allows a burst, while the peer is connected or the listener had caught up before the
+   * burst.
+   */
   readonly burstBytes: number
   readonly tickMs: number
   /**
@@ -21,7 +24,7 @@ interface ChannelLimits {
    * while this process is paused (H105).
    */
   readonly waitingTicks: number
-  /** The same while the peer keeps acknowledging messages. */
+  /** How many ticks a message may wait in the queue while the peer keeps acknowledging messages. */
   readonly burstTicks: number
 }
 

@@ -40,9 +40,9 @@ export class Link {
   #confirmedBytes = 0
   #askedAtBytes = 0
   #isAnswering = true
-  /** The tick at which the acknowledged bytes last grew. */
+  /** The number of acknowledged bytes, and the tick at which it last grew. */
   #progress = { bytes: 0, tick: Number.NEGATIVE_INFINITY }
-  /** Whether messages have expired since then. */
+  /** Whether messages have expired since the peer last acknowledged any. */
   #isStalled = false
 
   constructor(name: Pick<ChannelBatch, 'boot' | 'link'>, transmit: (batch: ChannelBatch) => void) {
@@ -55,7 +55,7 @@ export class Link {
     return this.#waiting.size === 0 && this.#unconfirmed().length === 0
   }
 
-  /** @param isConnected - whether the peer can be expected to read a burst */
+  /** Queues a message. @param isConnected - whether the peer is connected, which allows a larger burst */
   post(posted: QueuedMessage, isConnected = false): void {
     this.#waiting.push(posted)
     this.#waitingBytes += weightOf(posted.data)
@@ -63,7 +63,7 @@ export class Link {
     while (this.#waitingBytes > maxBytes) this.#shift()
   }
 
-  /** Drops the messages that have waited too long at this tick. A peer that keeps reading gets more time. */
+  /** Drops the queued messages that have waited too long. A peer that keeps acknowledging messages gets more time. */
   expire(tick: number): void {
     const { waitingTicks, burstTicks } = CHANNEL_LIMITS
     if (this.#confirmedBytes > this.#progress.bytes) this.#progress = { bytes: this.#confirmedBytes, tick }

@@ -143,7 +143,7 @@ function down(evidence: Evidence, silent: SeenPeer): CurrentFinding {
   })
 }
 
-/** Returns the words for unresponsive members. They are called down only if all of them are known not to be running. */
+/** Returns the wording for unresponsive members, which are called "down" only if all are known not to be running. */
 function absenceOf(ids: readonly NodeId[], { stopped }: Evidence): Record<'state' | 'doubt' | 'condition', string> {
   const [is, subject] = ids.length === 1 ? ['is', 'It'] : ['are', 'They']
   if (ids.every((id) => stopped.has(id))) return { state: `${is} down`, doubt: '', condition: '' }
@@ -167,7 +167,8 @@ function marginText({ leader, member }: SeenPeer): string {
 function lag({ leader, peer, member: { suffrage }, own }: SeenPeer): CurrentFinding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
   if (isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
-  // A member that isn't ready is reported in any case, and it doesn't know that the leader is writing a snapshot for it.
+  // Report a snapshot transfer immediately for an unready member, which can't know that the leader is writing a
+  // snapshot for it.
   const transfer = behindMs >= BEHIND_MS || own?.ready === false ? transferFinding(leader.id, peer, own) : null
   if (transfer !== null || behindMs < BEHIND_MS) return transfer
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`

@@ -30,7 +30,10 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   return findingsOf(statuses).map(withDeprecatedFinding)
 }
 
-/** @param refusing - members that refused the connection when they were asked for their status */
+/**
+ * Lists the problems of a cluster.
+ * @param refusing - members that refused the connection when they were asked for their status
+ */
 export function findingsOf(
   statuses: readonly RaftStatus[],
   refusing: readonly NodeId[] = [],

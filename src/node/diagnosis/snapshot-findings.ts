@@ -6,12 +6,17 @@ import type { RaftStatus } from '../reporting/status.js'
 import { type ByteProgress, progressIn, progressText } from '../reporting/progress-text.js'
 import { type CurrentFinding, finding } from './finding.js'
 
-/** Returns the restore that a node is doing within `start`, when its role is still `stopped`; null if there is none. */
+/**
+ * Returns the progress of a snapshot restore during `start`, while the role is still `stopped`; null if there is none.
+ */
 export function startupRestoreOf(status: RaftStatus | null | undefined): ByteProgress | null {
   return status?.role === 'stopped' ? progressIn(status.snapshotProgress, 'restoring') : null
 }
 
-/** Returns what the leader reports of its transfer to the peer; null if there is none, or the release is older. */
+/**
+ * Returns the progress of the leader's snapshot transfer to the peer; null if there is none or the leader doesn't
+ * report it.
+ */
 export function transferOf(peer: PeerStatus | null): ByteProgress<'preparing' | 'sending' | 'installing'> | null {
   return progressIn(peer?.snapshotTransfer, 'preparing', 'sending', 'installing')
 }

@@ -6,18 +6,18 @@ import { RaftError } from '../../errors.js'
 import type { ChunkBuffer } from '../platform/peekable-stream.js'
 import { equalBytes } from '../../values.js'
 
-/** "HRSTSESS" in ASCII, and the version. */
+/** The first bytes of a checkpoint: "HRSTSESS" in ASCII, and the version. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53, 2)
-/** Magic (9), length of the names (4). */
+/** Size of the header without the state names: magic (9 bytes) and the names' length (4 bytes). */
 const FIXED_BYTES = 13
-/** Sanity limit, far above the names of any real program. */
+/** Sanity limit for the total size of the state names in a header, far above any real program's. */
 const MAX_NAMES_BYTES: number = 1024 * 1024
-/** No name of a part contains it. */
+/** Separates the state names in the header. A name can't contain a space. */
 const SEPARATOR = ' '
 
 /**
- * Streams the header, once `isDurable` has resolved, and then `chunks`. Their iterator is created together with this
- * one, so that they capture the state before another entry is applied (H52).
+ * Streams the checkpoint header once `isDurable` resolves, followed by `chunks`. The iterator of `chunks` is created
+ * immediately, so that it captures the state before another entry is applied (H52).
  */
 export function prependCheckpointHeader(
   names: readonly string[],
@@ -42,7 +42,7 @@ export function prependCheckpointHeader(
 }
 
 /**
- * Reads the header, and returns the names of the omitted states; none for a full snapshot.
+ * Reads a checkpoint's header, and returns the names of the omitted states; none for a full snapshot.
  * @throws RaftError RAFT_CORRUPTION; what the stream throws
  */
 export async function takeCheckpointHeader(pieces: ChunkBuffer): Promise<readonly string[]> {

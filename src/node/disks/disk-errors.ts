@@ -1,4 +1,4 @@
-// The errors of states on disk, and how corruption is told from other failures of an application's database.
+// The errors of states on disk, and the check that distinguishes corruption from other database failures.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
@@ -7,9 +7,9 @@ import { causesOf, CORRUPTION_ADVICE } from '../failures/failures.js'
 /** The primary result codes with which SQLite reports a damaged file: SQLITE_CORRUPT and SQLITE_NOTADB. */
 const SQLITE_CORRUPTION = [11, 26]
 
-/** A state on disk is damaged or doesn't match its log. Unlike other errors of a state machine, that is no bug in it. */
+/** The error for a state on disk that is damaged or doesn't match its log, as opposed to a bug in the state machine. */
 export class StateCorruption extends RaftError {
-  /** @param problem - worded to follow the name of the state */
+  /** @param problem - completes the sentence "the state 'NAME' on disk …" */
   constructor(name: string, problem: string, cause?: unknown) {
     const text = `the state '${name}' on disk ${problem}: ${CORRUPTION_ADVICE}`
     super('RAFT_CORRUPTION', text, cause === undefined ? {} : { cause })
@@ -30,7 +30,7 @@ export function damagedError(name: string, cause: unknown): StateCorruption {
   return cause instanceof StateCorruption ? cause : new StateCorruption(name, `is damaged (${reasonOf(cause)})`, cause)
 }
 
-/** The error's text with its causes, because Level reports why it can't open only in the cause. */
+/** Returns an error's text with its causes, because Level gives the reason for a failed open only in the cause. */
 function reasonOf(error: unknown): string {
   return causesOf(error).map(textOf).join(': ') || textOf(error)
 }

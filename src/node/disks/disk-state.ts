@@ -1,6 +1,6 @@
-// Wraps one state machine that has a `disk`. After a restart its state may be ahead of everything in memory, so it is
-// spared the commands and the snapshot that it already holds, and their results come from its receipts. The wrapper
-// never decides when to commit.
+// Wraps one state machine that has a `disk`. After a restart, that state may be ahead of the replayed log, so the
+// wrapper skips the commands and the snapshot that it already contains, and takes their results from the stored
+// receipts. The wrapper never decides when to commit.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -25,35 +25,35 @@ type Chunks = AsyncIterable<Uint8Array>
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
   readonly rules: DiskRules
-  /** Whether the snapshot with this signal omits a state. */
+  /** Whether a state must be left out of the snapshot that `signal` identifies. */
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
-  /** Stops the node. */
+  /** Stops the node with a fatal error. */
   fail(error: RaftError): void
 }
 
-/** What a commit records besides the changes. */
+/** The metadata that a commit stores along with the state's changes. */
 export interface CommitPlan extends LogPosition {
   readonly storeId: string
   readonly keepAfter: LogIndex
 }
 
 export class DiskState implements Machine {
-  /** Total size of the results in the receipts that `open` found and in those since, in bytes. */
+  /** Total size of the session results in the receipts found at startup and written since, in bytes. */
   resultBytes = 0
   readonly digest?: NonNullable<Machine['digest']>
   readonly #inner: Machine
   readonly #disk: StateDisk
   #owner: DiskOwner | null = null
-  /** Empty until a node first opens the state. */
+  /** The state's name; empty until a node first opens the state. */
   #name = ''
   #index: LogIndex = 0
   #committedIndex: LogIndex = 0
   #isDirty = false
   /** Index of the last command that was addressed to this state, whether or not it was skipped. */
   #addressedAt: LogIndex = 0
-  /** Results for the next receipt. */
+  /** The session results that the next commit will store in its receipt. */
   #results: KeptResult[] = []
-  /** Results from the receipts that `open` found, until the replay has passed them. */
+  /** Session results from the receipts found at startup, kept until the log replay has passed their indexes. */
   #storedResults = new Map<LogIndex, KeptResult>()
 
   constructor(inner: Machine, disk: StateDisk) {
@@ -70,7 +70,7 @@ export class DiskState implements Machine {
     return this.#inner.wantedVersion
   }
 
-  /** The state holds everything up to here: the last commit that began, or the snapshot that was restored since. */
+  /** The last index that the state contains: that of the latest commit that began, or of a snapshot restored since. */
   get index(): LogIndex {
     return this.#index
   }
@@ -85,12 +85,17 @@ export class DiskState implements Machine {
     return this.#isDirty
   }
 
-  /** Whether a command or a snapshot has ever reached it. Until then snapshots include it, so older programs can read them. */
+  /**
+   * Whether the state has ever received a command or a snapshot. Snapshots include an unused state, so that older
+   * programs can read them.
+   */
   get isUsed(): boolean {
     return this.#index > 0 || this.#isDirty
   }
 
-  /** Whether the state is exactly that of `index`: it holds no later entry, and none is being applied. */
+  /**
+   * Whether the state reflects exactly the log up to `index`: it contains no later entry, and none is being applied.
+   */
   isAt(index: LogIndex): boolean {
     return this.#index <= index && (!this.#isDirty || this.#addressedAt <= index)
   }
@@ -119,9 +124,10 @@ export class DiskState implements Machine {
   }
 
   beforePropose(command: unknown, context: { readonly version: number }): unknown {
-    // Refuse here, because the entry would stop every node that applies it.
+    // Refuse a command for a state that was never opened, because the entry would stop every node that applies it.
     if (this.#name === '') throw notOpenError()
-    // A session outlives its node. Once that has closed the state, the node rejects the call with the right outcome.
+    // A session can outlive its node. Skip the hook once the state is closed, so that the node reports the call's real
+    // outcome.
     return this.#owner === null || this.#inner.beforePropose === undefined
       ? command
       : this.#inner.beforePropose(command, context)
@@ -155,7 +161,10 @@ export class DiskState implements Machine {
     throw error
   }
 
-  /** Makes the state durable as of the plan's position, at which it must be. Calls the disk synchronously. @throws RaftError */
+  /**
+   * Makes the state durable at `index`, where it must currently be. Calls `disk.commit` synchronously.
+   * @throws RaftError
+   */
   async commit({ index, term, storeId, keepAfter }: CommitPlan): Promise<void> {
     const receipt = encodeReceipt({
       after: this.#index,
@@ -167,7 +176,7 @@ export class DiskState implements Machine {
     })
     this.#moveTo(index)
     try {
-      // The state's index lives in its last receipt, so that one is never expendable.
+      // Never delete the newest receipt, because it is the only record of the state's index.
       await this.#disk.commit({ index, receipt, keepAfter: Math.min(keepAfter, index - 1) })
     } catch (error) {
       throw commitError(this.#name, index, error)
@@ -183,11 +192,13 @@ export class DiskState implements Machine {
 
   async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
     if (this.#requireOwner().rules.holdsSnapshot(meta.lastIncludedIndex, this.#index)) {
-      // A snapshot's damage shows at its end. Unless this call fails then, the sessions and the other parts keep it.
+      // Read the skipped snapshot to its end, where damage is detected. Otherwise sessions and other parts would keep
+      // damaged data.
       for await (const _ of chunks);
       return
     }
-    // Recorded first, so that a state whose restore has failed is closed, rather than used or committed.
+    // Update the index before restoring, so that a state whose restore fails is closed instead of being used or
+    // committed.
     this.#moveTo(meta.lastIncludedIndex)
     this.#isDirty = true
     await this.#inner.restore(chunks, meta)
@@ -232,7 +243,7 @@ export class DiskState implements Machine {
 
   #watchedChunks(snapshot: SnapshotData): Chunks {
     const chunks = snapshotChunks(snapshot)
-    // Pass anything else on, so that the caller reports it.
+    // Return an invalid snapshot value unchanged, so that the caller reports it.
     if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function') return chunks
     return {
       [Symbol.asyncIterator]: () => {

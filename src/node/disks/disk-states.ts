@@ -12,12 +12,12 @@ import type { KeptResult, Receipt } from './receipt.js'
 
 /** The log that the states belong to. */
 interface OwningLog {
-  /** Null for a new store. */
+  /** The log store's id; null for a new store. */
   readonly storeId: string | null
   readonly folders: StateFolders | undefined
 }
 
-/** What the node has found in its other stores. */
+/** What the node found in its log and snapshot stores at startup. */
 interface Found {
   readonly snapshotIndex: LogIndex
   readonly lastIndex: LogIndex
@@ -26,18 +26,18 @@ interface Found {
 
 export class DiskStates implements DiskOwner {
   readonly rules: DiskRules
-  /** Id of the log store, for the receipts. Set before the first commit. */
+  /** Id of the log store, which each receipt records. Set before the first commit. */
   storeId = ''
-  /** Receipts up to this index are no longer needed. */
+  /** Commit receipts up to this index may be deleted. */
   keepAfter: LogIndex = 0
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
-  /** What `open` found, until it has been checked. */
+  /** Each state's stored receipts, kept from `open` until `check` has verified them. */
   readonly #receipts = new Map<string, readonly Receipt[]>()
   #committing: Promise<void> | null = null
   #failure: RaftError | null = null
   #onFailure: (error: RaftError) => void = ignore
-  /** The signal of the checkpoint that was begun last. */
+  /** The abort signal that identifies the most recent checkpoint. */
   #checkpoint: AbortSignal | null = null
   #isRestoring = false
 
@@ -55,7 +55,7 @@ export class DiskStates implements DiskOwner {
     return this.#all.some(isDirty)
   }
 
-  /** Total size of the results in the receipts found at startup and written since, in bytes. */
+  /** Total size of the session results in the receipts found at startup and written since, in bytes. */
   get resultBytes(): number {
     let sum = 0
     for (const state of this.#all) sum += state.resultBytes
@@ -75,7 +75,7 @@ export class DiskStates implements DiskOwner {
     return this.#failure
   }
 
-  /** The index of the state that is furthest ahead. */
+  /** The highest index that any of the states on disk contains. */
   get index(): LogIndex {
     return this.#all.reduce((most, { index }) => Math.max(most, index), 0)
   }
@@ -84,7 +84,10 @@ export class DiskStates implements DiskOwner {
     return [...this.#named].map(([name, { committedIndex }]) => ({ name, committedIndex }))
   }
 
-  /** Call `close` afterwards, also if this rejects. @throws RaftError RAFT_IDENTITY if a state belongs to another log or part */
+  /**
+   * Opens all states. The caller must call `close` even if this rejects.
+   * @throws RaftError RAFT_IDENTITY if a state belongs to another log or part
+   */
   async open({ storeId, folders }: OwningLog): Promise<void> {
     for (const [name, state] of this.#named) {
       const receipts = await state.open(name, await folders?.folderOf(name), this)
@@ -96,7 +99,10 @@ export class DiskStates implements DiskOwner {
     }
   }
 
-  /** Checks the states that a checkpoint omits. @throws RaftError RAFT_VERSION, RAFT_CORRUPTION */
+  /**
+   * Checks that each state that a checkpoint omits exists on disk and has reached its index.
+   * @throws RaftError RAFT_VERSION, RAFT_CORRUPTION
+   */
   require(names: readonly string[], checkpointIndex: LogIndex): void {
     for (const name of names) if (!this.#named.has(name)) throw lostDiskError(name)
     for (const name of names) {
@@ -109,8 +115,8 @@ export class DiskStates implements DiskOwner {
   }
 
   /**
-   * Checks that the log holds the entries by which a state is ahead of the snapshot, and that none of those commits is
-   * missing, as when a database silently drops a damaged record of its journal.
+   * Checks that the log contains every entry that a state has applied after the snapshot, and that none of those
+   * commits is missing, as when a database silently drops a damaged journal record.
    * @throws RaftError RAFT_CORRUPTION
    */
   check({ snapshotIndex, lastIndex, holds }: Found): void {
@@ -138,20 +144,21 @@ export class DiskStates implements DiskOwner {
     return this.#commit(position, isDirty)
   }
 
-  /** Like `commitChanges`, but brings every state in use to `position`. @throws RaftError if a commit fails */
+  /** Commits every used state at `position`, even if it hasn't changed. @throws RaftError if a commit fails */
   async commitAll(position: LogPosition): Promise<void> {
     await this.#commit(position, (state) => state.isDirty || (state.isUsed && state.index < position.index))
     if (this.#failure !== null) throw this.#failure
   }
 
-  /** Omits the states in use from the snapshot with this signal, and returns their names. */
+  /** Leaves the states in use out of the snapshot that `signal` identifies, and returns their names. */
   omitFrom(signal: AbortSignal): readonly string[] {
     this.#checkpoint = signal
     return [...this.#named].filter(([, state]) => state.isUsed).map(([name]) => name)
   }
 
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean {
-    // During a restore, `combine` copies its parts in order to roll back. A state on disk does so by not committing.
+    // During a restore, `combine` snapshots its parts for a rollback. States on disk are omitted: they roll back by not
+    // committing.
     return this.#isRestoring || (isUsed && signal === this.#checkpoint)
   }
 
@@ -163,7 +170,7 @@ export class DiskStates implements DiskOwner {
       if (this.#failure !== null) throw this.#failure
       await restore()
     } catch (error) {
-      // A part that found itself damaged is the cause, however `combine` has wrapped its error.
+      // Prefer a state's own corruption error to the error in which `combine` has wrapped it.
       throw this.#failure ?? error
     } finally {
       this.#isRestoring = false

@@ -1,5 +1,5 @@
-// Finds the states on disk in a state machine. A combined one lists those of its parts in its own `disk`, so that a
-// wrapper around it needs to pass on only that member.
+// Finds the states on disk in a state machine. A combined state machine lists its parts' states in its own `disk`, so a
+// wrapper only has to pass on that property.
 import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
@@ -11,14 +11,17 @@ type Machine = StateMachine<unknown, unknown, SnapshotData>
 /** States on disk by name. The name of a nested part is its path, such as `shop/orders`. */
 export type NamedDiskStates = ReadonlyMap<string, DiskState>
 
-/** The name of a state machine that isn't part of a combined one. */
+/** The name for a state on disk that isn't part of a combined state machine. */
 const MAIN = 'main'
-/** A registered symbol, because the parts may have been combined by another copy of the library. */
+/**
+ * The key under which a combined `disk` lists its states. Registered globally, so that other copies of the library find
+ * it.
+ */
 const STATES: unique symbol = Symbol.for('helios-raft/disk-states')
 const METHODS = ['open', 'commit', 'close'] as const
 
 interface Found {
-  /** What to call in place of the given state machine. */
+  /** The state machine to use instead of the original, which is wrapped if it has a `disk`. */
   readonly machine: Machine
   readonly states: NamedDiskStates
 }
@@ -49,13 +52,14 @@ export function diskOfParts(states: NamedDiskStates): StateDisk {
       'the parts of a combined state machine commit separately: pass its `disk` on unchanged, or wrap the disk of a part'
     throw new RaftError('RAFT_INVALID_OPTION', text)
   }
-  // Not enumerable, so that a modified copy fails to open rather than having its methods ignored.
+  // The list of states is not enumerable, so that a modified copy of this `disk` fails to open instead of being
+  // ignored.
   return Object.defineProperty({ open: unsupported, commit: unsupported, close() {} }, STATES, { value: states })
 }
 
 /**
- * Whether `disk` implements the contract. Older programs may use that name for something else, such as a path or a
- * database, so only an object literal with part of the contract counts as a mistake.
+ * Whether `disk` implements `StateDisk`. Older programs may use a `disk` property for something else, such as a path,
+ * so only an object literal with some of the required methods is reported as a mistake.
  */
 function isStateDisk(disk: unknown, owner: string): disk is StateDisk {
   if (typeof disk !== 'object' || disk === null) return false
@@ -65,7 +69,7 @@ function isStateDisk(disk: unknown, owner: string): disk is StateDisk {
   return missing.length === 0
 }
 
-/** Each name becomes a folder, on file systems that may ignore case and trailing dots. */
+/** Checks that the state names give distinct folders, even on file systems that ignore case and trailing dots. */
 function checkFolderNames(names: readonly string[]): void {
   const seen = new Map<string, string>()
   for (const name of names) {

@@ -7,9 +7,12 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
 const FORMAT = 1
-/** Format (1), three numbers (24), lengths of the store id and the name (8), result count (4), checksum (4). */
+/**
+ * Fixed bytes of a receipt: format (1), three numbers (24), lengths of the store id and the name (8), result count (4),
+ * checksum (4).
+ */
 const FIXED_BYTES = 41
-/** Index (8), type (1), length (4). */
+/** Bytes that precede each result in a receipt: index (8), type (1), length (4). */
 const RESULT_BYTES = 13
 const CHECKSUM_BYTES = 4
 const TYPES = ['none', 'value', 'unencodable'] as const
@@ -24,11 +27,11 @@ export interface KeptResult {
 export interface Receipt {
   /** Index of the previous commit, or of the snapshot that was restored since; 0 if there is neither. */
   readonly after: LogIndex
-  /** The last applied entry. */
+  /** Index of the last entry that the commit includes. */
   readonly index: LogIndex
   readonly term: Term
   readonly storeId: string
-  /** The state's name. The parts of one node share everything else, so only this tells their folders apart. */
+  /** The state's name, which detects swapped folders: all other fields can be equal for the states of one node. */
   readonly name: string
   readonly results: readonly KeptResult[]
 }
@@ -55,7 +58,7 @@ export function encodeReceipt({ after, index, term, storeId, name, results }: Re
   return writer.bytes
 }
 
-/** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+/** Verifies and decodes a receipt. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
 export function decodeReceipt(bytes: Uint8Array): Receipt {
   const body = bytes.subarray(0, -CHECKSUM_BYTES)
   const reader = new ByteReader(body, 'A receipt')

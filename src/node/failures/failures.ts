@@ -9,7 +9,9 @@ export const CORRUPTION_ADVICE: string =
   'leave this node off and its directory as it is; once the other voters have a leader, remove the member, and add it again with a new, ' +
   "empty directory; if they can't elect one, start the missing voters, or else use recoverCluster on an intact node, or restore a backup"
 
-/** Advice for a node whose committed entries its cluster contradicts. Worded to follow a colon. */
+/**
+ * Advice for a node whose committed entries conflict with its cluster's log. It follows a colon in the error message.
+ */
 export const CONFLICT_ADVICE: string =
   'keep its directory, and report this unless a disk was rolled back or cloned; to continue without those entries, remove the member, ' +
   "and add it again with a new, empty directory; to continue with this node's history instead, use recoverCluster on it"
@@ -40,12 +42,12 @@ export function invariantError(error: unknown): RaftError {
   )
 }
 
-/** Whether the node failed because its cluster contradicts its history. */
+/** Whether the node failed because the leader's log contradicts its committed entries. */
 export function isHistoryConflict(failure: unknown): failure is RaftError {
   return isRaftError(failure, 'RAFT_INVARIANT') && failure.cause instanceof HistoryConflict
 }
 
-/** Returns what a store found to be damaged, without its advice for a node that has to stop. */
+/** Returns the part of a store's error message that describes the damage, without the advice that follows. */
 export function damageText({ message }: Error): string {
   return message.split(/[.:] leave this node off/i)[0] ?? message
 }

@@ -1,5 +1,5 @@
-// The markers that a node keeps next to its log, so that a restart destroys no evidence of lost or damaged data (H131):
-// their names, their texts, and how they are read at startup.
+// Names, formats and readers of the markers that a node stores next to its log, so that evidence of lost or damaged
+// data survives a restart (H131).
 import { termAt } from '../../core/log-trail.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView, RestoredState } from '../../core/state.js'
@@ -7,11 +7,13 @@ import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { CONFLICT_ADVICE } from './failures.js'
 
-/** Exists once the cluster has contradicted this node's history. Its text is the failed assertion. */
+/** The marker written when a leader contradicts this node's committed entries. It holds the failed assertion. */
 export const CONFLICT_MARKER = 'history-conflict'
-/** Exists while this node lacks entries that it knows to be committed. Its text is a `KnownCommit` as JSON. */
+/**
+ * The marker that exists while this node lacks entries that it knows to be committed. It holds a `KnownCommit` as JSON.
+ */
 export const KNOWN_COMMIT_MARKER = 'known-commit'
-/** Exists once a state on disk was found damaged. Its text describes the damage. */
+/** The marker written when a state on disk is found damaged. It describes the damage. */
 export const DAMAGED_STATE_MARKER = 'damaged-state'
 
 /** The part of a store's `LogMarkers` that startup uses. */
@@ -22,7 +24,10 @@ interface StoredMarkers {
 
 export type KnownCommit = NonNullable<RestoredState['knownCommit']>
 
-/** Keeps a node off whose log its cluster would overwrite. @throws RaftError RAFT_INVARIANT, or what the store throws */
+/**
+ * Refuses to start a node with a recorded history conflict, because its cluster would overwrite its log.
+ * @throws RaftError RAFT_INVARIANT, or what the store throws
+ */
 export async function refuseAfterConflict(markers: StoredMarkers | undefined): Promise<void> {
   const text = (await markers?.read(CONFLICT_MARKER)) ?? null
   if (markers === undefined || text === null) return
@@ -55,7 +60,7 @@ function parseKnownCommit(text: string): KnownCommit | null {
   }
 }
 
-/** Returns what the core knows to be committed; null if no leader has reported anything. */
+/** Returns the highest commit index that a leader has reported, with its term and sender; null if there is none. */
 export function knownCommitOf(state: CoreView): KnownCommit | null {
   const { knownCommitIndex: index, knownCommitTerm: term, knownCommitFrom: toldBy } = state
   return toldBy === null ? null : { index, term, toldBy }

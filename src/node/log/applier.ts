@@ -244,7 +244,7 @@ export class Applier {
     this.#betweenApplies()
   }
 
-  /** Gives a snapshot or a commit the chance to start. */
+  /** Lets a due snapshot or state commit start before the next entry is applied. */
   #betweenApplies(): void {
     if (this.#isClosed || this.#work.isHeld || this.#isPaused) return
     const held = this.#runtime.betweenApplies()

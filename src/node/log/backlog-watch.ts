@@ -4,17 +4,17 @@
 import type { LogIndex } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** Maximum number of estimates per election timeout. */
+/** Maximum number of backlog estimates per election timeout. */
 const SAMPLES_PER_TIMEOUT = 4
-/** Weight of the earlier samples. Smoothing keeps a run of cheap entries from hiding a backlog. */
+/** Weight of earlier samples in the apply speed. Smoothing keeps a run of cheap entries from hiding a backlog. */
 const DECAY = 0.75
 
 export class BacklogWatch {
   readonly #runtime: NodeRuntime
-  /** Start of the current sample; null while no entry is waiting. */
+  /** When the current measurement of the apply speed began; null while no entry is waiting. */
   #sampledAt: number | null = null
   #sampledIndex: LogIndex = 0
-  /** Weighted totals of the samples so far. */
+  /** Weighted totals of the time spent applying and of the entries applied. */
   #busyMs = 0
   #entryCount = 0
   #isReported = false
@@ -23,7 +23,7 @@ export class BacklogWatch {
     this.#runtime = runtime
   }
 
-  /** Called at the end of each turn in which an entry is waiting. */
+  /** Updates the backlog estimate. Called at the end of each turn in which an entry is waiting to be applied. */
   measure(now: number): void {
     const { appliedIndex, settings, state, rules } = this.#runtime
     const sampleMs = settings.electionTimeoutMs / SAMPLES_PER_TIMEOUT
@@ -32,17 +32,18 @@ export class BacklogWatch {
     const appliedCount = appliedIndex - this.#sampledIndex
     this.#sampledAt = now
     this.#sampledIndex = appliedIndex
-    // This is the first sample, or the process was paused, which says nothing about the state machine (H105).
+    // Skip the first sample, and any sample during which the process was paused, because neither measures the apply
+    // speed (H105).
     if (tookMs > sampleMs + settings.electionTimeoutMs) return
     const weight = appliedCount > 0 ? DECAY : 1
     this.#busyMs = weight * this.#busyMs + tookMs
     this.#entryCount = weight * this.#entryCount + appliedCount
-    // The entry in progress doesn't count: a single slow entry is a stall, not a backlog.
+    // Exclude the entry that is being applied, because a single slow entry is a stall, not a backlog.
     const waitingCount = Math.max(0, rules.applicable(state.commitIndex, state.persistedIndex) - appliedIndex - 1)
     this.#report((waitingCount * this.#busyMs) / Math.max(1, this.#entryCount))
   }
 
-  /** Called when no entry is waiting any more. */
+  /** Resets the backlog estimate once all committed entries are applied. */
   ended(): void {
     if (this.#sampledAt === null) return
     this.#sampledAt = null
@@ -53,7 +54,7 @@ export class BacklogWatch {
 
   #report(backlogMs: number): void {
     const { appliedIndex: index, settings } = this.#runtime
-    // The core treats all backlogs below an election timeout alike.
+    // Don't report a backlog below one election timeout, because the core ignores it.
     const isLong = backlogMs >= settings.electionTimeoutMs
     if (isLong || this.#isReported) this.#runtime.push({ type: 'applied', index, backlogMs })
     this.#isReported = isLong

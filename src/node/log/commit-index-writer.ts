@@ -41,22 +41,22 @@ export class CommitIndexWriter {
   }
 
   /**
-   * Records the final index when the node stops, also after an invariant violation, because the index keeps a leader
-   * from overwriting those entries after a restart.
+   * Records the final commit index when the node stops. This also happens after an invariant violation, because the
+   * index keeps a leader from overwriting committed entries after a restart.
    */
   end(failure: unknown): void {
     if (failure === undefined || isRaftError(failure, 'RAFT_INVARIANT')) this.#recordApplied()
     if (isHistoryConflict(failure)) this.#ending = this.#recordConflict(failure)
   }
 
-  /** Resolves when a conflict has been recorded. Never rejects. */
+  /** Resolves once any pending write of the history conflict marker has finished. Never rejects. */
   async idle(): Promise<void> {
     await this.#ending
   }
 
   /**
-   * Writes the marker that keeps this node off; the index alone wouldn't stop a later snapshot from replacing the log.
-   * Then clears the index, so that deleting the marker is all it takes to follow the cluster again.
+   * Writes the marker that keeps this node from starting, because the commit index alone wouldn't stop a snapshot from
+   * replacing the log. Then clears that index, so that an operator only has to delete the marker to rejoin the cluster.
    */
   async #recordConflict(failure: RaftError): Promise<void> {
     const { id, logger, logStore } = this.#runtime.options

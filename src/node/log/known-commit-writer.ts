@@ -1,23 +1,23 @@
-// Records a commit index that this node knows of but hasn't reached, so that after a restart it still votes for no log
-// that ends earlier (H131). It is written only when an election is near or the node stops, and deleted once the log has
-// those entries. No other operation waits for it.
+// Persists a commit index that this node knows of but whose entries it lacks, so that after a restart it still refuses
+// to vote for a shorter log (H131). The marker is written only when an election is near or the node stops, and is
+// deleted once the log has those entries. No other operation waits for the write.
 import { textOf } from '../../errors.js'
 import { storeError, systemCodeOf } from '../failures/failures.js'
 import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../failures/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 
 const FULL_DISK_CODES: readonly (string | null)[] = ['ENOSPC', 'EDQUOT']
-/** Pause after a write that found the disk full, in election timeouts. */
+/** Delay before retrying a marker write that failed on a full disk, in election timeouts. */
 const RETRY_TIMEOUTS = 10
 
 export class KnownCommitWriter {
   readonly #runtime: LogRuntime
-  /** What the marker holds once the writes in progress are done. */
+  /** The commit index that the marker will hold once the writes in progress are done. */
   #recorded: KnownCommit | null
   #writing: Promise<void> = Promise.resolve()
-  /** Number of unfinished writes: at most one, and the final one. */
+  /** Number of unfinished marker writes: at most one regular write, plus the final write when the node stops. */
   #writeCount = 0
-  /** When to repeat a write that found the disk full; null if the last write didn't. */
+  /** When to retry a marker write that failed on a full disk; null if the last write didn't fail that way. */
   #retryAt: number | null = null
 
   constructor(runtime: LogRuntime) {
@@ -25,18 +25,18 @@ export class KnownCommitWriter {
     this.#recorded = knownCommitOf(runtime.state)
   }
 
-  /** Writes or deletes the marker if that is due. Called at the end of each turn. */
+  /** Writes or deletes the known-commit marker if needed. Called at the end of each turn. */
   renew(): void {
     const { state, settings } = this.#runtime
     if (this.#writeCount > 0 || (this.#retryAt !== null && state.now < this.#retryAt)) return
-    // Don't wait for this node's own election timeout, because another node's may end sooner.
+    // Write the marker well before this node's election timeout, because another node may start an election sooner.
     const isLeaderSilent =
       state.leaderId === null || state.now - state.leaderContactAt >= settings.electionTimeoutMs / 2
     if (isLeaderSilent) this.record()
     if (this.#recorded !== null && reaches(state, state.persistedIndex, this.#recorded)) this.#write(null)
   }
 
-  /** Writes the marker if the log lacks committed entries. Also called when the node stops. */
+  /** Writes the known-commit marker if the log lacks committed entries. Also called when the node stops. */
   record(): void {
     const { state } = this.#runtime
     const known = knownCommitOf(state)
@@ -67,7 +67,7 @@ export class KnownCommitWriter {
   #onFailed(error: unknown): void {
     const { options, state, settings, isClosed } = this.#runtime
     const failure = storeError(error)
-    // Stopping for a full disk would erase the index from memory too, and take a vote from the coming election.
+    // Don't stop on a full disk: that would lose the commit index in memory too, and cost the coming election a voter.
     if (!isClosed && !FULL_DISK_CODES.includes(systemCodeOf(failure))) return this.#runtime.fail(failure)
     this.#retryAt = state.now + RETRY_TIMEOUTS * settings.electionTimeoutMs
     options.logger.error({ node: options.id, reason: textOf(error) }, 'Known commit index not recorded')

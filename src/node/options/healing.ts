@@ -12,7 +12,9 @@ export interface Healing {
   readonly checksLog: boolean
   /** Whether a directory was quarantined, which means that a cluster exists even if the store knows of none. */
   readonly hasLostData: boolean
-  /** How the operator makes this node leave a cluster that it has abandoned, and join the other one. */
+  /**
+   * Instructions for the operator on moving this node from a duplicate cluster to the other cluster with the same id.
+   */
   readonly rejoinSteps: string
 }
 

@@ -11,11 +11,16 @@ export interface MemberTags {
   readonly leadership?: 'prefer' | 'avoid' | undefined
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
-  /** The number of ids in the option `members`, if there are more than three, or the member is one of two. */
+  /**
+   * The number of ids in the option `members`. Recorded only if there are more than three, or this member is one of
+   * two.
+   */
   readonly members?: number | undefined
-  /** The option `shrinkOnClose`, if it is set. */
+  /** Whether the member was started with the option `shrinkOnClose`. */
   readonly shrinkOnClose?: true | undefined
-  /** Whether the member is the sole voter and keeps a spare. Recorded only if `voters` isn't: see `KEEPS_SPARE`. */
+  /**
+   * Whether the member is the sole voter and keeps a non-voting spare. Encoded in the `voters` tag: see `KEEPS_SPARE`.
+   */
   readonly keepsSpare?: boolean | undefined
   /** The names in the `states` option, if any. For display only. */
   readonly states?: string | undefined
@@ -28,8 +33,9 @@ export interface MemberTags {
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**
- * The value of `voters` for `keepsSpare`. Earlier releases read it as a target of one voter. With any other target, their
- * spare would wait for a second vote and never become ready, so a single process couldn't be rolled back.
+ * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases read it as a target of one voter. With any
+ * other target, a spare on an earlier release would wait to become a voter and never be ready, which would prevent a
+ * rollback.
  */
 const KEEPS_SPARE = '01'
 

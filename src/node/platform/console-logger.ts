@@ -28,7 +28,7 @@ export function writeLine(level: Level, all: object, message: string): void {
   const line = `${time} [${level.toUpperCase()}] raft: ${oneLine(message)}${fieldsText(fields)}`
   const write = (text: string) => (level === 'warn' || level === 'error' ? console.error(text) : console.log(text))
   write(line)
-  // Indented, because a stack begins with the error's message, whose lines could otherwise pass for log lines.
+  // Indent the stack, because it begins with the error's message, whose lines could otherwise pass for log lines.
   if (typeof stack === 'string') write(`  ${stack.split('\n').map(oneLine).join('\n  ')}`)
 }
 

@@ -1,5 +1,5 @@
-// Lets a node whose address was chosen automatically move from loopback to a network address. Whether that is needed
-// shows only once the node has seen the members' addresses, which is after its transport has started.
+// Lets a node with an automatically chosen address move from loopback to a network address. The node can tell that this
+// is needed only from the members' addresses, which it learns after its transport has started.
 import type { Logger } from '../../interfaces/logger.js'
 
 export interface Relocation {
@@ -13,7 +13,7 @@ export interface Relocation {
   follow(addresses: readonly string[], logger: Logger): Promise<boolean>
 }
 
-/** Keyed by transport, because this is not part of the transport interface. */
+/** The relocation hook of each transport that has one. A WeakMap keeps it out of the public transport interface. */
 export const relocationOf: WeakMap<object, Relocation> = new WeakMap()
 
 interface AddressOptions {

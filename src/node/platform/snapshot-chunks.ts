@@ -7,8 +7,8 @@ import { joined } from './peekable-stream.js'
 export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
 
 /**
- * Returns the chunks of a snapshot; anything but bytes is returned as it is. Call it before the next command is
- * applied: bytes are copied now, because they may be the live state or a buffer that an encoder reuses.
+ * Splits a snapshot given as bytes into chunks; a stream is returned unchanged. Must be called before the next command
+ * is applied, because the bytes may be the live state or a reused buffer, and are copied now.
  */
 export function snapshotChunks(snapshot: SnapshotData): AsyncIterable<Uint8Array> {
   return isBytes(snapshot) ? split(new Uint8Array(snapshot)) : snapshot

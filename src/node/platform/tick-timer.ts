@@ -28,8 +28,8 @@ export class TickTimer {
   }
 
   /**
-   * Schedules a tick at `deadline`. Under load each message moves the deadline a little later, which leaves the timer
-   * alone. A larger step, as after a heartbeat, moves the timer, so that an idle follower isn't woken early.
+   * Schedules a tick at `deadline`. The timer isn't rescheduled for a slightly later deadline, which each message
+   * causes under load. It is for a much later one, as after a heartbeat, so that an idle follower isn't woken early.
    */
   arm(deadline: number): void {
     this.#deadline = deadline

@@ -4,10 +4,12 @@ import { turnScheduler } from './system-clock.js'
 
 /** How long one slice of work may block the event loop, in ms. */
 export const SLICE_MS = 8
-/** The clock is read once in this many iterations, because it costs more than most of them. */
+/**
+ * The clock is read only once per this many loop iterations, because reading it costs more than a typical iteration.
+ */
 const ITERATIONS_PER_READ = 16
 
-/** Use it as `if (slices.isOver()) await slices.next()` in each iteration. */
+/** Lets a long loop yield to the event loop. Call `if (slices.isOver()) await slices.next()` in each iteration. */
 export class TimeSlices {
   readonly #clock: Clock
   #endsAt: number

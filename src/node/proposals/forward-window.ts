@@ -1,14 +1,18 @@
-// Limits the bytes that this node has forwarded and the leader hasn't answered. A forward is sent only once, so it must
-// never overflow the transport's queue. It counts until it has left that queue, even if its calls have timed out.
+// Limits the bytes of proposals that this node has forwarded and the leader hasn't answered. A forward is never
+// retransmitted, so it must not overflow the transport's queue. It counts until it has left that queue, even if its
+// calls have timed out.
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { Queue } from '../platform/queue.js'
 import { PROPOSALS_WAIT, type NodeRuntime } from '../runtime/runtime.js'
 
-/** Caps a larger `limits.inflightBytes`, because the node doesn't know how much its transport can queue. */
+/**
+ * Upper limit for unanswered forwards, even if `limits.inflightBytes` is larger, because the transport's queue size is
+ * unknown.
+ */
 export const MAX_FORWARD_WINDOW_BYTES: number = 8 * 1024 * 1024
 
-/** Maximum time between two probes, in election timeouts. */
+/** Maximum wait before one more call is let through a full forwarding window, in election timeouts. */
 const MAX_PROBE_TIMEOUTS = 64
 
 interface Forward {
@@ -20,7 +24,7 @@ export class ForwardWindow {
   readonly #runtime: NodeRuntime
   readonly #unanswered = new Queue<Forward & { readonly sizeBytes: number }>()
   #unansweredBytes = 0
-  /** Size of the batches that were submitted to the core, and have no forward number yet. */
+  /** Bytes of proposals that were submitted to the core, which hasn't forwarded or appended them yet. */
   #submittedBytes = 0
   #probeTimeouts = 1
   #isProbeDue = false
@@ -31,8 +35,8 @@ export class ForwardWindow {
   }
 
   /**
-   * Returns the most bytes that the next forward may have, if its first call has `firstBytes`; null if it must wait. An
-   * empty window takes a call of any size.
+   * Returns the maximum size of the next forward, given the size of its first call; null if the window is too full. An
+   * empty window accepts a call of any size.
    */
   capacityFor(firstBytes: number): number | null {
     const { settings, rules } = this.#runtime
@@ -46,13 +50,15 @@ export class ForwardWindow {
     return null
   }
 
-  /** Counts a batch that is submitted to the core. */
+  /** Adds proposals that were just submitted to the core to the window's byte count. */
   submitted(sizeBytes: number): void {
     this.#submittedBytes += sizeBytes
     this.#cancelProbe()
   }
 
-  /** Records what the core did with a submitted batch: `forward` is null if it wasn't forwarded. */
+  /**
+   * Records that the core has processed submitted proposals. `forward` is null if they weren't forwarded to the leader.
+   */
   handled(sizeBytes: number, forward: Forward | null): void {
     this.#submittedBytes -= sizeBytes
     if (forward === null) return
@@ -60,19 +66,22 @@ export class ForwardWindow {
     this.#unansweredBytes += sizeBytes
   }
 
-  /** Releases the forwards up to `number`. The earlier ones have left the queue too, even if they were then lost. */
+  /**
+   * Frees the window space of all forwards up to `number`. Earlier forwards have left the send queue too, even if they
+   * were lost.
+   */
   answered(number: number): void {
     this.#releaseWhile((forward) => forward.number <= number)
   }
 
-  /** Releases the forwards of earlier terms, which aren't in the queue to the new leader. */
+  /** Frees the window space of forwards from earlier terms, which aren't in the send queue to the new leader. */
   onTerm(term: Term): void {
     this.#releaseWhile((forward) => forward.term < term)
   }
 
-  /** Releases all forwards, because their connection is gone. */
+  /** Frees the whole window, because the connection to the leader is gone. */
   clear(): void {
-    // No response will wake the calls that wait for capacity, and their probe is cancelled here.
+    // Wake the calls that wait for window space, because no response or timer will wake them now.
     if (this.#timer !== null) this.#runtime.push(PROPOSALS_WAIT)
     this.#releaseWhile(() => true)
     this.#cancelProbe()
@@ -93,8 +102,8 @@ export class ForwardWindow {
   }
 
   /**
-   * Lets one call through a full window after a while. If the forwards in the window were lost, only the response to a
-   * later one can show it. The wait doubles, so that probes don't fill the queue of a slow link.
+   * Lets one call through a full window after a delay, because only the response to a later forward can reveal that
+   * earlier ones were lost. The delay doubles each time, so that these probes don't fill the queue of a slow link.
    */
   #scheduleProbe(): void {
     const { clock, settings } = this.#runtime

@@ -185,12 +185,13 @@ async function surveyStates(
     try {
       disks.require(omitted, meta?.lastIncludedIndex ?? 0)
     } catch (error) {
-      // As at startup, a complete log rebuilds a state that is older than the checkpoint.
+      // As at startup, a state on disk that is older than the checkpoint is acceptable if the log is complete and can
+      // rebuild it.
       meta = nullWhereReplayed(log)(error)
     }
     checkStates(disks, log, meta)
   } catch (error) {
-    // The first error is the one that explains the refusal.
+    // Ignore a failure to close, so that the caller gets the original error.
     await disks.close().catch(() => undefined)
     throw error
   }
@@ -269,6 +270,7 @@ async function takeOver(
     entries: [entry],
     identity: { ...identity, nonce: randomId(), bootstrapDigest: '' },
   })
-  // This node's history is now the cluster's. Delete the markers last, so that a crash never leaves the old one unguarded.
+  // The recovered node's log is now authoritative, so its markers are obsolete. Delete them last, so that they still
+  // protect the node if a crash interrupts the recovery.
   for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER]) await logStore.markers?.write(name, null)
 }

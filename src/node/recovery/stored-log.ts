@@ -52,9 +52,12 @@ export async function closeStores({ logStore, snapshotStore }: RaftStorage): Pro
   for (const result of results) if (result.status === 'rejected') throw result.reason
 }
 
-/** Handles a log store that failed to open. The snapshot store may have been read to decide about damaged entries. */
+/**
+ * Rethrows the error of a log store that failed to open, after closing the snapshot store if a repair attempt may have
+ * read it.
+ */
 export async function closeSnapshotsAndThrow({ snapshotStore }: RaftStorage, error: unknown): Promise<never> {
-  // A locked log may belong to a running node that shares this snapshot store.
+  // Close the snapshot store only after corruption: a locked log may belong to a running node that shares that store.
   if (isRaftError(error, 'RAFT_CORRUPTION')) await snapshotStore.close().catch(() => undefined)
   throw error
 }

@@ -10,15 +10,18 @@ import { CORRUPTION_ADVICE, damageText } from '../failures/failures.js'
 import { DAMAGED_STATE_MARKER } from '../failures/markers.js'
 import { holds, positionOf } from './stored-log.js'
 
-/** Call `disks.close` afterwards, also if this rejects. @throws RaftError RAFT_CORRUPTION, RAFT_IDENTITY, RAFT_STORAGE */
+/**
+ * Opens the states on disk. The caller must call `disks.close` even if this rejects.
+ * @throws RaftError RAFT_CORRUPTION, RAFT_IDENTITY, RAFT_STORAGE
+ */
 export async function openStates(disks: DiskStates, logStore: LogStore, log: RestoredLog): Promise<void> {
   await refuseDamagedState(logStore)
   await disks.open({ storeId: log.identity?.storeId ?? null, folders: logStore.stateFolders })
 }
 
-/** Checks the states against the log that follows `snapshot`. @throws RaftError RAFT_CORRUPTION */
+/** Checks the states on disk against the log that follows `snapshot`. @throws RaftError RAFT_CORRUPTION */
 export function checkStates(disks: DiskStates, log: RestoredLog, snapshot: SnapshotMeta | null): void {
-  // A log that doesn't continue the snapshot is about to be discarded.
+  // Ignore a log that doesn't continue the snapshot, because it is about to be discarded.
   const isContinued = snapshot === null || holds(log, snapshot)
   disks.check({
     snapshotIndex: snapshot?.lastIncludedIndex ?? 0,
@@ -27,20 +30,23 @@ export function checkStates(disks: DiskStates, log: RestoredLog, snapshot: Snaps
   })
 }
 
-/** Checks the states once `snapshot` is restored, or the log has replaced a damaged one. @throws RaftError */
+/**
+ * Checks the states on disk once `snapshot` is restored, or once a damaged snapshot was dropped in favour of the log.
+ * @throws RaftError
+ */
 export async function settleStates(
   disks: DiskStates,
   { logStore, log, snapshot }: { logStore: LogStore; log: RestoredLog; snapshot: SnapshotMeta | null },
 ): Promise<void> {
   if (snapshot === null && disks.isDirty) {
-    // A state's restore had begun when the damage showed. Closing it drops that.
+    // Reopen the states, to drop what was partly restored from the damaged snapshot.
     await disks.close()
     await openStates(disks, logStore, log)
   }
   checkStates(disks, log, snapshot)
 }
 
-/** Makes the states durable that were restored from `snapshot`. @throws RaftError if a commit fails */
+/** Commits the states on disk that were restored from `snapshot`. @throws RaftError if a commit fails */
 export async function commitRestored(
   disks: DiskStates,
   { storeId }: StoreIdentity,
@@ -51,7 +57,7 @@ export async function commitRestored(
   if (disks.failure !== null) throw disks.failure
 }
 
-/** Closes the states, before the log whose lock guards them. Logs what fails, and never rejects. */
+/** Closes the states on disk, which must happen before the log releases its lock. Logs failures, and never rejects. */
 export async function closeStates(
   disks: DiskStates,
   { id, logger, logStore }: Pick<FixedOptions, 'id' | 'logger' | 'logStore'>,
@@ -62,7 +68,7 @@ export async function closeStates(
   })
 }
 
-/** Writes the marker if a state was found damaged. Logs a failure, and never rejects. */
+/** Writes the damaged-state marker if a state on disk was found damaged. Logs a failure, and never rejects. */
 export async function recordDamage(
   disks: DiskStates,
   { id, logger, logStore }: Pick<FixedOptions, 'id' | 'logger' | 'logStore'>,
@@ -73,8 +79,8 @@ export async function recordDamage(
 }
 
 /**
- * Records that a state was found damaged, if so. A start doesn't read the state, so the node would otherwise fail at the
- * same entry again, or lead without being able to send a snapshot.
+ * Writes the damaged-state marker if a state was found damaged. Startup doesn't read the whole state, so without the
+ * marker the node would fail at the same entry again, or become a leader that can't send snapshots.
  */
 async function markDamagedState({ failure }: DiskStates, { markers }: LogStore): Promise<void> {
   if (!(failure instanceof StateCorruption)) return
@@ -82,7 +88,10 @@ async function markDamagedState({ failure }: DiskStates, { markers }: LogStore):
   await markers.write(DAMAGED_STATE_MARKER, `${damageText(failure)}\n`)
 }
 
-/** @throws RaftError RAFT_CORRUPTION if a state on disk was found damaged earlier, or what the store throws */
+/**
+ * Refuses to start if a state on disk was found damaged earlier.
+ * @throws RaftError RAFT_CORRUPTION, or what the store throws
+ */
 export async function refuseDamagedState({ markers }: LogStore): Promise<void> {
   const text = (await markers?.read(DAMAGED_STATE_MARKER)) ?? null
   if (markers === undefined || text === null) return

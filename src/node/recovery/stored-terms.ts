@@ -15,13 +15,16 @@ export async function storedTermHistory(
   const later = termRuns.filter(({ term }) => term > (snapshot?.lastIncludedTerm ?? 0))
   for (const { first, term } of later.slice(-MAX_TERM_HISTORY)) {
     const entry = await intactEntry(logStore, first)
-    // A history has no gaps, so it starts over after a term whose first entry is unreadable.
+    // A term history must have no gaps, so restart it after a term whose first entry is unreadable.
     history = entry === undefined ? [] : withTermStart(history, { first, term, timestamp: entry.timestamp })
   }
   return history
 }
 
-/** A damaged entry is reported when it is applied or sent. Until then a leader may still replace it. */
+/**
+ * Returns undefined for a damaged entry. The damage is reported when the entry is applied or sent, unless a leader
+ * replaces it first.
+ */
 async function intactEntry(logStore: LogStore, index: LogIndex): Promise<LogEntry | undefined> {
   try {
     return (await logStore.read(index, index, 1))[0]

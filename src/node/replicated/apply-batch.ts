@@ -4,7 +4,10 @@ import type { Clock } from '../../interfaces/clock.js'
 import { isThenable } from '../platform/promises.js'
 import { SLICE_MS } from '../platform/time-slices.js'
 
-/** Returns the results in order, or a promise of them if the batch had to wait. */
+/**
+ * Applies the commands and returns their results in order, as a promise if the batch yielded or a command was
+ * asynchronous.
+ */
 export function applyBatch(
   commands: readonly Uint8Array[],
   clock: Clock,

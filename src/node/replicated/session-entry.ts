@@ -7,7 +7,7 @@ import { RaftError } from '../../errors.js'
 
 /** Format version, stored in the first byte of each session entry. */
 const VERSION = 1
-/** The version of an entry with several commands, so that an older release asks for an upgrade. */
+/** The format version of an entry with several commands. An older release refuses it and asks for an upgrade. */
 const BATCH_VERSION = 2
 /** Header size: one byte each for the version, the kind and the id length. */
 const HEAD_BYTES = 3
@@ -18,7 +18,7 @@ const MAX_SESSION_ID_BYTES = 128
 /** Fixed overhead of a session command in the log, in bytes, excluding the command itself and the session id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
 
-/** Overhead of each command in an entry with several, in bytes: its length. */
+/** Size of the length prefix of each command in a batched entry, in bytes. */
 export const BATCHED_COMMAND_OVERHEAD_BYTES = 4
 
 /** A session operation, as stored in the log. */
@@ -38,8 +38,8 @@ export type SessionEntry =
       readonly acknowledged: number
       readonly command: Uint8Array
       /**
-       * All commands, in order, if the entry has several; `command` is then the first. Only `helios-raft/cluster`
-       * writes such entries.
+       * All commands of a batched entry, in order; `command` is then the first. Only `helios-raft/cluster` writes such
+       * entries.
        */
       readonly batch?: readonly Uint8Array[]
     }

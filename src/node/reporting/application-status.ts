@@ -1,4 +1,4 @@
-// Lets the status page, which is below the cluster layer, read what the application does with the cluster.
+// Lets the status page read the cluster's roles, locks and queues without importing the cluster layer.
 import { processWide } from '../../process-wide.js'
 import type { BudgetReading } from './budget-usage.js'
 
@@ -11,10 +11,10 @@ export interface Excerpt<Item> {
 export interface HolderStatus {
   /** The name of the role or lock. */
   readonly name: string
-  /** The id of the process that holds it. */
+  /** The id of the process that holds the role or lock. */
   readonly holder: string
   readonly heldMs: number
-  /** The number of requests that wait for it. */
+  /** The number of requests that are waiting for the role or lock. */
   readonly waiting: number
 }
 
@@ -35,16 +35,19 @@ export interface JobFailure {
   readonly message: string
 }
 
-/** Other copies of the library read these fields, so they must not change. */
+/**
+ * The cluster's roles, locks, queues and budgets. Other copies of the library read these fields, so they must not
+ * change.
+ */
 export interface ApplicationStatus {
-  /** Longest held first, but those that others wait for before the rest. */
+  /** The held roles and locks: contended ones first, then the longest held. */
   readonly roles: Excerpt<HolderStatus>
   readonly locks: Excerpt<HolderStatus>
   /** How long the oldest waiting job of each `cluster.queue` has waited. */
   readonly oldestWaitingMs: ReadonlyMap<string, number>
-  /** Those with the most waiting and failed jobs first. */
+  /** The BullMQ queues, those with the most waiting and failed jobs first. */
   readonly bullmqQueues: Excerpt<QueueStatus>
-  /** The jobs that failed last, latest first. */
+  /** The most recently failed jobs, newest first. */
   readonly failures: readonly JobFailure[]
   readonly budgets: Readonly<Record<string, BudgetReading>>
 }

@@ -1,7 +1,7 @@
-// Lets an instrumentation, which knows only the node, read the budgets of the cluster layer on top of it.
+// Lets metrics code that has only the node read the resource budgets of the cluster layer above it.
 import { processWide } from '../../process-wide.js'
 
-/** Other copies of the library read these fields, so they must not change. */
+/** The usage of one budget. Other copies of the library read these fields, so they must not change. */
 export interface BudgetReading {
   readonly ratio: number
   readonly bytes: number

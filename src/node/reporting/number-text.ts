@@ -1,4 +1,4 @@
-// Formats numbers and sizes for reading.
+// Formats numbers and sizes for display.
 
 const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB']
 

@@ -134,7 +134,8 @@ function lagBytesOf(
 function missingSnapshotBytes(id: NodeId, facts: PeerStatusFacts): number {
   const { doneBytes = 0, totalBytes = null } = facts.transferTo?.(id) ?? {}
   if (totalBytes !== null) return Math.max(0, totalBytes - doneBytes)
-  // The latest snapshot may be a checkpoint, which is much smaller than what the peer will get.
+  // The latest stored snapshot may omit the states on disk, and so be much smaller than the full snapshot that the peer
+  // gets.
   return Math.max(facts.snapshotBytes, facts.fullSnapshotBytes ?? 0, doneBytes)
 }
 

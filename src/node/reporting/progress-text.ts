@@ -24,7 +24,7 @@ export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
 }
 
-/** Rounds down, so that 100 means complete. Null while the size is unknown. */
+/** Returns the progress in percent, rounded down so that 100 means complete; null while the size is unknown. */
 export function percentOf({ doneBytes, totalBytes }: ByteProgress): number | null {
   if (totalBytes === null) return null
   return doneBytes >= totalBytes ? 100 : Math.floor((100 * doneBytes) / totalBytes)

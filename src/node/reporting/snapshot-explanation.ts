@@ -7,14 +7,15 @@ interface Facts {
   readonly snapshotProgress?: SnapshotProgress | undefined
 }
 
-/** Returns null unless a snapshot from a leader is replacing this node's state, or is on its way. */
+/** Explains that this node is receiving or installing a leader's snapshot; null if it is doing neither. */
 export function explainSnapshot(
   { installing, leaderId }: CoreView,
   { snapshotProgress: progress }: Facts,
   hearsLeader: boolean,
 ): string | null {
   if (installing !== null) {
-    // The store verifies the snapshot before the restore, and states on disk commit after it.
+    // An installation has phases without restore progress: verifying the snapshot before, and committing states on disk
+    // after.
     const work =
       progress?.activity === 'restoring'
         ? restoringText(progress)
@@ -22,7 +23,8 @@ export function explainSnapshot(
     const leaderless = hearsLeader ? '' : ' It hears no leader.'
     return `This node is ${work}. Until that ends it applies no entries and starts no election.${leaderless}`
   }
-  // An interrupted transfer stays open so that it can resume. The missing leader is then the better explanation.
+  // An interrupted transfer stays open so that it can resume. Don't report it then, because the missing leader is the
+  // real problem.
   if (progress?.activity !== 'receiving' || !hearsLeader) return null
   return `This node is catching up from the leader '${leaderId}': it has received ${progressText(progress)} of the snapshot of index ${progress.index}.`
 }

@@ -15,7 +15,7 @@ export interface Standstill {
   readonly commitIndex: LogIndex
   /** The leader that reported the entries as committed, and therefore had them. */
   readonly toldBy: NodeId
-  /** Where the node keeps this across restarts, for example `the file '…'`. Omitted if a restart loses it. */
+  /** Where the commit index is persisted, for example `the file '…'`. Omitted if a restart loses it. */
   readonly recordedIn?: string | undefined
 }
 

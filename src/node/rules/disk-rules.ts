@@ -1,64 +1,81 @@
-// The node's decisions about states on disk, as part of the table in `node-rules.ts`.
+// The node's rules for states on disk, which are part of the rule table in `node-rules.ts`.
 import type { LogIndex } from '../../core/types.js'
 
-/** A commit begins this long after the first uncommitted change, in ms. */
+/** A state on disk begins a commit this long after its first uncommitted change, in ms. */
 export const COMMIT_INTERVAL_MS = 100
-/** A commit begins after this much log, in bytes. If one is still running by then, applying waits for it. */
+/**
+ * A state on disk begins a commit after this many bytes of applied entries. If the previous commit is still running,
+ * applying waits.
+ */
 export const COMMIT_BYTES: number = 4 * 1024 * 1024
-/** Receipts that only a replay of the whole log would need are kept for at most this many entries. */
+/** Commit receipts that are needed only to replay the whole log are kept for at most this many entries. */
 export const MAX_REPLAYABLE_ENTRIES = 100_000
 /**
- * A start reads all receipts into memory. So this many bytes of results in them make a checkpoint due, and end keeping
- * them for a replay of the whole log.
+ * Limit on the session results in commit receipts, all of which are read into memory at startup. At this size a
+ * checkpoint is taken, and receipts are no longer kept for a replay of the whole log.
  */
 export const MAX_RESULT_BYTES_IN_RECEIPTS: number = 32 * 1024 * 1024
 
-/** What has been applied since the last commit began. */
+/** How much has been applied since the last commit of the states on disk began. */
 interface Uncommitted {
   readonly ms: number
   readonly bytes: number
 }
 
-/** The positions that decide which receipts the next start may need. */
+/** The log positions that decide which commit receipts the next startup may need. */
 interface ReceiptBounds {
   readonly snapshotIndex: LogIndex
   readonly appliedIndex: LogIndex
   /** Whether the log still begins at index 1, so that it can replace a damaged snapshot. */
   readonly isLogComplete: boolean
-  /** Total size of the results in the receipts, if none has been deleted. */
+  /** Total size of the session results in the commit receipts, assuming that none was deleted. */
   readonly resultBytes: number
 }
 
 export interface DiskRules {
-  /** Whether a state at `stateIndex` already holds a command, which it then doesn't get again. */
+  /** Whether a state on disk at `stateIndex` already contains the command at `index`, which is then skipped. */
   holdsCommand(index: LogIndex, stateIndex: LogIndex): boolean
-  /** Whether a state at `stateIndex` already holds a snapshot, which it then doesn't restore. */
+  /** Whether a state on disk at `stateIndex` already contains a snapshot, which is then not restored. */
   holdsSnapshot(snapshotIndex: LogIndex, stateIndex: LogIndex): boolean
-  /** Whether a receipt carries the results that sessions keep, since those commands don't run again. */
+  /** Whether commit receipts store session results, which a restart can't recompute because it skips those commands. */
   keepsResultsInReceipts(): boolean
-  /** The index up to which receipts may be deleted. A start needs those after the snapshot that it restores. */
+  /**
+   * The index up to which commit receipts may be deleted. Startup needs the receipts after the snapshot that it
+   * restores.
+   */
   receiptsKeptAfter(bounds: ReceiptBounds): LogIndex
-  /** The index that a commit records: exactly the last applied entry. */
+  /** The index that a commit of the states on disk records, which must be exactly the last applied entry. */
   indexOfCommit(appliedIndex: LogIndex): LogIndex
-  /** Whether a commit begins now. */
+  /** Whether the states on disk should begin a commit now. */
   isCommitDue(uncommitted: Uncommitted): boolean
-  /** Whether applying waits for the commit in progress, which bounds the changes in memory. */
+  /**
+   * Whether applying entries must wait for the state commit in progress, to bound the uncommitted changes in memory.
+   */
   awaitsCommit(uncommitted: Uncommitted): boolean
   /** Whether a failed commit stops the node. A retry could succeed although the failed sync has dropped data (H78). */
   stopsAfterFailedCommit(): boolean
   /** Whether a checkpoint is stored only once every state is durable at its index. */
   checkpointAwaitsCommit(): boolean
-  /** Whether a snapshot may begin. While a state is ahead of the applied index, the parts are at different indexes. */
+  /**
+   * Whether a snapshot may begin. It may not while a state on disk is ahead of the applied index, because the parts
+   * would be inconsistent.
+   */
   maySnapshotAt(appliedIndex: LogIndex, stateIndex: LogIndex): boolean
   /** Whether the snapshot for a transfer or a backup must include the states on disk. */
   needsFullSnapshot(purpose: 'transfer' | 'backup'): boolean
-  /** The snapshot size that limits the log kept for peers. A peer receives the full snapshot, not the checkpoint. */
+  /**
+   * The snapshot size that limits how much log is retained for lagging peers: that of the full snapshot, which is what
+   * they would receive.
+   */
   snapshotBytesForPeers(sizes: { readonly latestBytes: number; readonly fullBytes: number }): number
-  /** The log that is kept for peers however small the snapshot is, in bytes. The simulator lowers it. */
+  /** The minimum amount of log retained for lagging peers, in bytes. The simulator lowers it. */
   leastBytesForPeers(defaultBytes: number): number
-  /** The commit index at startup. What a state holds is committed, and reads wait until the rest has caught up. */
+  /**
+   * The commit index at startup. Everything in a state on disk is committed, so reads wait until the other parts have
+   * caught up with it.
+   */
   commitIndexAtStart(recordedIndex: LogIndex, stateIndex: LogIndex): LogIndex
-  /** Whether a receipt was written next to this log. */
+  /** Whether a commit receipt was written by a node with this log store. */
   isOwnReceipt(receiptStoreId: string, storeId: string | null): boolean
   /** Whether a start verifies that no commit is missing between the snapshot and a state's last receipt. */
   checksReceiptChain(): boolean

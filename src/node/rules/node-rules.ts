@@ -30,7 +30,7 @@ export interface ApplierWork {
   readonly isApplying: boolean
   /** Whether the next entries to apply are being read from the log store. */
   readonly isFetching: boolean
-  /** The state machine is preparing a snapshot, or must finish a commit first. */
+  /** Whether applying is on hold, because the state machine is preparing a snapshot or must finish a commit first. */
   readonly isHeld: boolean
   /** Number of queries whose promises haven't settled. */
   readonly queryCount: number
@@ -56,7 +56,10 @@ export interface NodeRules extends DiskRules {
    * hasn't answered yet (H116).
    */
   keepsResults(openForwards: number): boolean
-  /** The most bytes that may be forwarded and unanswered, given the limit for them (H93). */
+  /**
+   * The maximum size of the proposals that are forwarded to the leader and still unanswered, given the configured limit
+   * (H93).
+   */
   forwardWindowBytes(limitBytes: number): number
   /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
@@ -107,17 +110,17 @@ export interface NodeRules extends DiskRules {
    * @param ageMs - monotonic time since this run of the node created the cluster; null if it didn't
    */
   isNewCluster(ageMs: number | null): boolean
-  /** Whether a node abandons its cluster when it meets another one with the same id (H49, H120). */
+  /** Whether a node gives up its own cluster when it finds another cluster with the same id (H49, H120). */
   abandonsCluster(cluster: { readonly isNew: boolean; readonly isAlone: boolean }): boolean
   /**
-   * Of two stores that each created a cluster, whether this one may give way. Never true for both. A store id begins
-   * with its creation time, so it is the later one unless the clocks disagree.
+   * When two nodes each created a cluster with the same id, whether this node may give up its own. Never true for both.
+   * Store ids begin with their creation time, so the newer store loses unless the clocks disagree.
    */
   losesTieBreak(storeIds: { readonly own: string; readonly other: string }): boolean
   /**
-   * Whether a member of another cluster shows that the cluster of a diskless process was replaced: its store belonged to
-   * that cluster, as after a recovery, or was created after the process started, as by a restore. Any other may be left
-   * over from an earlier cluster, whose old data the process would serve after a restart (H120).
+   * Whether a member of another cluster proves that a diskless process's cluster was replaced. It does if its store
+   * belonged to the old cluster (a recovery) or was created after the process started (a restore). Any other store may
+   * be left over from an earlier cluster, whose stale data the process would serve after a restart (H120).
    */
   isSuccessor(store: { readonly wasMember: boolean; readonly isLater: boolean }): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */

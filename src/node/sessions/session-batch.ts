@@ -10,29 +10,29 @@ import type { EndReason } from '../rules/node-rules.js'
 import type { SessionQueue } from './session-queue.js'
 import { SessionStep, type SessionStepPlan } from './session-step.js'
 
-/** Maximum number of calls in one entry. */
+/** Maximum number of session calls that are batched into one log entry. */
 const MAX_BATCH_CALLS = 256
 /** Maximum size of an entry with several calls, in bytes. `limits.commandBytes` may allow less. */
 const MAX_BATCH_BYTES: number = 64 * 1024
 
-/** A batch has no deadline of its own: it ends with its last call. */
+/** A batch has no deadline of its own, because it ends when its last call does. */
 const NO_DEADLINE = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined }
 
 /** What a batch needs from its session. */
 interface BatchOwner {
   readonly queue: SessionQueue
-  /** Names a call in errors. */
+  /** How error messages refer to a call. */
   readonly what: string
-  /** The size of an entry without its commands, in bytes. */
+  /** The size of a session's log entry without its commands, in bytes. */
   readonly headerBytes: number
-  /** Whether calls may share an entry at all. */
+  /** Whether the session may put several calls into one log entry. */
   readonly canShare: boolean
-  /** Returns the highest sequence that an entry with this sequence may acknowledge. */
+  /** Returns the highest sequence number that the entry with `sequence` may acknowledge as received. */
   acknowledgedBefore(sequence: number): number
   entryOf(sequence: number, attempt: number, commands: readonly Uint8Array[]): Uint8Array
-  /** Returns the result in a reply: a list if the entry had several commands. */
+  /** Extracts the result from a session reply: a list if the entry had several commands. */
   resultOf(reply: SessionReply): unknown
-  /** Called when the calls with these sequences no longer need their results. */
+  /** Called when the results for these sequence numbers no longer need to be cached. */
   settle(first: number, count: number): void
 }
 
@@ -45,7 +45,10 @@ export class Batcher {
     this.owner = owner
   }
 
-  /** Call `checkCapacity` of the queue first, in the same turn. */
+  /**
+   * Adds a command to a batch, and resolves with its result. The queue's `checkCapacity` must be called first, in the
+   * same turn.
+   */
   add(sequence: number, command: Uint8Array, options: ResolvedCallOptions): Promise<unknown> {
     const { queue, canShare } = this.owner
     const last = this.#last
@@ -60,7 +63,7 @@ export class Batcher {
     return call.promise
   }
 
-  /** Forgets a batch that has ended, so that an idle session doesn't keep its commands. */
+  /** Drops the reference to a finished batch, so that an idle session doesn't keep its commands in memory. */
   release(batch: SessionBatch): void {
     if (this.#last === batch) this.#last = null
   }
@@ -92,7 +95,9 @@ class BatchedCall extends PendingCall<unknown> {
 class SessionBatch implements SessionStepPlan {
   readonly owner: BatchOwner
   readonly step: SessionStep
-  /** The entry's sequence. Each further call takes one more, which it needs only if the batch is split. */
+  /**
+   * The sequence number of the batch's entry. Each further call reserves the next number, in case the batch is split.
+   */
   readonly sequence: number
   readonly mayHaveRun = false
   readonly isForgotten = true
@@ -100,7 +105,7 @@ class SessionBatch implements SessionStepPlan {
   sizeBytes: number
   readonly #batcher: Batcher
   readonly #calls: BatchedCall[] = []
-  /** The calls in the entry that was encoded last; null until then. */
+  /** The calls in the most recently encoded entry; null until the batch is first encoded. */
   #sent: readonly BatchedCall[] | null = null
   #endedCount = 0
   #sentAcknowledged = 0
@@ -125,7 +130,7 @@ class SessionBatch implements SessionStepPlan {
     return this.#calls.length
   }
 
-  /** Whether the call with this sequence may join. No other call of the session may lie in between. */
+  /** Whether a call may join this batch. Its sequence number must directly follow that of the batch's last call. */
   accepts(sequence: number, command: Uint8Array, maxBytes: number): boolean {
     const { length } = this.#calls
     if (this.#sent !== null || this.step.isSettled || length >= MAX_BATCH_CALLS) return false
@@ -137,7 +142,10 @@ class SessionBatch implements SessionStepPlan {
     this.sizeBytes += bytesInBatch(call.command)
   }
 
-  /** Handles a call that ended early. If it was told `rejected`, no leader may ever see its command. */
+  /**
+   * Handles a call that ended before its batch did. If its outcome was `rejected`, its command must never reach a
+   * leader.
+   */
   onCallEnded(error: RaftError): void {
     this.#endedCount += 1
     if (this.#endedCount === this.#calls.length) this.step.reject(error)
@@ -149,7 +157,8 @@ class SessionBatch implements SessionStepPlan {
   }
 
   entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[] {
-    // If an earlier attempt may have been applied, its results are kept by position, so the calls must stay the same.
+    // Drop the calls that have ended, unless an earlier attempt may have been applied: its results are cached by
+    // position.
     if (this.#sent === null || !isInDoubt) this.#sent = this.#calls.filter((call) => !call.isSettled)
     this.#sentAcknowledged = this.owner.acknowledgedBefore(this.sequence)
     const commands = this.#sent.map(({ command }) => command)

@@ -45,7 +45,10 @@ export class SessionQueue implements SessionStepOwner {
   #watchTimer: Timer | null = null
   /** Whether the next proposal is limited to a single step, for example because the last one was too large. */
   #oneByOne = false
-  /** Half the size of the smallest proposal that the leader of this term refused, because its limits are lower. */
+  /**
+   * The size limit for proposals in this term. It drops to half the size of any proposal that the leader refuses as too
+   * large.
+   */
   #leaderLimit = { term: 0, bytes: BATCH_BYTES }
   /** Shortened resend timeout used while the session is closing, in ms; null until then. */
   #hurriedMs: number | null = null
@@ -61,7 +64,7 @@ export class SessionQueue implements SessionStepOwner {
     return this.#runtime.state.leaderId === null
   }
 
-  /** The size up to which calls may share an entry. */
+  /** Maximum size of a log entry that several calls share, in bytes. */
   get sharedEntryBytes(): number {
     return Math.min(this.#runtime.settings.limits.commandBytes, this.#proposalBytes)
   }
@@ -97,13 +100,13 @@ export class SessionQueue implements SessionStepOwner {
     this.#pumpSoon()
   }
 
-  /** Accounts for a call of this size that has joined a waiting step. */
+  /** Reserves capacity for a call that has joined a queued batch. */
   joined(sizeBytes: number): void {
     this.#waitingCalls += 1
     this.#proposals.reserveMore(sizeBytes)
   }
 
-  /** Takes back the proposal that carries the step, if no leader has seen it. The step is then encoded again. */
+  /** Cancels the step's proposal if no leader has seen it yet, so that the step is encoded again. */
   withdraw(step: SessionStep): void {
     if (!step.isReserved && this.#attempt?.stage === 'waiting') this.#abandon()
   }
@@ -130,8 +133,8 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Sends the waiting calls once those of the same turn have been made. Concurrent callers return at different depths
-   * of the microtask queue, and would otherwise split into groups that each pay for a round trip.
+   * Sends the queued calls at the end of this event loop turn. Concurrent callers resume at different depths of the
+   * microtask queue, and sending earlier would split them into groups that each cost a round trip.
    */
   #pumpSoon(): void {
     if (this.#isPumpScheduled) return

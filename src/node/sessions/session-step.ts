@@ -29,9 +29,9 @@ export interface SessionStepPlan {
   readonly sequence: number | null
   /** Whether the caller may have sent the command before, possibly through another node. */
   readonly mayHaveRun: boolean
-  /** Number of entries. */
+  /** Number of log entries that the step proposes. */
   readonly count: number
-  /** Number of calls that share the step. @defaultValue 1 */
+  /** Number of calls that are batched in this step. @defaultValue 1 */
   readonly callCount?: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
@@ -42,9 +42,9 @@ export interface SessionStepPlan {
    * @param isInDoubt - whether an earlier attempt may have been applied
    */
   entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[]
-  /** Returns the span of one of the calls that share the step. The step then has none of its own. */
+  /** For a batch, returns the tracing span of one of its calls, because the batch has no span of its own. */
   span?(): Span | null
-  /** Ends the step, and returns one new step for each of its calls; null if it has only one. */
+  /** Replaces a batch with one step per call; returns null if it has only one call. */
   split?(): readonly SessionStep[] | null
   /** Whether the acknowledgement has advanced since the entries were last encoded. */
   hasNewAcknowledgement(): boolean
@@ -90,12 +90,15 @@ export class SessionStep extends PendingCall<unknown> {
     return this.plan.entries(this.#attempts, this.#mayHaveRun)
   }
 
-  /** The span of the step, or of one of its calls. */
+  /** The tracing span of this step or, for a batch, of one of its calls. */
   get callSpan(): Span | null {
     return this.span ?? this.plan.span?.() ?? null
   }
 
-  /** Replaces the step by one for each of its calls. Returns null if that is impossible or could apply one twice. */
+  /**
+   * Replaces a batch with one step per call. Returns null if the step is no batch, or if splitting could apply a call
+   * twice.
+   */
   split(): readonly SessionStep[] | null {
     return this.#mayHaveRun ? null : (this.plan.split?.() ?? null)
   }
@@ -198,7 +201,7 @@ export class SessionStep extends PendingCall<unknown> {
     const { sequence, isForgotten = false } = this.plan
     const isFinal = code === 'RAFT_SESSION_EXPIRED' || code === 'RAFT_TOO_LARGE' || isForgotten
     const isRepeatable = isInDoubt && sequence !== null && !isFinal
-    // A retry in a session is safe, so this replaces the advice for plain proposals.
+    // A retry in a session is safe, so replace the advice to check the outcome before retrying.
     const text = isRepeatable
       ? `${message.replace(PLAIN_ADVICE, '')}; to learn its outcome, propose it again with sequence ${sequence}`
       : message

@@ -66,7 +66,10 @@ export interface Session<Command, Result> {
   close(options?: CallOptions): Promise<void>
 }
 
-/** What every session of this library can do besides. Not public, because a state machine has to be written for it. */
+/**
+ * A session that can batch commands into one log entry. Internal, because the state machine must be written for
+ * batching.
+ */
 export interface BatchingSession<Command, Result> extends Session<Command, Result> {
   /**
    * Like `propose`, but the command may share its entry, and so its index, with those of adjacent calls. Every member
@@ -186,7 +189,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     try {
       return this.#parts.encode(commands)
     } catch (error) {
-      // A retryable refusal, as on a lagging node, says nothing about an earlier attempt.
+      // A retryable refusal, as on a lagging node, doesn't prove that an earlier attempt wasn't applied, so the outcome
+      // is unknown.
       throw isRaftError(error) && error.retryable ? inDoubt(error, sequence) : error
     }
   }
@@ -266,7 +270,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     })
   }
 
-  /** Records that these sequences no longer need their results. */
+  /** Records that the results for `count` sequence numbers from `first` no longer need to be cached. */
   #settle(first: number, count: number): void {
     const last = first + count - 1
     if (first === this.#acknowledged + 1 && this.#settled.size === 0) this.#acknowledged = last
@@ -314,7 +318,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 }
 
-/** A batch keeps its results as one list, which a custom codec may not support. */
+/** Whether the result codec can encode a list, which a batch needs for its results. A custom codec may not. */
 function carriesLists(codec: Codec<unknown>): boolean {
   try {
     return Array.isArray(codec.decode(codec.encode([{ type: 'none' }])))

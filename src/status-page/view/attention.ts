@@ -1,4 +1,4 @@
-// What is wrong with the application although Raft may be healthy, above the fold, with links to the tables.
+// The warnings at the top of the status page about roles, locks, queues and budgets, with links to their tables.
 import type { ApplicationStatus } from '../../node/reporting/application-status.js'
 import type { Overview } from '../overview.js'
 import { NEARLY_FULL, percentOf } from './budgets.js'
@@ -7,7 +7,7 @@ import { absenceOf } from './holders.js'
 import { html, type Markup } from './markup.js'
 import type { StatusPageQueue } from './queues.js'
 
-/** These budgets are normally full, because they evict only what may be lost. */
+/** Budgets that get no warning when full, because they normally are full and evict only expendable data. */
 const ROUTINE = ['cache', 'doneJobs', 'bullmqDoneJobs']
 
 export function attention(

@@ -5,9 +5,9 @@ import { bytes, count } from './format.js'
 import { html, type Markup } from './markup.js'
 import { table, tableRow } from './table.js'
 
-/** The ratio at which the cluster logs a warning. */
+/** The fraction of a budget at which the cluster logs a warning. */
 export const NEARLY_FULL = 0.8
-/** Budgets that only limit a number of names are left out below this ratio. */
+/** A budget that only limits a count is hidden from the table while less than this fraction of it is used. */
 const NOTABLE = 0.01
 
 export function budgetsTable(application: ApplicationStatus | undefined): Markup | null {
@@ -30,7 +30,7 @@ function budgetRow(name: string, budget: BudgetReading): Markup {
   const { ratio, maxBytes, items, maxItems, evicted, refused } = budget
   const isNearlyFull = ratio >= NEARLY_FULL
   const percent = isNearlyFull ? html`<b class="stuck">${percentOf(budget)}</b>` : html`${percentOf(budget)}`
-  // Screen readers get the same figure from the text.
+  // Hide the bar from screen readers, which get the same figure from the text.
   const bar = html`<progress max="100" value="${Math.min(100, Math.floor(ratio * 100))}" aria-hidden="true"></progress>`
   const size = maxBytes === null ? bytes(budget.bytes) : `${bytes(budget.bytes)} of ${bytes(maxBytes)}`
   const number = maxItems === null ? null : `${count(items)} of ${count(maxItems)}`

@@ -17,7 +17,7 @@ export function holdersTables(overview: Overview, application: ApplicationStatus
   return (['roles', 'locks'] as const).flatMap((kind) => holdersTable(overview, kind, application[kind]) ?? [])
 }
 
-/** Returns the label of a holder that the cluster doesn't hear; null if it does. */
+/** Returns the status label of a role or lock holder that is unreachable; null if it is reachable. */
 export function absenceOf({ members }: Overview, holder: string): string | null {
   const standing = members.find(({ member }) => member.id === holder)?.standing
   return standing !== undefined && MISSING.includes(standing.kind) ? standing.word : null

@@ -1,4 +1,4 @@
-// The queues of a cluster and their failed jobs as tables. They never show job data.
+// Renders a cluster's queues and their failed jobs as tables, without ever showing job data.
 import type { ApplicationStatus, QueueStatus } from '../../node/reporting/application-status.js'
 import { html, type Markup } from './markup.js'
 import { type Cell, moreRow, table, tableRow } from './table.js'
@@ -21,7 +21,7 @@ const STATES = { Waiting: 'waiting', Delayed: 'delayed', Running: 'running', Don
 const MAX_ERROR_CHARACTERS = 300
 
 /**
- * Renders the table of both kinds of queues; null if there are none.
+ * Renders the table of the cluster's own queues and its BullMQ queues; null if there are none.
  * @param isCurrent - whether this process is in contact with a leader
  */
 export function queuesTable(
@@ -48,7 +48,7 @@ export function queuesTable(
   return rows.length === 0 ? null : table('queues', title, ['Queue', 'Workers', ...Object.keys(STATES)], rows)
 }
 
-/** Renders the jobs that failed last; null if none has. */
+/** Renders the most recently failed jobs; null if there are none. */
 export function failuresTable(application: ApplicationStatus | undefined): Markup | null {
   const rows = (application?.failures ?? []).map(({ queue, id, isBullmq, agoMs, message }) =>
     tableRow('failure', headingOf(queue, isBullmq), [
@@ -65,7 +65,7 @@ function cut(text: string, length: number): string {
 }
 
 function headingOf(name: string, isBullmq: boolean): Markup {
-  // `bull` is BullMQ's default prefix, which its users never write.
+  // Hide BullMQ's default prefix `bull:`, because users know the queue by its name alone.
   const shown = isBullmq ? name.replace(/^bull:/, '') : name
   return html`<span class="id">${shown}</span>${isBullmq ? html`<small>BullMQ</small>` : null}`
 }

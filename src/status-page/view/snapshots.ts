@@ -7,7 +7,7 @@ import { bytes, count, counted, duration } from './format.js'
 import { html, type Markup } from './markup.js'
 import { table, tableRow } from './table.js'
 
-/** Maximum number of states shown for one member. The others are only counted. */
+/** Maximum number of states on disk that are listed for one member; the rest appear as a count. */
 const MAX_STATES = 64
 const OWN_WORK = { writing: 'Writing', receiving: 'Receiving', restoring: 'Restoring' } as const
 
@@ -38,7 +38,7 @@ function transferRows(leader: MemberView, { member: { id }, peer, own }: MemberV
   if (transfer === null) return []
   if (transfer.activity === 'preparing') return [workRow(leader, `Preparing for ${id}`, progressBar(transfer))]
   if (transfer.activity === 'sending') return [workRow(leader, `Sending to ${id}`, progressBar(transfer))]
-  // The peer's own row says more.
+  // Omit the leader's row if the peer reports its own restore progress, which is more detailed.
   if (progressIn(own?.snapshotProgress, 'restoring') !== null) return []
   return [workRow(leader, `Waiting for ${id} to install`, html`${bytes(transfer.doneBytes)}`)]
 }
@@ -52,7 +52,7 @@ function workRow(view: MemberView, work: string, progress: Markup): Markup {
 
 function progressBar(progress: ByteProgress): Markup {
   const percent = percentOf(progress)
-  // Screen readers get the same figure from the text.
+  // Hide the bar from screen readers, which get the same figure from the text.
   const bar = percent === null ? null : html`<progress max="100" value="${percent}" aria-hidden="true"></progress>`
   return html`${progressText(progress)}${bar}`
 }

@@ -13,7 +13,7 @@ export function table(id: string, title: string, columns: readonly string[], row
 <tbody role="rowgroup">${rows}</tbody></table></section>`
 }
 
-/** Returns a last row that counts what the table leaves out, or none. */
+/** Returns a final row that says how many items the table omits; no row if it omits none. */
 export function moreRow(more: number, [one, many]: readonly [string, string], columns: number): readonly Markup[] {
   return more <= 0
     ? []

@@ -57,7 +57,7 @@ export function ownerIn(error: unknown): string | undefined {
 /** The directory lock that a store holds. It can be acquired again after release, each time with a new `Claim`. */
 export class DirectoryLock implements StorePlace {
   warnings: readonly string[] = []
-  /** Whether the holder only reads. */
+  /** Whether the lock's holder opened the directory read-only. */
   isReadOnly = false
   lost: Promise<Error> = new Promise(() => undefined)
   readonly #directory: string

@@ -152,7 +152,7 @@ export class FileSnapshotStore implements SnapshotStore {
     return openState
   }
 
-  /** Lists the directory, which need not exist. */
+  /** Lists the snapshot directory; returns no names if it doesn't exist. */
   async #names(): Promise<readonly string[]> {
     try {
       return await namesIn(this.#directory)

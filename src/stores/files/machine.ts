@@ -10,7 +10,7 @@ import { markerHeader, markerName, removeStaleMarkers } from './stale-markers.js
 
 const SHARED_MEMORY = '/dev/shm'
 const MAX_MARKER_BYTES = 4096
-/** Time between two sweeps for stale markers, as a multiple of the last one's duration. */
+/** Pause between two cleanups of stale lock markers, as a multiple of how long the last cleanup took. */
 const SWEEP_PAUSE_RATIO = 100
 /**
  * Flags for reading a marker file. Any user could put a symlink under its name, or a FIFO, whose `open` would block
@@ -83,7 +83,7 @@ export class MachineMarker {
     try {
       const name = markerName(await stat(directory, { bigint: true }))
       const folder = await machineLocalDirectory()
-      // Don't wait, because another node's directory may be on a file server that hangs.
+      // Don't wait for the cleanup of stale markers, because it may check a directory on a file server that hangs.
       void sweep(folder)
       return new MachineMarker(join(folder, name), markerHeader(directory))
     } catch {
@@ -126,8 +126,8 @@ export class MachineMarker {
 }
 
 /**
- * Reads a marker. Returns an empty string if it is missing or untrusted. Synchronous, because the file is small and
- * local, and a sweep of many would otherwise occupy the thread pool that the log needs.
+ * Reads a lock marker; returns an empty string if it is missing or untrusted. Synchronous, because the file is small
+ * and local, and reading many markers would otherwise occupy the thread pool that the log needs.
  */
 function readMarker(path: string): string {
   try {
@@ -146,7 +146,7 @@ function readMarker(path: string): string {
 
 let nextSweepAt = 0
 
-/** Removes stale markers, unless this process has done so too recently. */
+/** Removes stale lock markers, unless this process did so recently. */
 async function sweep(folder: string): Promise<void> {
   const beganAt = THIS_MACHINE.now()
   if (beganAt < nextSweepAt) return

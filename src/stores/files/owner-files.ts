@@ -129,7 +129,7 @@ export class OwnerFiles {
     await own?.file.close()
   }
 
-  /** Returns the open heartbeat file, unless its name was removed or given to another file. */
+  /** Returns the heartbeat file that is kept open; null if it has since been deleted or replaced. */
   async #keptFile(name: string): Promise<HeartbeatFile | null> {
     if (this.#own?.name !== name) return null
     const { file, inode } = this.#own

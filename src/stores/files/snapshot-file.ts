@@ -18,7 +18,10 @@ import { equalBytes } from '../../values.js'
 export const READ_CHUNK_BYTES: number = 256 * 1024
 /** Number of chunks to prefetch, equal to what a leader sends in one message by default. */
 const CHUNKS_AHEAD = 4
-/** The state of the hash is kept at every multiple of this many bytes, so that a later read can start there. */
+/**
+ * The running hash of a snapshot file is saved at every multiple of this many bytes, so that a later read can resume
+ * there.
+ */
 export const RESUME_BYTES: number = 32 * READ_CHUNK_BYTES
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
@@ -49,7 +52,7 @@ export class SnapshotFile {
   readonly #isClosed: () => boolean
   #header: SnapshotHeader | null = null
   #headerBytes = 0
-  /** The hash of the content up to each multiple of `RESUME_BYTES` that a read has passed. */
+  /** The saved running hash of the file's content at each multiple of `RESUME_BYTES` that has been read. */
   readonly #hashes: Hash[] = [createHash('sha256')]
   #readers = 0
   #retired = false
@@ -123,8 +126,8 @@ export class SnapshotFile {
   }
 
   /**
-   * Yields the content from `fromOffset` onwards. Yields the last chunk only if the digest matches. What an earlier read
-   * has hashed before that offset isn't read again, or each lost chunk of a transfer would cost gigabytes of reading.
+   * Yields the content from `fromOffset` onwards, and the last chunk only if the digest matches. Hashing resumes from a
+   * saved state; otherwise each lost chunk of a transfer would mean rereading gigabytes.
    */
   async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array, void> {
     const start = Math.min(Math.floor(fromOffset / RESUME_BYTES), this.#hashes.length - 1)

@@ -7,14 +7,16 @@ import { basename, join } from 'node:path'
 import { hasCode } from '../../values.js'
 
 /**
- * Age at which a marker is removed although its directory can't be checked, in ms: an older release or another
- * container wrote it. A running owner rewrites its marker every second.
+ * Age at which a lock marker is removed even though its directory can't be checked, in ms. That applies to markers from
+ * an older release or another container. A running owner rewrites its marker every second.
  */
 export const UNCHECKED_MARKER_MS: number = 24 * 60 * 60 * 1_000
-/** Longest header, in bytes. It leaves space for the heartbeats within the size that every release reads. */
+/**
+ * Maximum size of a lock marker's header, in bytes, so that the heartbeats after it fit in what older releases read.
+ */
 const MAX_HEADER_BYTES = 2048
 
-/** The first line of a marker. */
+/** The first line of a lock marker file. */
 interface Header {
   readonly directory?: unknown
   readonly namespaces?: unknown
@@ -22,17 +24,17 @@ interface Header {
 }
 
 interface Inspection {
-  /** Returns a marker's text; '' unless it is a small file of this user. */
+  /** Returns a lock marker's text; '' unless it is a small file owned by the current user. */
   read(path: string): string
   isRunning(pid: number): boolean
 }
 
-/** Returns the file name of the marker for the directory with this device and inode. */
+/** Returns the file name of the lock marker for the directory with this device and inode. */
 export function markerName({ dev, ino }: { readonly dev: bigint; readonly ino: bigint }): string {
   return `${markerPrefix()}${dev}-${ino}`
 }
 
-/** Returns the first line of a marker, which lets a later process check whether the directory still exists. */
+/** Returns the first line of a lock marker, which lets a later process check whether the directory still exists. */
 export function markerHeader(directory: string): string {
   const line = `${JSON.stringify({ directory, namespaces: ownNamespaces(), pid: process.pid })}\n`
   return Buffer.byteLength(line) <= MAX_HEADER_BYTES ? line : ''
@@ -51,19 +53,21 @@ async function removeIfStale(path: string, namespaces: string, inspection: Inspe
   const text = inspection.read(path)
   const header = JSON.parse(text.slice(0, text.indexOf('\n'))) as Header
   const { directory, pid } = header
-  // A marker without a header starts with a heartbeat, which also has the process id.
+  // Remove only files that are recognizably lock markers. Older markers have no header, but their heartbeat has the
+  // process id.
   if (typeof pid !== 'number' || !text.includes('"beat":')) return
   if (pid === process.pid || inspection.isRunning(pid)) return
-  // Paths and process ids mean something else in another container.
+  // Check the directory only for a marker from this container, because paths and process ids differ between containers.
   const isStale =
     typeof directory === 'string' && header.namespaces === namespaces
       ? await isGone(directory, basename(path))
       : Date.now() - lstatSync(path).mtimeMs >= UNCHECKED_MARKER_MS
-  // Read it again, because a new directory may have been given the same inode in the meantime.
+  // Reread the marker before deleting it, because a new directory with the same inode may have claimed it in the
+  // meantime.
   if (isStale && inspection.read(path) === text) await unlink(path)
 }
 
-/** Whether the directory that a marker was named after is no longer at its path. */
+/** Whether the directory that a lock marker belongs to no longer exists at its path. */
 async function isGone(directory: string, name: string): Promise<boolean> {
   try {
     return markerName(await stat(directory, { bigint: true })) !== name

@@ -10,13 +10,16 @@ import type { BlockHandle, DamagedBlock } from './table.js'
 const KEY_SUFFIX_BYTES = 8
 const CRC_BYTES = 4
 
-/** Returns the highest index that a block may hold; null if it may hold anything but entries. */
+/**
+ * Returns the highest log index that a damaged block may contain; null if it may contain records other than log
+ * entries.
+ */
 export function lastIndexIn(
   { afterKey, upToKey }: DamagedBlock,
   { smallestKey, largestKey }: { readonly smallestKey: Uint8Array; readonly largestKey: Uint8Array },
 ): LogIndex | null {
   if ((afterKey ?? smallestKey)[0] !== TABLE.entry) return null
-  // LevelDB may shorten a key in the index, and always does for a table's last block.
+  // LevelDB may shorten a block's upper bound in the table index, so fall back to the table's largest key.
   const key = upToKey[0] === TABLE.entry ? upToKey : largestKey
   if (key[0] !== TABLE.entry) return null
   const bound = new Uint8Array(1 + 8)
@@ -24,9 +27,12 @@ export function lastIndexIn(
   return indexOf(bound)
 }
 
-/** Durably empties a block. An interrupted attempt leaves it damaged, so the next start repeats it. */
+/**
+ * Durably overwrites a block with an empty one. If this is interrupted, the block stays damaged and the next startup
+ * retries.
+ */
 export async function emptyBlock(path: string, { offset, bytes }: BlockHandle): Promise<void> {
-  // Zeros are a block without restart points, and so without records, followed by the type of an uncompressed block.
+  // All zeros is a valid empty block: no restart points, followed by the type byte for "uncompressed".
   const block = Buffer.alloc(bytes + 1 + CRC_BYTES)
   block.writeUInt32LE(masked(crc32c(block, 0, bytes + 1)), bytes + 1)
   const file = await open(path, 'r+')

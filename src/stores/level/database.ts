@@ -68,7 +68,7 @@ export interface LevelDatabase {
   readonly markers?: LogMarkers | undefined
   /** The folders for states on disk, passed on to the node. Optional. */
   readonly stateFolders?: StateFolders | undefined
-  /** Called instead of `open` on a database that acts on the options of `LogStore.open`. Optional. */
+  /** If present, called instead of `open`, with the options of `LogStore.open`. */
   openLog?(options: LogOpenOptions): Promise<void>
   /** Resolves to the database's size on disk, in bytes. Optional. */
   sizeBytes?(): Promise<number>

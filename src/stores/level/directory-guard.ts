@@ -39,13 +39,16 @@ const VERIFIED_BYTES = 8 * 1024 * 1024
  */
 const READ_BYTES = 128 * 1024 * 1024
 
-/** How to repair a damaged block of old entries. */
+/** Options for repairing a damaged table block that holds only old log entries. */
 export interface BlockRepair extends Pick<LogOpenOptions, 'mayDiscard'> {
-  /** The folder whose tables are repaired: the verified one, or a copy of it. */
+  /** The folder whose tables are repaired: the database's own, or a temporary copy. */
   readonly folder: string
 }
 
-/** A file of the database is missing or damaged. The message is for a log; other databases word their own. */
+/**
+ * The error for a missing or damaged LevelDB file. Its message refers to a log; other users build their own from the
+ * fields.
+ */
 export class DamagedFile extends RaftError {
   readonly path: string
   readonly reason: string

@@ -54,7 +54,8 @@ export class LevelDirectory implements LevelDatabase {
     try {
       if (options.readOnly === true) this.#copy = await makeScratchCopy(folder)
       const opened = this.#copy ?? folder
-      // Only the first open may discard entries. The store wouldn't learn of it when LevelDB is reopened later.
+      // Only the first open may discard damaged entries, because the log store wouldn't notice a discard during a later
+      // reopen.
       this.#level = await ReopeningLevel.open(opened, () =>
         this.#openDatabase({ folder: opened, mayDiscard: this.#level === null ? options.mayDiscard : undefined }),
       )
@@ -82,7 +83,7 @@ export class LevelDirectory implements LevelDatabase {
 
   async #openDatabase(repair: BlockRepair): Promise<OpenedLevel> {
     const { folder } = repair
-    // Verify the original even if a copy is opened, so that errors name its files.
+    // Verify the original database even if a copy is opened, so that errors name the original files.
     const original = logFolder(this.location, 'level')
     if (!(await syncDirectory(folder))) throw needsSync(folder)
     if (await hasDatabase(folder)) {

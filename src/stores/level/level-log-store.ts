@@ -358,8 +358,8 @@ export class LevelLogStore implements LogStore {
     } catch (error) {
       const failure = databaseFailure(this.#location, 'Compaction', error)
       if (failure.code !== 'RAFT_CORRUPTION') throw this.#fail(failure)
-      // An unreadable block hides which entries are left. They are no part of the log any more, so they may stay until
-      // a start has repaired that block.
+      // A damaged block hides which compacted entries remain. They are no longer part of the log, so they can stay
+      // until the next startup repairs that block.
       this.#trimmedIndex = baseIndex
       return false
     }
@@ -417,7 +417,7 @@ export class LevelLogStore implements LogStore {
   }
 }
 
-/** Wraps `mayDiscard` to record the highest index that it agrees to. */
+/** Wraps `mayDiscard` to record the highest index that it has allowed to be discarded. */
 function trackDiscards({ mayDiscard }: LogOpenOptions): Discards {
   const discards = {
     index: 0,

@@ -40,13 +40,13 @@ const PAGE_RECORDS = 1000
 /** The recovered log and its shape. */
 interface Restored {
   readonly log: RestoredLog
-  /** The shape as it is stored. `log` starts later if damaged entries were discarded. */
+  /** The log's bounds as stored on disk. `log` starts later if damaged entries were discarded. */
   readonly shape: LogShape
 }
 
-/** Which damaged entries may be left out. */
+/** Decides and records which damaged log entries may be discarded. */
 export interface Discards extends Pick<LogOpenOptions, 'mayDiscard'> {
-  /** The highest index that `mayDiscard` has agreed to so far; 0 if none. */
+  /** The highest index that `mayDiscard` has allowed to be discarded so far; 0 if none. */
   readonly index: LogIndex
 }
 

@@ -34,16 +34,18 @@ interface TableCheck {
    * busy.
    */
   readonly scratch: Scratch
-  /** Called for a damaged data block. If it resolves to true, the block is no problem. */
+  /**
+   * Called for a damaged data block. Resolving to true means that the block was repaired, and verification continues.
+   */
   readonly repair?: ((block: DamagedBlock) => Promise<boolean>) | undefined
 }
 
 /** A data block that fails its checksum, and the bounds of its keys according to the table's index. */
 export interface DamagedBlock extends BlockHandle {
   readonly problem: string
-  /** A key before all of the block's; null for the table's first block. */
+  /** A key that sorts before every key in the block; null for the table's first block. */
   readonly afterKey: Uint8Array | null
-  /** A key at or after all of the block's. */
+  /** A key that is greater than or equal to every key in the block. */
   readonly upToKey: Uint8Array
 }
 
@@ -181,10 +183,7 @@ function handleIn(reader: LevelReader): BlockHandle {
   return { offset: reader.varint(), bytes: reader.varint() }
 }
 
-/**
- * Yields the values in a block, each with its key. Keys are prefix-compressed against the previous
- * key.
- */
+/** Yields the keys and values in a table block. Each key is prefix-compressed against the previous key. */
 function* recordsIn(block: Uint8Array): Generator<{ readonly key: Uint8Array; readonly value: Uint8Array }> {
   const restarts = new LevelReader(block.subarray(-4)).fixed32()
   const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)))

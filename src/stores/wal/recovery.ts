@@ -89,7 +89,7 @@ async function find(files: LogFiles, numbers: readonly number[]): Promise<Findin
   return { segments, blank, spares, damage, found }
 }
 
-/** Returns the error for a lost newest segment, or null. */
+/** Returns the error to report if the newest WAL segment is missing; otherwise null. */
 function problemOf({ blank, damage, found }: Finding, numbers: readonly number[], place: string): RaftError | null {
   const last = found?.end.segment.header.segment ?? 0
   // The segment after the last non-empty one must exist in two cases: the last one is sealed (closed), or an even later
@@ -102,7 +102,7 @@ function problemOf({ blank, damage, found }: Finding, numbers: readonly number[]
   return damage[0] ?? missing(place, segmentName(last + 1))
 }
 
-/** Returns the last index in a lost older segment, with the error for it; null if all of them exist. */
+/** Returns the last index of a missing older segment, and the error to report; null if no older segment is missing. */
 function lostEntries(
   { segments, damage, found }: Finding,
   place: string,

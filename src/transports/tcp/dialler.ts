@@ -56,7 +56,7 @@ export class Dialler {
     })
   }
 
-  /** Dials an address that has just worked, whatever its backoff, unless an attempt is in progress. */
+  /** Dials an address that just proved reachable, ignoring the backoff, unless an attempt is already in progress. */
   dialNow(address: string): void {
     if (!this.isBusy) this.#begin(address, this.#context.platform.now())
   }

@@ -18,8 +18,8 @@ export const MAX_ACCEPTED: number = 256
  */
 export const MAX_CONTROL_QUEUED_BYTES: number = 1024 * 1024
 /**
- * Bytes by which messages that are sent only once may exceed a lane's limit. Their senders limit them to less: the
- * largest frame, or the windows of forwards and channels.
+ * Extra queue space for messages that are never retransmitted, in bytes. Their senders stay below it, because of the
+ * frame size limit and the flow control of forwards and channels.
  */
 export const SENT_ONCE_RESERVE_BYTES: number = 32 * 1024 * 1024
 /** Queue size at which pongs are deferred, so that they don't pile up for a peer that isn't reading. */

@@ -56,8 +56,8 @@ export interface Route {
 }
 
 /**
- * Returns the route to the first of these members that is on another machine. The result is `none` if all are on this
- * machine, and `unknown` if those that may not be have no route or don't resolve.
+ * Returns the route to the first member that is on another machine. Returns `none` if all members are on this machine,
+ * and `unknown` if a member's address can't be resolved or routed to.
  */
 export async function routeToOtherMachine(members: readonly string[]): Promise<Route | 'none' | 'unknown'> {
   const names = new DnsCache()
@@ -70,7 +70,7 @@ async function routeTo(member: string, names: DnsCache): Promise<Route | 'none' 
   if (place === null || isLoopbackHost(place.host)) return 'none'
   const hosts = isIP(place.host) === 0 ? await names.all(place.host) : [place.host]
   const sources = await sourcesTowards(place, names)
-  // The route to one of this machine's own addresses starts at that address.
+  // An address belongs to this machine if the route to it has that same address as its source.
   const source = sources.find((each) => !isLoopbackHost(each) && !hosts.includes(each))
   if (source !== undefined) return { member, source }
   return sources.length === 0 ? 'unknown' : 'none'

@@ -1,7 +1,8 @@
-// How `helios-raft/cluster` makes a transport listen on a second address, which is not part of its public API.
+// Lets `helios-raft/cluster` make a TcpTransport listen on a second address, without adding that to the public API.
 
 /**
- * Keyed by TcpTransport. The function binds a free port on `host` and resolves to the transport's new address. The first
- * port stays open. Call it at most once successfully. It rejects like `listen`, and also if there are no credentials.
+ * Maps each TcpTransport to a function that also listens on a free port of `host`, and resolves to the new address. The
+ * first port stays open. The function may succeed only once. It rejects like `listen`, and also if there are no
+ * credentials.
  */
 export const listenAlsoOf: WeakMap<object, (host: string) => Promise<string>> = new WeakMap()

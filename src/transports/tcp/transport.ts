@@ -232,7 +232,8 @@ export class TcpTransport implements Transport {
     const listen = { host, port: 0 }
     const listenText = formatHostPort(listen)
     resolveCredentials(this.#credentials, false, listenText)
-    // Set before the port opens, so that `updateCredentials` can't remove its protection meanwhile.
+    // Mark the transport as non-loopback before the port opens, so that `updateCredentials` can't remove the
+    // credentials meanwhile.
     this.#options = { ...this.#options, listen, listenText, isLoopback: false }
     this.#openingSecond = Listener.open(this.#options, this.#platform, (socket) => this.#admit(socket))
     this.#listener = await this.#openingSecond

@@ -34,7 +34,7 @@ export class HttpServer {
   readonly #server: Server
   readonly #address: Address
   readonly #closing = new AbortController()
-  /** What all requests but the probes wait for; null if they don't. */
+  /** While set, every HTTP request except the health probes waits for this promise. */
   #hold: Promise<void> | null = null
 
   /** @param tlsTerminator - terminates TLS in front of the server; null for plaintext */
@@ -104,7 +104,7 @@ export class HttpServer {
     })
   }
 
-  /** Delays all requests but the probes until `opened` has settled. */
+  /** Delays every HTTP request except the health probes until `opened` has settled. */
   holdRequests(opened: Promise<unknown>): void {
     const release = (): void => {
       this.#hold = null

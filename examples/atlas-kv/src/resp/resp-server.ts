@@ -69,7 +69,7 @@ export class RespServer {
   readonly #shared: Shared
   readonly #server: Server
   readonly #connections = new Set<RespConnection>()
-  /** Connections that are not read yet; null unless `holdClients` is in force. */
+  /** Client connections whose commands are not read yet; null unless `holdClients` was called. */
   #held: Socket[] | null = null
   #nextId = 1
 
@@ -113,7 +113,7 @@ export class RespServer {
     })
   }
 
-  /** Makes new clients wait for `serve` instead of getting LOADING. */
+  /** Makes new clients wait until `serve` is called, instead of getting a LOADING error. */
   holdClients(): void {
     this.#held = []
   }

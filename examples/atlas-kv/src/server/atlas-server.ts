@@ -54,7 +54,7 @@ export interface AtlasServerOptions {
    * May be called repeatedly.
    */
   readonly onCalled: () => void
-  /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
+  /** Called, possibly repeatedly, when a node without a cluster discovers which cluster it belongs to. */
   readonly onDiscovered?: (found: Discovered) => void
   /** Called when the node has failed permanently. The caller must close the server and exit. */
   readonly onFatal: (error: RaftError) => void
@@ -179,7 +179,7 @@ export class AtlasServer {
     this.#logger.info(paths, isFound ? 'Data directory' : 'New data directory')
     if (isFound && store !== DEFAULT_STORE && this.#options.store === null)
       this.#logger.info({ store }, 'The existing log stays in its store')
-    // A new node has no log to load, and only waits briefly to be dialled. Its first clients wait too instead of failing.
+    // A new node has no log to load and starts quickly, so its first clients wait instead of getting an error.
     if (!isFound) this.#resp.holdClients()
     await this.#resp.listen(resp).catch((error: unknown) => {
       throw listenError(error, 'RESP', resp, '--listen')
@@ -197,7 +197,8 @@ export class AtlasServer {
     const opened = this.#atlas.open()
     if (!isFound) this.#http?.holdRequests(opened)
     await opened
-    // Another cluster may have dialled the new node meanwhile. A single write would keep the two apart (H49).
+    // An existing cluster may have contacted the new node during startup. Serve no clients then, because a single write
+    // would prevent the node from joining that cluster (H49).
     if (this.#isStopping) return
     this.#resp.serve()
     this.#access.watch()

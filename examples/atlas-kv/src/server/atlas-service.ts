@@ -34,9 +34,9 @@ export class AtlasService {
   #isStopping = false
   #change: Promise<void> = Promise.resolve()
   #started: Promise<void> = Promise.resolve()
-  /** Set while the node would run standalone again if no cluster added it. */
+  /** Timer that makes the node run standalone again if no cluster adds it in time. */
   #waiting: NodeJS.Timeout | undefined
-  /** The kinds of discovery that were acted on. Each is reported repeatedly. */
+  /** The kinds of discovery result that were already handled, because each may be reported repeatedly. */
   readonly #discovered = new Set<Discovered['type']>()
 
   constructor(given: AtlasServiceOptions) {
@@ -75,7 +75,7 @@ export class AtlasService {
     return new AtlasServer({ ...given, ...entry, raftLogger, options: this.#options, storage })
   }
 
-  /** Whether the node has an id of its own, which every initial member of a cluster needs. */
+  /** Whether the node's id was set with --raft-node-id, as it must be for every initial member of a cluster. */
   get #isNamed(): boolean {
     return this.#options.given.has('raft-node-id')
   }
@@ -124,13 +124,13 @@ export class AtlasService {
     const { logger } = this.#given
     await this.#started
     if (this.#isStopping || this.#server.membership.isMember || this.#discovered.has(found.type)) return
-    // Only a cluster at the node's own --raft-peers may be trusted without authentication.
+    // Without authentication, trust only a cluster found at this node's own --raft-peers addresses.
     if (found.type !== 'cluster' && !(this.#isNamed && authenticatesLeaders(this.#options))) return
     this.#discovered.add(found.type)
     clearTimeout(this.#waiting)
     this.#waiting = undefined
     if (found.type === 'lostStore') {
-      // Record it, so that the node doesn't run standalone beside its cluster, even after a restart.
+      // Record that a cluster exists, so that this node never starts standalone, even after a restart.
       await writeBootstrapRecord(this.#options.dataDirectory, null)
       return logger.warn({}, lostStoreAdvice(this.#options.nodeId, 'then RAFT ADD it again'))
     }
@@ -146,7 +146,10 @@ export class AtlasService {
     await this.#restart(false)
   }
 
-  /** Records the list before it is used, because a bootstrap that a crash interrupts needs the same one again. */
+  /**
+   * Persists the bootstrap list before using it, because a bootstrap that a crash interrupts must resume with the same
+   * list.
+   */
   async #takePeers(peers: readonly Peer[]): Promise<void> {
     const { dataDirectory, nodeId, raft } = this.#options
     await writeBootstrapRecord(dataDirectory, [{ id: nodeId, address: memberAddress(raft) }, ...peers])

@@ -15,11 +15,11 @@ const FIRST_PAUSE_MS = 500
 const MAX_PAUSE_MS = 4_000
 
 export type Discovered =
-  /** These nodes wait for this one, which has no list, to create a cluster with them. */
+  /** These peers are waiting for this node, which has no bootstrap list, to create a cluster with them. */
   | { readonly type: 'peers'; readonly peers: readonly Peer[] }
   /** This node's peers have created a cluster without it. Its members serve clients at these addresses. */
   | { readonly type: 'cluster'; readonly join: readonly Address[] }
-  /** This node has no list, and its id belongs to a member whose store is lost. */
+  /** This node has no bootstrap list, and its id belongs to a member whose store is lost. */
   | { readonly type: 'lostStore' }
 
 interface DiscoveryOptions {
@@ -28,7 +28,10 @@ interface DiscoveryOptions {
   readonly transport: Pick<TcpTransport, 'send' | 'whoIsAt'>
   readonly isMember: () => boolean
   readonly logger: Logger
-  /** May be called repeatedly. Without it, this node only passes its own list on. */
+  /**
+   * Receives each discovery result, possibly repeatedly. If undefined, this node only sends its bootstrap list to its
+   * peers.
+   */
   readonly onDiscovered: ((found: Discovered) => void) | undefined
 }
 
@@ -43,15 +46,15 @@ export class Discovery {
     this.#given = given
   }
 
-  /** Call it once the node has started. */
+  /** Begins discovery. Call this once the Raft node has started. */
   start(): void {
     const { options, entry, onDiscovered } = this.#given
-    // A single peer may be a standalone server, which the others must not join by accident.
+    // Don't join a lone peer automatically: it may be an unrelated standalone server.
     const mayJoin = options.peers.length > 1 && !isWildcard(options.raft) && options.raft.port !== 0
     if (mayJoin && !entry.isRecorded && onDiscovered !== undefined) this.#search = this.#searchPeerCluster(onDiscovered)
   }
 
-  /** Resolves when the search has ended. A probe of a silent peer ends only when the transport stops. */
+  /** Stops the search for a cluster. If a peer doesn't answer, the promise resolves only once the transport stops. */
   stop(): Promise<void> {
     this.#ended.abort()
     return this.#search
@@ -65,7 +68,7 @@ export class Discovery {
     if (id === creator && !isMember()) transport.send({ id }, listMessage(list))
   }
 
-  /** Takes the message if it is a bootstrap list. */
+  /** Handles a message that carries a bootstrap list, and returns whether it did. */
   intercepts(from: string, message: Message): boolean {
     const list = listIn(message)
     if (list === null) return false
@@ -76,18 +79,21 @@ export class Discovery {
   }
 
   onRefusalHint(): void {
-    // The cluster knows this node, so it wasn't created without it.
+    // The peers' cluster already lists this node's id, so stop searching for a cluster to join.
     this.#ended.abort()
     if (this.#isWithoutList) this.#given.onDiscovered?.({ type: 'lostStore' })
   }
 
-  /** Whether this node has no cluster, and no setting that leads to one. */
+  /** Whether this node has no cluster, no bootstrap list and no address to join. */
   get #isWithoutList(): boolean {
     const { options, entry, isMember } = this.#given
     return entry.initialMembers === undefined && options.join.length === 0 && !isMember()
   }
 
-  /** Asks the peers that keep refusing this node for their cluster, until the node is a member. Never rejects. */
+  /**
+   * Asks the peers that keep refusing this node's connections for their members, until this node has joined. Never
+   * rejects.
+   */
   async #searchPeerCluster(onDiscovered: (found: Discovered) => void): Promise<void> {
     const { options, logger } = this.#given
     const cluster = new PeerCluster(options)
@@ -96,7 +102,8 @@ export class Discovery {
     for (let pauseMs = FIRST_PAUSE_MS; await this.#pause(pauseMs); pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
       const before = refusing
       refusing = await this.#refusingPeers()
-      // An unused standalone peer refuses only until it has left its cluster.
+      // Ask only peers that refused twice in a row, because an unused standalone peer refuses briefly while it leaves
+      // its cluster.
       const peers = refusing.filter((peer) => before.includes(peer))
       if (peers.length === 0 || !this.#isSearching) continue
       const answer = await cluster.ask(peers).catch((error: unknown) => errorText(error))
@@ -136,7 +143,10 @@ export class Discovery {
   }
 }
 
-/** Returns advice for a node that came back with an empty directory. @param next - the step after the removal */
+/**
+ * Returns advice for a member that restarted with an empty directory.
+ * @param next - what to do after removing the member
+ */
 export function lostStoreAdvice(id: string, next: string): string {
   return `'${id}' is a member of a cluster, but this directory is not the one that it had (was its disk lost?). Send RAFT REMOVE ${id} to a member; ${next}`
 }

@@ -1,5 +1,5 @@
-// A Raft transport that reports what the library handles without an event: refused handshakes and new connections. By
-// then the other side has passed whatever authentication the port requires.
+// A Raft transport wrapper that reports refused handshakes and new connections, for which the library has no events. It
+// reports only peers that have passed the port's authentication.
 import { isRaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 
@@ -7,12 +7,12 @@ export interface TransportObserver {
   /** Called when this node refuses a peer because it belongs to another cluster. */
   onForeignPeer?(): void
   /**
-   * Called when a peer refuses this node with a hint. A node without a cluster gets one only if its id is a member's,
-   * and its store isn't.
+   * Called when a peer refuses this node and sends a hint. For a node without a cluster, this means that its id belongs
+   * to a member with a different store.
    */
   onRefusalHint?(): void
   onPeerStatus?(id: string, isUp: boolean): void
-  /** Returns true to keep the message from the node. */
+  /** Called for each incoming message. Returning true hides the message from the Raft node. */
   intercepts?(from: string, message: Message): boolean
 }
 

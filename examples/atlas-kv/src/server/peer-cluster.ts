@@ -1,15 +1,15 @@
-// Finds the cluster that a node's peers have created among themselves, because their lists leave this node out. They
-// refuse the node itself, whose list differs, so a temporary node in memory asks for it. That one talks only to nodes
-// whose bootstrap list is exactly these peers, so no bootstrap can count it as a member (H113). It stores nothing.
+// Finds a cluster that this node's peers created without it, because their bootstrap lists omit it. The peers refuse
+// this node, whose list differs, so a temporary in-memory node asks them instead. The temporary node connects only to
+// nodes whose bootstrap list is exactly these peers, so no bootstrap can count it as a member (H113).
 import { type Member, MemoryNetwork, type Message, memoryStorage, RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, type Peer } from '../config/values.js'
 import { raftCredentials } from './client-tls.js'
 import { ObservedTransport } from './observed-transport.js'
 
-/** How long the peers get to answer, in ms. */
+/** Timeout for the peers' answer to a query for their members, in ms. */
 const ANSWER_MS = 1_000
-/** A member answers a request of term 0 from a non-member with its configuration, and changes nothing. */
+/** A harmless query: a member answers a non-member's request of term 0 with its configuration, and changes nothing. */
 const QUESTION: Message = { type: 'membershipRequest', term: 0, boot: 0, number: 0, change: null, force: false }
 const NO_STATE = { apply: (): null => null, async *snapshot(): AsyncIterable<Uint8Array> {}, async restore() {} }
 
@@ -18,7 +18,7 @@ type Answer = readonly Member[] | 'idTaken' | null
 
 export class PeerCluster {
   readonly #options: AtlasOptions
-  /** One store for all attempts, so that the peers don't log each as another node. */
+  /** All attempts share one store, so that the peers don't log each attempt as a different node. */
   readonly #storage = memoryStorage()
   #clusterId: string | null = null
 
@@ -26,7 +26,7 @@ export class PeerCluster {
     this.#options = options
   }
 
-  /** Dials each of these peers once, and resolves to the first answer. */
+  /** Asks each peer once for its cluster's members, and resolves to the first answer. */
   async ask(peers: readonly Peer[]): Promise<Answer> {
     const { nodeId: id, raftListen } = this.#options
     this.#clusterId ??= await clusterIdOf(this.#options.peers)
@@ -36,7 +36,7 @@ export class PeerCluster {
     })
     const listen = formatAddress({ host: isLoopback(raftListen) ? raftListen.host : '127.0.0.1', port: 0 })
     const transport: ObservedTransport = new ObservedTransport(
-      // The node's own transport reports problems with the credentials and the peers.
+      // Ignore this temporary transport's warnings, because the node's main transport reports the same problems.
       { listen, ...raftCredentials(this.#options), onWarning: () => {} },
       {
         onRefusalHint: () => settle('idTaken'),

@@ -1,26 +1,27 @@
-// Passes the bootstrap list to the node that has to create the cluster, in case it was started without one. It takes a
-// list only if all the other nodes on it have sent the same one (H113). The library's bootstrap then runs unchanged, so
-// the cluster is still created only when all of them are present with empty stores (H112).
+// Sends the bootstrap list to the node that must create the cluster, in case that node was started without a list. The
+// node accepts a list only if all other listed nodes sent the same one (H113). The library's bootstrap then runs
+// unchanged, so the cluster is still created only when all listed nodes are present with empty stores (H112).
 import type { Message } from 'helios-raft'
 import { addressOf, isWildcard, type Peer } from '../config/values.js'
 
 /**
- * A list travels as a request to add its members. No real request has boot number 0, and no leader has term 0, so a
- * node that doesn't expect lists answers that it isn't the leader and changes nothing.
+ * Encodes a bootstrap list as a request to add its members. No real request has boot number 0 and no leader has term 0,
+ * so a node that doesn't expect lists answers that it isn't the leader and changes nothing.
  */
 export function listMessage(list: readonly Peer[]): Message {
   const members = list.map(({ id, address }) => ({ id, address, suffrage: 'voter' as const }))
   return { type: 'membershipRequest', term: 0, boot: 0, number: 0, change: { type: 'add', members }, force: false }
 }
 
-/** Returns the list in a message; null for any other message. */
+/** Returns the bootstrap list that a message carries; null if it carries none. */
 export function listIn(message: Message): readonly Peer[] | null {
   if (message.type !== 'membershipRequest' || message.boot !== 0 || message.change?.type !== 'add') return null
   return message.change.members.map(({ id, address }) => ({ id, address }))
 }
 
 /**
- * Returns the other nodes, sorted by id, of a list that names `self` and on which all of them agree; or null.
+ * Finds a bootstrap list that includes `self` and that every other node on it has sent. Returns those other nodes,
+ * sorted by id; null if there is no such list.
  * @param lists - the list of each connected node, by its id
  */
 export function agreedPeers(self: string, lists: ReadonlyMap<string, readonly Peer[]>): readonly Peer[] | null {

@@ -55,7 +55,7 @@ interface RaftAtlasOptions {
    * May be called repeatedly.
    */
   readonly onCalled?: () => void
-  /** Called when this node has no cluster and has found out which one it belongs to. May be called repeatedly. */
+  /** Called, possibly repeatedly, when a node without a cluster discovers which cluster it belongs to. */
   readonly onDiscovered?: (found: Discovered) => void
 }
 
@@ -162,7 +162,7 @@ export class RaftAtlas {
   }
 
   /**
-   * Whether this is a single-node cluster that has never been written to, or isn't created yet. False while that is
+   * Whether this node is, or is about to become, a single-node cluster that has never been written to. False while
    * unknown, such as just after a restart.
    */
   get isUnused(): boolean {

@@ -61,12 +61,15 @@ export function authenticatesLeaders({ raftListen, tls, raftSecret, insecure }: 
   return isLoopback(raftListen) || (!insecure && (tls?.ports.has('raft') === true || raftSecret !== null))
 }
 
-/** Renames the log directory if the log is unused. Returns whether the directory is now without a cluster. */
+/**
+ * Renames the log directory if no client has written to the log. Returns whether the node is now free to join a
+ * cluster.
+ */
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
   // Strip any trailing slash, which would put the new path inside the directory.
   const directory = pathOf(dirname(given), basename(given))
   const use = await useOf(directory, nodeId)
-  // An empty store stays, because a node that is creating a cluster may already have recorded its id.
+  // Leave an empty store in place, because a node that is creating a cluster may already have recorded the store's id.
   if (use !== 'unused') return use === 'empty'
   if ((await lstat(directory)).isSymbolicLink()) {
     // Renaming would move only the symlink, and the new log would be created on the wrong disk.

@@ -14,7 +14,7 @@ export interface OpenLog {
   readonly directory: string
   readonly storage: NodeStorage
   readonly log: RestoredLog
-  /** The damage that `log` leaves out, as a node's start would, because the snapshot covers those entries. */
+  /** Errors for damaged entries that `log` omits because the snapshot covers them. A starting node skips them too. */
   readonly skipped: readonly Error[]
 }
 
@@ -57,7 +57,7 @@ export async function intactSnapshotIndex({ snapshotStore }: NodeStorage): Promi
   }
 }
 
-/** Returns what a store found to be damaged, without its advice for a node that can't start. */
+/** Returns the part of a store's error message that describes the damage, without the advice that follows. */
 export function damageText({ message }: Error): string {
   return message.split(/[.:] leave this node off/i)[0] ?? message
 }

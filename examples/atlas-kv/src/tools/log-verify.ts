@@ -29,7 +29,10 @@ interface Findings {
   readonly problems: readonly string[]
 }
 
-/** Reads every entry. After damage that the snapshot covers, which is returned as `covered`, it continues behind the snapshot. */
+/**
+ * Reads every log entry. Damage that the snapshot covers is returned as `covered`, and reading resumes after the
+ * snapshot.
+ */
 async function verifyEntries(open: OpenLog): Promise<Findings & { readonly covered: readonly Error[] }> {
   const { log } = open
   const { firstIndex: first, lastIndex: last } = log
@@ -57,7 +60,8 @@ async function verifyEntries(open: OpenLog): Promise<Findings & { readonly cover
       if (!isRaftError(error, 'RAFT_CORRUPTION') || snapshotIndex < next) {
         const place = next === first ? 'at its first entry' : `after entry ${next - 1}`
         problems.push(`the log can't be read ${place}: ${errorText(error)}`)
-        // A page may have crossed the end of the snapshot, so that both reads failed on the same damage.
+        // One read may span the snapshot's last index, so the reads before and after that index can hit the same
+        // damage.
         return { lines: entryLines(log, { count, sizeBytes }), problems, covered: [] }
       }
       covered.push(error)
