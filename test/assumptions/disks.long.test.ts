@@ -43,7 +43,7 @@ describe('old-disk', () => {
     return cluster
   }
 
-  /** Makes b and c compact all that a has, so that a needs a snapshot. */
+  /** Makes nodes b and c compact their logs past the end of node a's log, so that a needs a snapshot. */
   async function compact(cluster: WalCluster): Promise<void> {
     const snapshot = { everyEntries: 2, trailingEntries: 0 }
     for (const id of ['b', 'c']) await cluster.start(id, { disk: await cluster.powerOff(id), snapshot })
@@ -64,14 +64,14 @@ describe('old-disk', () => {
     })
     expect(cluster.at('a').list.items).toEqual(['confirmed'])
 
-    // A restart keeps the last copy of the write, until the operator gives it up.
+    // The node refuses to restart and keeps the last copy of the write, until the operator deletes the conflict marker.
     await cluster.run(100)
     await expect(cluster.start('a', { disk: await cluster.powerOff('a') })).rejects.toThrow(/stays off/)
     await cluster.restartOverwriting('a')
     expect(await cluster.read('a')).toEqual(['later'])
   })
 
-  it('the last copy of an acknowledged write is kept although the others have compacted their logs', async () => {
+  it('a node with the last copy of an acknowledged write stops instead of installing a snapshot that lacks the write', async () => {
     const cluster = await failTwice({ isPutBack: true })
     await compact(cluster)
     cluster.heal()
@@ -81,7 +81,7 @@ describe('old-disk', () => {
     expect(await cluster.read('c')).toContain('later')
   })
 
-  it('control: a node that only lags installs the snapshot without a warning', async () => {
+  it("a node that merely lags installs the leader's snapshot without a warning about lost entries", async () => {
     const cluster = await failTwice({ isPutBack: false })
     await compact(cluster)
     cluster.heal()

@@ -1,5 +1,5 @@
-// A LevelState on real LevelDB, driven by the test in place of a node: it decides when to commit, and can hold back
-// proposals and read barriers.
+// Runs a LevelState on real LevelDB without a node, so that a test can decide when to commit, and can delay proposals
+// and read barriers.
 import { RaftError } from 'helios-raft'
 import { LevelState, ReplicatedLevel, type ReplicatedLevelOptions } from 'helios-raft/abstract-level'
 import { onTestFinished } from 'vitest'

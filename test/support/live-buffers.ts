@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 setFlagsFromString('--expose-gc')
 setFlagsFromString('--allow-natives-syntax')
 const gc = runInNewContext('gc') as () => void
-/** Waits for V8's optimizing compiler. While it compiles a closure in the background, it keeps that closure's variables alive. */
+/** Waits for V8's optimizing compiler, which keeps a closure's variables alive while it compiles in the background. */
 const finishOptimizing = runInNewContext('() => %FinalizeOptimization()') as () => void
 
 /** Collects everything that is unreachable, except the targets of weak references that were used in this turn. */
@@ -25,7 +25,7 @@ export async function collectGarbage(): Promise<void> {
 export class LiveBuffers {
   readonly #buffers: WeakRef<ArrayBufferLike>[] = []
 
-  /** Starts tracking the buffer behind the chunk, and returns the chunk. */
+  /** Starts tracking the chunk's underlying buffer, and returns the chunk. */
   track(chunk: Uint8Array): Uint8Array {
     this.#buffers.push(new WeakRef(chunk.buffer))
     return chunk

@@ -1,4 +1,4 @@
-// A small seeded generator for tests that draw their own commands.
+// A small seeded random number generator for tests that generate their own commands.
 
 export class SeededRandom {
   #state: number

@@ -1,4 +1,5 @@
-// Three nodes with a `SlowState` each, of which `c` is stopped and needs a snapshot when it returns. `a` leads.
+// A test cluster of three nodes with slow snapshots. Node `a` leads, and node `c` is stopped and needs a snapshot when
+// it returns.
 import { memoryStorage, RaftNode, type RaftNodeOptions, type RaftStatus, type RaftStorage } from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { CHUNK_BYTES, CHUNK_COUNT, SlowState } from './slow-snapshots.js'
@@ -7,7 +8,7 @@ import { bytes, memberOptions, TestClock, TestNetwork } from './test-cluster.js'
 type Options = Partial<RaftNodeOptions<Uint8Array, void>>
 
 const IDS = ['a', 'b', 'c']
-/** Duration of each chunk of slow work, in ms. A whole snapshot then takes over 25 election timeouts. */
+/** Time that each snapshot chunk takes in a slow step, in ms. A whole snapshot then takes over 25 election timeouts. */
 export const SLOW_CHUNK_MS = 200
 
 export async function startSlowCluster(options: Options = {}): Promise<SlowCluster> {
@@ -65,14 +66,16 @@ class SlowCluster {
     return [...this.#nodes.values()].map((node) => node.status())
   }
 
-  /** Starts `c`, and runs until the leader has written about half of the full snapshot for it. */
+  /** Starts the lagging node `c`, and runs until the leader has written about half of the full snapshot for it. */
   async prepareHalfway(): Promise<void> {
     this.state('a').takesMs.snapshot = SLOW_CHUNK_MS
     await this.make('c').start()
     await this.#untilHalfway('a', 'writing')
   }
 
-  /** Starts `c`, and runs until it has received about half of the snapshot, and the leader knows that. */
+  /**
+   * Starts the lagging node `c`, and runs until it has received about half of the snapshot, and the leader knows that.
+   */
   async receiveHalfway(): Promise<void> {
     this.network.isLost = ({ message }) =>
       message.type === 'installSnapshot' && message.chunk.length > 0 && 2 * message.offset >= message.sizeBytes
@@ -81,7 +84,7 @@ class SlowCluster {
     await this.clock.run(50)
   }
 
-  /** Starts `c`, and runs until it has restored about half of the snapshot. */
+  /** Starts the lagging node `c`, and runs until it has restored about half of the snapshot. */
   async restoreHalfway(): Promise<void> {
     this.state('c').takesMs.restore = SLOW_CHUNK_MS
     await this.make('c').start()
@@ -93,7 +96,7 @@ class SlowCluster {
     await this.restoreHalfway()
     this.state('c').takesMs.restore = 0
     await this.settled(this.node('c').stop({ transferMs: 0 }))
-    // A stop lets the restore finish and commit. A crash would have left the state as it was: empty.
+    // Discard the state to simulate a crash, because a clean stop lets the restore finish and commit.
     this.#states.delete('c')
     this.state('c').takesMs.restore = SLOW_CHUNK_MS
     this.make('c')

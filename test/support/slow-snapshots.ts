@@ -1,4 +1,4 @@
-// A state on a simulated disk whose snapshots, restores and commits take as long as a test wants, on its clock.
+// A state on a simulated disk whose snapshots, restores and commits take a configurable time on the test's clock.
 import type { Clock, StateDisk, StateMachine } from 'helios-raft'
 
 /** A snapshot has this many chunks of `CHUNK_BYTES`. */
@@ -38,7 +38,7 @@ export class SlowState implements StateMachine<unknown, void> {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.restoreCount += 1
-    // The store decides how the bytes are split, so the time depends on their number.
+    // Charge time per byte, not per chunk, because the store may split the snapshot differently.
     for await (const { length } of chunks) await this.#spend('restore', length / CHUNK_BYTES)
   }
 

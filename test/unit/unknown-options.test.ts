@@ -21,7 +21,7 @@ describe('unknown options', () => {
     expect(() => make({ encryption: true })).toThrow(expect.objectContaining(error))
   })
 
-  it('RaftNode points from peers to bootstrap', () => {
+  it("new RaftNode rejects the unknown option 'peers', and suggests 'bootstrap'", () => {
     expect(() => new RaftNode({ id: 'a', peers: ['b'] } as never)).toThrow(/'peers': list .* in bootstrap, as /)
   })
 

@@ -1,4 +1,4 @@
-// Drives a LevelState of the built package in place of a node, for programs that run in a process of their own.
+// Opens and commits a LevelState of the built package without a Raft node, for tests that run in a child process.
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 
 export async function openBare(folder, { State = LevelState, ...options } = {}) {

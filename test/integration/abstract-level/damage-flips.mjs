@@ -11,7 +11,8 @@ const [directory, first, end] = process.argv.slice(2)
 const [original, copy] = [join(directory, 'original'), join(directory, 'copy')]
 const hash = (text) => createHash('sha256').update(text).digest()
 const keys = Array.from({ length: 600 }, (_, at) => hash(`key ${at}`).toString('hex', 0, 8)).sort()
-// Each round becomes a table. Later ones overwrite and delete, so that a hidden record uncovers an older one.
+// Each round of writes becomes a LevelDB table. Later rounds overwrite and delete keys, so that losing a record exposes
+// an older one.
 const rounds = [1, 2, 3].map((round) =>
   keys.flatMap((key, at) => {
     if (at % round !== 0) return []

@@ -1,4 +1,4 @@
-// A LevelState on a disk that flips bits, and in a process that runs out of file descriptors.
+// Tests a LevelState on a disk that flips bits, and in a process that runs out of file descriptors.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -18,7 +18,7 @@ import { Driver } from '../../support/level-driver.js'
 const program = (name: string) => fileURLToPath(new URL(name, import.meta.url))
 const TRIALS = Number(process.env['LEVEL_FLIPS'] ?? 150)
 
-/** Flips a bit of `text` in the one table that has it. */
+/** Flips one bit of `text` in the LevelDB table file that contains it. */
 function flipIn(folder: string, text: string): void {
   const flipped = readdirSync(folder).filter((name) => {
     const bytes = readFileSync(join(folder, name))
@@ -30,7 +30,7 @@ function flipIn(folder: string, text: string): void {
 }
 
 describe('a LevelState', () => {
-  it('never returns a wrong value, a wrong absence or an older value after a bit of a table has flipped', {
+  it('a LevelState never returns a wrong, missing or outdated value after a bit flips in a LevelDB table', {
     timeout: 2_000 * TRIALS,
   }, async () => {
     const directory = tempDirectory()
@@ -46,7 +46,7 @@ describe('a LevelState', () => {
     expect(outcomes.filter((outcome) => outcome === 'detected').length).toBeGreaterThan(TRIALS / 3)
   })
 
-  it('verifies all tables at the fifth start in a row that follows a crash, because LevelDB may be crashing on one', async () => {
+  it('a LevelState verifies all its tables after five crashes in a row, in case a damaged table is crashing LevelDB', async () => {
     const driver = await Driver.open(new LevelState({ verifiedBytes: 0 }))
     const value = createHash('shake256', { outputLength: 15_000 }).digest('base64')
     await Promise.all(['a', 'b', 'c'].map((key) => driver.level().put(key, key + value)))
@@ -54,7 +54,7 @@ describe('a LevelState', () => {
     await driver.reopen()
     await driver.state.disk.close()
     flipIn(join(driver.folder, 'db-0'), `c${value}`)
-    // A copy of an open folder is what a crash leaves.
+    // Simulate a crash by copying the folder while the database is open.
     const afterCrash = async (folder: string) => {
       const copy = tempDirectory()
       cpSync(folder, copy, { recursive: true })
@@ -69,7 +69,7 @@ describe('a LevelState', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'waits for a file descriptor in commits, commands and gets, and fails a range instead of skipping a table',
+    'without free file descriptors, a LevelState waits in commits, commands and gets, and fails a range read instead of skipping a table',
     async () => {
       const limited = [
         '-c',
@@ -96,7 +96,7 @@ describe('a process of openCluster whose LevelState has a flipped bit', () => {
     ['at its start', {}],
     ['in a read', { verifiedBytes: 0 }],
   ])(
-    'finds it %s, and gets the data from the others',
+    'a cluster member detects a flipped bit in its LevelState %s, and recovers the data from the other members',
     { timeout: 240_000 },
     async (when, options: LevelStateOptions) => {
       const root = tempDirectory()
@@ -114,7 +114,7 @@ describe('a process of openCluster whose LevelState has a flipped bit', () => {
         return { cluster, db: new ReplicatedLevel(cluster.state('data'), 'db', { timeoutMs: 90_000 }) }
       }
       const [first, , third] = await Promise.all([open('a'), open('b'), open('c')])
-      // Values that LevelDB doesn't compress, so that one can be found in the file.
+      // Use incompressible values, so that the test can find one in the table file.
       const entries = Array.from(
         { length: 200 },
         (_, at) =>
@@ -123,7 +123,7 @@ describe('a process of openCluster whose LevelState has a flipped bit', () => {
       await first.db.batch(entries.map(([key, value]) => ({ type: 'put', key, value })))
       await third.db.get('k100')
       await third.cluster.node.stop()
-      // Opening moves the journal into a table.
+      // Reopen the node, which makes LevelDB move the journal into a table.
       await (await open('c')).cluster.node.stop()
       flipIn(join(root, 'node-c', 'states', 'data', 'db-0'), entries[150]![1])
       if (when === 'in a read') {

@@ -1,4 +1,5 @@
-// ReplicatedLevel against a sorted list, across write buffers, commits in progress, restarts and restores.
+// Compares ReplicatedLevel with a sorted list as its model, across write buffers, running commits, restarts and
+// restores.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Driver } from '../../support/level-driver.js'
@@ -33,11 +34,11 @@ function expected(model: Model, { gt, gte, lt, lte, reverse, limit }: Range): [B
 }
 
 describe('ReplicatedLevel', () => {
-  it('reads what a sorted list holds, in the present and from every open snapshot', async () => {
+  it('after random operations, a ReplicatedLevel and each of its open snapshots match a sorted-list model', async () => {
     const property = fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       const driver = await Driver.open()
       const db = driver.level<Buffer, Buffer>('b', BINARY)
-      // Its neighbours on both sides must stay invisible.
+      // Write to databases whose names sort just before and after, whose keys must never be visible.
       for (const name of ['a', 'b\x01', 'c']) await driver.level(name).put('', name)
       const model = new Map<string, Buffer>()
       let pinned: { snapshot: ReturnType<typeof db.snapshot> | undefined; model: Model }[] = []
@@ -81,7 +82,7 @@ describe('ReplicatedLevel', () => {
     await fc.assert(property, { numRuns: 25 })
   })
 
-  it('returns large values in bounded pages, and all of them', async () => {
+  it('a ReplicatedLevel iterator returns all large values, in pages of bounded size', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const keys = Array.from({ length: 12 }, (_, at) => `k${at + 10}`)

@@ -1,5 +1,5 @@
-// A LevelState whose process runs out of file descriptors while it commits, and while it reads tables that LevelDB has not
-// opened yet. The descriptors are freed once the state has asked the clock for a pause. Prints what it saw.
+// Runs a LevelState out of file descriptors during commits and while it opens tables for reads, and prints the results.
+// The descriptors are freed once the state starts waiting to retry.
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +22,7 @@ function takeAll() {
 const freeAll = () => held.splice(0).forEach((file) => closeSync(file))
 const { setTimeout: original } = globalThis
 globalThis.setTimeout = (run, ms) => {
-  // The pause of `retryOnExhaustion`.
+  // A 20 ms timer is the retry delay of `retryOnExhaustion`.
   if (ms === 20 && ++waits % 3 === 0) freeAll()
   return original(run, ms)
 }
@@ -40,24 +40,24 @@ let opened = await openBare(folder, { State: Reading })
 const firstManifest = manifest()
 for (const key of keys) {
   await opened.db.put(key, randomBytes(SIZE), { valueEncoding: 'buffer' })
-  // LevelDB needs a new journal after 16 MiB.
+  // Use up the file descriptors at around 16 MiB of writes, when LevelDB must open a new journal.
   if (key >= 'k38' && key <= 'k45') takeAll()
   await opened.commit()
   freeAll()
 }
 const result = { wasReopened: manifest() !== firstManifest }
 
-// Splits the data into tables by key, so that opening the state opens only the first.
+// Compact the data into several tables, so that opening the state leaves most of them unopened.
 await opened.state.disk.close()
 const level = new Level(join(folder, 'db-0'), { maxFileSize: 4 << 20 })
 await level.compactRange('\x00', '\x7f')
-// LevelDB then moves tables out of level 1 in the background, until it holds less than 10 MiB. If that went on in the
-// state, it would change which tables are open, and could release a descriptor after `takeAll`.
+// Wait until LevelDB's background compaction has shrunk level 1 below 10 MiB. If it continued during the test, it would
+// change which tables are open, and could free a file descriptor after `takeAll`.
 const levelOneMiB = () => Number(/^ +1 +\d+ +(\d+)/m.exec(level.getProperty('leveldb.stats'))?.[1] ?? 0)
 while (levelOneMiB() >= 10) await new Promise((resolve) => original(resolve, 1))
 await level.close()
 
-/** Returns what the read gave, and whether it waited. */
+/** Runs a read without free file descriptors. Returns its result, and whether it had to wait. */
 async function starved(read) {
   await opened.state.disk.close()
   opened = await openBare(folder, { State: Reading })

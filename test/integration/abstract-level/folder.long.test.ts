@@ -1,4 +1,4 @@
-// What a LevelState finds in its folder at a start: leftovers of a restore, lost files, and another program's data.
+// Tests how a LevelState starts when its folder has leftovers of a restore, missing files, or another program's data.
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ApplyContext, consoleLogger, MemoryNetwork } from 'helios-raft'
@@ -37,7 +37,7 @@ async function open(folder: string, values?: Values) {
   return { state, reportCorruption, indexes: receipts.map(([index]) => index), commit, get, close }
 }
 
-/** A folder whose state held `old` and has restored `new`. */
+/** Returns the folder of a state that had the value `old` and then restored a snapshot with the value `new`. */
 async function restoredFolder({ isCommitted }: { readonly isCommitted: boolean }): Promise<string> {
   const folder = tempDirectory()
   const source = await open(tempDirectory(), { key: 'new' })
@@ -63,7 +63,7 @@ async function expectRefusal(folder: string, code: string, message: string): Pro
   expect(contentsOf(folder)).toEqual(before)
 }
 
-/** The layout of the store that examples/state-on-disk had before LevelState, and that users have copied. */
+/** Writes a database in the format of the earlier examples/state-on-disk, which users may have copied. */
 async function writeExampleStore(folder: string, database: string): Promise<void> {
   const db = new Level(join(folder, database))
   const records = { dann: '100', n: '1', r0000000000000003: 'receipt', w: '1', w1: '1' }
@@ -73,7 +73,7 @@ async function writeExampleStore(folder: string, database: string): Promise<void
 }
 
 describe('the folder of a LevelState after a restore', () => {
-  it('a start after an uncommitted restore finds the old state, and removes the new one', async () => {
+  it('a LevelState that starts after an uncommitted restore has the old data, and deletes the restored database', async () => {
     const folder = await restoredFolder({ isCommitted: false })
     expect(namesIn(folder)).toEqual(['db-0', 'db-1'])
 
@@ -81,7 +81,7 @@ describe('the folder of a LevelState after a restore', () => {
     expect(namesIn(folder)).toEqual(['db-0'])
   })
 
-  it('the commit after a restore removes the old database, and so does a start if a crash left it', async () => {
+  it('a LevelState deletes its old database when a restore is committed, or at the next start after a crash', async () => {
     const folder = await restoredFolder({ isCommitted: true })
     expect(namesIn(folder)).toEqual(['current-db', 'db-1'])
     cpSync(join(folder, 'db-1'), join(folder, 'db-0'), { recursive: true })
@@ -95,7 +95,7 @@ describe('the folder of a LevelState after a restore', () => {
     ['the file that names the database is empty', (folder) => writeFileSync(join(folder, 'current-db'), '')],
     ['the current database is missing', (folder) => rmSync(join(folder, 'db-1'), { recursive: true })],
     ['the database has another number', (folder) => renameSync(join(folder, 'db-1'), join(folder, 'db-0'))],
-  ])('a start reports corruption and changes nothing if %s', async (_, damage) => {
+  ])('a LevelState reports corruption at startup and changes nothing if %s', async (_, damage) => {
     const folder = await restoredFolder({ isCommitted: true })
     damage(folder)
 
@@ -104,37 +104,40 @@ describe('the folder of a LevelState after a restore', () => {
 })
 
 describe('the database of a LevelState', () => {
-  it.each([1, 3, 6])('a start reports corruption if commit %i of 6 is damaged in the journal', async (lost) => {
-    const folder = tempDirectory()
-    const { commit, close } = await open(folder)
-    // Each commit deletes the receipt before it, so the node couldn't notice a gap.
-    for (const index of [1, 2, 3, 4, 5, 6])
-      await commit(index, { values: { [`key ${index}`]: `value ${index}`.padEnd(40_000) }, keepAfter: index - 1 })
-    await close()
-    const journal = fileIn(join(folder, 'db-0'), /\.log$/)
-    const bytes = readFileSync(journal)
-    bytes[bytes.indexOf(`value ${lost}`)]! ^= 1
-    writeFileSync(journal, bytes)
+  it.each([1, 3, 6])(
+    'a LevelState reports corruption at startup if commit %i of 6 is damaged in the journal',
+    async (lost) => {
+      const folder = tempDirectory()
+      const { commit, close } = await open(folder)
+      // Each commit deletes the previous receipt, so only the LevelState itself can detect the lost commit.
+      for (const index of [1, 2, 3, 4, 5, 6])
+        await commit(index, { values: { [`key ${index}`]: `value ${index}`.padEnd(40_000) }, keepAfter: index - 1 })
+      await close()
+      const journal = fileIn(join(folder, 'db-0'), /\.log$/)
+      const bytes = readFileSync(journal)
+      bytes[bytes.indexOf(`value ${lost}`)]! ^= 1
+      writeFileSync(journal, bytes)
 
-    await expectRefusal(folder, 'RAFT_CORRUPTION', journal)
-  })
+      await expectRefusal(folder, 'RAFT_CORRUPTION', journal)
+    },
+  )
 
   it.each([
     ['file CURRENT', /^CURRENT$/],
     ['manifest', /^MANIFEST-/],
     ['journal', /\.log$/],
     ['table', /\.ldb$/],
-  ])("a start without LevelDB's %s reports corruption, and changes nothing", async (_, name) => {
+  ])("a LevelState reports corruption at startup and changes nothing if LevelDB's %s is missing", async (_, name) => {
     const folder = tempDirectory()
     await (await open(folder, { key: 'old' })).close()
-    // The second start turns the journal into a table.
+    // Reopen the state, which makes LevelDB move the journal into a table.
     await (await open(folder)).close()
     rmSync(fileIn(join(folder, 'db-0'), name))
 
     await expectRefusal(folder, 'RAFT_CORRUPTION', 'db-0')
   })
 
-  it('a commit deletes the receipts up to keepAfter, also those from before a restart', async () => {
+  it('a LevelState commit deletes the receipts up to keepAfter, including those from before a restart', async () => {
     const folder = tempDirectory()
     const first = await open(folder)
     for (const index of [1, 2, 3]) await first.commit(index)
@@ -146,20 +149,20 @@ describe('the database of a LevelState', () => {
     expect((await open(folder)).indexes).toEqual([3, 10])
   })
 
-  it('a long key that is not ASCII is found after a short one was read', async () => {
+  it('a LevelState finds a long non-ASCII key after reading a short key', async () => {
     const key = '€'.repeat(100)
     const { get } = await open(tempDirectory(), { ab: 'short', [key]: 'long' })
     expect([get('ab'), get(key)]).toEqual(['short', 'long'])
   })
 
-  it('a value that was changed on disk is reported when it is read, and enters no snapshot', async () => {
+  it('a LevelState reports a value that was altered on disk as corruption, and keeps it out of snapshots', async () => {
     const folder = tempDirectory()
     await (await open(folder, { key: '100' })).close()
     const db = new Level(join(folder, 'db-0'), { valueEncoding: 'hex' })
     const stored = '\x05texts\0key'
     await db.put(stored, `${(await db.get(stored)).slice(0, -2)}31`)
     await db.close()
-    // Moves that write into a table, because the high-water mark doesn't expect it in the journal.
+    // Reopen LevelDB to move the write into a table, because the startup check doesn't expect it in the journal.
     await db.open()
     await db.close()
     const { state, get, reportCorruption } = await open(folder)
@@ -187,7 +190,7 @@ describe('a folder that does not belong to the LevelState', () => {
     try {
       await cluster.state<Values, void>('texts').propose({ key: 'value' }, PATIENT)
       await cluster.node.takeSnapshot(PATIENT)
-      // Otherwise the log could rebuild the state.
+      // Wait for log compaction, because a complete log could rebuild the state.
       await cluster.node.waitFor(({ firstIndex }) => firstIndex > 1, PATIENT)
     } finally {
       await cluster.close()
@@ -196,7 +199,7 @@ describe('a folder that does not belong to the LevelState', () => {
   }
 
   it.each(['0', '1'])(
-    "a start refuses database %s of the former example's store, and changes nothing",
+    'a LevelState refuses to open database %s written by the earlier state-on-disk example, and changes nothing',
     async (name) => {
       const folder = tempDirectory()
       await writeExampleStore(folder, name)
@@ -205,7 +208,7 @@ describe('a folder that does not belong to the LevelState', () => {
     },
   )
 
-  it("openCluster refuses the former example's store at every start, and doesn't set it aside", async () => {
+  it('openCluster refuses a store written by the earlier state-on-disk example at every start, and leaves it in place', async () => {
     const { directory, folder } = await stoppedCluster()
     rmSync(join(folder, 'db-0'), { recursive: true })
     await writeExampleStore(folder, '0')
@@ -219,14 +222,14 @@ describe('a folder that does not belong to the LevelState', () => {
     expect([namesIn(directory), contentsOf(folder)]).toEqual([names, contents])
   })
 
-  it("the only member reports corruption if its state's folder is missing", async () => {
+  it("a single-member cluster fails to start with RAFT_CORRUPTION if its LevelState's folder is missing", async () => {
     const { directory, folder } = await stoppedCluster()
     rmSync(folder, { recursive: true })
 
     await expect(start(directory)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it("a start refuses the folder of another cluster's state", async () => {
+  it("openCluster fails with RAFT_IDENTITY if a LevelState's folder comes from another cluster", async () => {
     const [{ directory, folder }, other] = [await stoppedCluster(), await stoppedCluster()]
     rmSync(folder, { recursive: true })
     renameSync(other.folder, folder)

@@ -64,7 +64,7 @@ function query(store: Quadstore): Promise<string[][]> {
   )
 }
 
-/** Expects the answers, and their order, that quadstore gives on memory-level with these parts. */
+/** Checks that each member answers queries exactly as a quadstore on memory-level with the same data does. */
 async function expectOnEach(members: readonly Member[], parts: readonly number[]): Promise<void> {
   const reference = new Quadstore({ backend: new MemoryLevel(), dataFactory: terms })
   await reference.open()
@@ -75,7 +75,7 @@ async function expectOnEach(members: readonly Member[], parts: readonly number[]
 }
 
 it(
-  'quadstore finds on each of three nodes what was written concurrently on all, also while the leader is down and after its restart',
+  'quadstore returns the same concurrently written data on three nodes, including while the leader is down and after it restarts',
   async () => {
     const start = await threeMembers()
     const members = await Promise.all([0, 1, 2].map(start))

@@ -13,7 +13,7 @@ describe("abstract-level's test suite", () => {
     { nodes: 3, consistency: 'linearizable', assertions: 4_702 },
     { nodes: 1, consistency: 'local', assertions: 5_162 },
   ])(
-    'passes all $assertions assertions on $nodes node(s) with $consistency reads',
+    "ReplicatedLevel passes all $assertions assertions of abstract-level's test suite on $nodes node(s) with $consistency reads",
     { timeout: 300_000 },
     async (run) => {
       const words = [PROGRAM, tempDirectory(), run.consistency, ...(await freeAddresses(run.nodes))]

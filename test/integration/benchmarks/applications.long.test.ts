@@ -1,4 +1,4 @@
-// Runs the benchmarks of `helios-raft/cluster` with small counts, on real processes. No figure is judged.
+// Runs the benchmarks of `helios-raft/cluster` with small counts, on real processes, without asserting on their speed.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ function node(...args: readonly string[]): Promise<unknown> {
   return promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: TIMEOUT_MS })
 }
 
-/** Resolves with the tables, after checking that the run left only its result behind. */
+/** Runs a benchmark and returns its tables, after checking that it left only its result file behind. */
 async function bench(name: string, flags: string, ...more: readonly string[]): Promise<readonly Table[]> {
   const directory = tempDirectory('helios-bench-')
   await node('benchmarks/main.mjs', name, '--idle', '0', '--directory', directory, ...flags.split(' '), ...more)
@@ -30,10 +30,10 @@ function measuredRows(table: Table | undefined): readonly unknown[] {
 }
 
 describe.runIf(process.platform === 'linux')('the benchmarks of applications', { timeout: TIMEOUT_MS }, () => {
-  // The test commands build the examples, but not the benchmarks.
+  // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node('node_modules/typescript-native/bin/tsc', '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 
-  it('the queue benchmark reports cold and warm rows, and the ratio to another checkout', async () => {
+  it('the queue benchmark reports cold and warm results, and their ratio to those of another checkout', async () => {
     const other = join(tempDirectory('helios-checkout-'), 'other')
     symlinkSync(ROOT, other)
     const [, ratios] = await bench('queue', '--systems queue1 --rows jobs --lone 10 --jobs 100 --checkouts', other)
@@ -46,7 +46,7 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
     ])
   })
 
-  it('the web benchmark reports sessions cold, warm, without saves and with three clients', async () => {
+  it('the web benchmark reports session requests when cold, when warm, without saves and with three clients', async () => {
     const [figures] = await bench('web', '--systems helios --rows sessions --requests 200')
     const rows = ['cold session', 'warm session', 'warm session without saves', 'warm session, 3 clients']
     expect(measuredRows(figures)).toEqual(expect.arrayContaining(rows.map((row) => `${row}: processor µs a request`)))
@@ -62,7 +62,7 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
     for (const row of ratios?.rows ?? []) expect(row[4]).toBeGreaterThan(0)
   })
 
-  it('a benchmark refuses a checkout that is not built', async () => {
+  it('a benchmark refuses to compare against a checkout that is not built', async () => {
     await expect(
       bench('queue', '--systems queue1 --checkouts', tempDirectory('helios-checkout-')),
     ).rejects.toMatchObject({

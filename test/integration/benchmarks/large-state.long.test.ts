@@ -1,4 +1,4 @@
-// Runs `npm run bench -- large-state` with a few MiB, on real processes. No time or memory figure is judged.
+// Runs `npm run bench -- large-state` with a few MiB, on real processes. It doesn't assert on speed or memory.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ function column({ tables }: Report, name: string): readonly (Cell | undefined)[]
 }
 
 describe.runIf(process.platform === 'linux')('the large-state benchmark', { timeout: TIMEOUT_MS }, () => {
-  // The test commands build the examples, but not the benchmarks.
+  // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node(COMPILER, '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 
   it('the large-state benchmark restarts a node and adds a follower, with and without a disk, and removes its data', async () => {

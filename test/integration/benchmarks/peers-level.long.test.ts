@@ -1,4 +1,4 @@
-// Runs `npm run bench:peers -- --level` with few keys, on real processes. No time figure is judged.
+// Runs `npm run bench:peers -- --level` with few keys, on real processes. It doesn't assert on speed.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ function node(args: readonly string[], env = process.env): Promise<{ readonly st
 
 describe.runIf(process.platform === 'linux')('bench:peers --level', { timeout: TIMEOUT_MS }, () => {
   it('without Go, bench:peers --level skips etcd, measures every other load and removes its data', async () => {
-    // The test commands don't build the benchmarks.
+    // Build the benchmarks here, because `npm test` doesn't.
     await node(['node_modules/typescript-native/bin/tsc', '-b', 'benchmarks'])
     const directory = tempDirectory('helios-peers-level-')
     const short = ['--keys', '1000', '--seconds', '0.1', '--warm-up', '0.1', '--idle', '0', '--directory', directory]

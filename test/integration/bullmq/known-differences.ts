@@ -1,17 +1,17 @@
-// The ways in which the cluster differs from Redis on purpose. src/bullmq/README.md explains each under its name. A rule
-// states exactly what may differ, so that it can't hide another difference.
+// The intended differences between the cluster's BullMQ backend and Redis, each explained under its name in
+// src/bullmq/README.md. Each rule states exactly what may differ, so that it can't hide another difference.
 import type { Call } from './random-calls.js'
 import { KEYS, STATES, type View } from './side.js'
 
 export interface Difference {
   readonly call: Call
-  /** What both sides held before the call. */
+  /** The state that Redis and the cluster shared before the call. */
   readonly before: View
   readonly redis: View
   readonly cluster: View
-  /** Where the two views differ. */
+  /** The paths at which the states of Redis and the cluster differ. */
   readonly paths: readonly string[]
-  /** The calls before this one, each with what both sides held before it. */
+  /** The earlier calls, each with the state that Redis and the cluster shared before it. */
   readonly earlier: readonly Pick<Difference, 'call' | 'before'>[]
 }
 
@@ -20,13 +20,16 @@ const readyIn = (view: View, queue: string): string[] => [...view[`${queue}.wait
 
 function isOwnAncestor(view: View, job: string): boolean {
   const seen = new Set<string>()
-  // A parent's key is the prefix, the queue and the id.
+  // A parent job's key has the form `prefix:queue:id`.
   const parentOf = (child: string): string | undefined => view[`${child}.parentKey`]?.replace(/^\w+:/, '')
   for (let at = parentOf(job); at !== undefined && !seen.has(at); at = parentOf(at)) seen.add(at)
   return seen.has(job)
 }
 
-/** Returns the index of the key that the call extends with `keepLastIfActive` after its job has ended, or -1. */
+/**
+ * Returns the position of the deduplication key that the call extends with `keepLastIfActive` after the key's job
+ * ended; otherwise -1.
+ */
 function keyExtendedLate({ call: { queue, args }, before }: Pick<Difference, 'call' | 'before'>): number {
   const { id, ttl, extend, keepLastIfActive } = args?.deduplication ?? {}
   const holder = before[`${queue}.keys`][KEYS.indexOf(id)]

@@ -1,4 +1,5 @@
-// Draws random BullMQ calls. A call is plain data plus a function, so that both sides get exactly the same arguments.
+// Generates random BullMQ calls. A call is plain data plus a function, so that Redis and the cluster get identical
+// arguments.
 import type { FlowJob, Job } from 'bullmq'
 import type { SeededRandom } from '../../support/seeded-random.js'
 import { KEYS, LONG_MS, type QueueName, QUEUES, type Side, STATES, type View } from './side.js'
@@ -10,7 +11,7 @@ export interface Call {
   readonly run: (side: Side) => Promise<unknown>
 }
 
-/** Few ids, so that they collide. */
+/** The job ids to choose from. There are few, so that calls often reuse an id. */
 const IDS = [...'abcdefghijkl']
 const HOUR_MS = 3_600_000
 const TOKEN = 'token'
@@ -34,7 +35,7 @@ const WEIGHTS: Record<string, number> = {
 
 type Kind = readonly [draw: () => unknown, run: (side: Side, args: any) => Promise<unknown>]
 
-/** @param view - what Redis holds before the call */
+/** Returns a random call. @param view - what Redis holds before the call */
 export function randomCall(random: SeededRandom, view: View, prefix: string): Call {
   const draw = new Draw(random, view, prefix)
   const isRunning = view[`${draw.queue}.active`].length > 0
@@ -68,7 +69,7 @@ class Draw {
     return this.random.oneIn(4) ? this.random.of(...IDS) : `j${Date.now() % 1e6}x${this.#newIds++}`
   }
 
-  /** Returns the fields with a probability of one in `count`. */
+  /** Returns `fields` with a probability of one in `count`, and otherwise an empty object. */
   maybe<Fields extends object>(count: number, fields: Fields): Partial<Fields> {
     return this.random.oneIn(count) ? fields : {}
   }
@@ -97,7 +98,7 @@ class Draw {
     return { name: 'n', queueName: random.of(queue, queue, ...QUEUES), data: {}, opts, ...children }
   }
 
-  /** Makes a kind of call that acts on a job in one of the states. */
+  /** Returns a generator of calls that act on a job in one of the given states. */
   onJob(states: readonly string[], act: (job: Job, args: any) => Promise<unknown>, more = (): object => ({})): Kind {
     const run = async (side: Side, { id, ...args }: any) => {
       const job = await side.queues[this.queue].getJob(id)
@@ -150,7 +151,7 @@ function producerCalls(draw: Draw): Record<string, Kind> {
     unschedule: [() => null, (side) => side.queues[queue].removeJobScheduler('s')],
     take: [
       () => null,
-      // The worker would otherwise sleep through a rate limit without asking the backend.
+      // Clear the worker's local rate limit, or it would sleep without asking the backend.
       async (side) =>
         (await Object.assign(side.workers[queue] as any, { limitUntil: 0 }).getNextJob(TOKEN, { block: false }))?.id,
     ],

@@ -26,7 +26,7 @@ const STARTED = 1_800_000_000_001
 
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0
 if (!hasRedis) console.log('skipped: redis-server is not installed (Debian: apt install redis-server)')
-/** `npm run bullmq` also runs releases whose rules BullMQ has since corrected. */
+/** Whether `npm run bullmq` is testing another BullMQ release, whose behaviour may differ from the reviewed one. */
 const isOtherRelease = process.env['BULLMQ_FOLDER'] !== undefined
 
 let now = STARTED
@@ -55,7 +55,7 @@ async function viewAfter(call: Call, side: Side): Promise<View> {
   return { answer: normalized(answer), ...(await side.view()) }
 }
 
-/** Runs until the two sides hold different jobs, after which nothing more can be compared. */
+/** Makes random calls on Redis and the cluster and compares the effects. Stops early once their jobs have diverged. */
 async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side], tally: Tally): Promise<void> {
   const [random, history] = [new SeededRandom(seed), [] as string[]]
   const earlier: Difference['earlier'][number][] = []
@@ -110,7 +110,7 @@ it.skipIf(!hasRedis || isOtherRelease)(
   { timeout: 90_000 + 300 * CALLS },
   async () => {
     const connection = await startRedis()
-    // A spy would record each of the millions of calls.
+    // Replace `Date.now` directly, because a spy would record each of millions of calls.
     const realNow = Date.now
     Date.now = () => now
     onTestFinished(() => void (Date.now = realNow))
@@ -122,7 +122,7 @@ it.skipIf(!hasRedis || isOtherRelease)(
   },
 )
 
-it("the backend's README explains every known difference", () => {
+it("the BullMQ backend's README explains every known difference from Redis", () => {
   const readme = readFileSync(new URL('../../../src/bullmq/README.md', import.meta.url), 'utf8')
   expect(Object.keys(KNOWN_DIFFERENCES).filter((name) => !readme.includes(`| ${name} |`))).toEqual([])
 })

@@ -1,4 +1,4 @@
-// A sandboxed processor that imports the module which opens the cluster.
+// Tests a sandboxed BullMQ processor that, by mistake, imports the module that opens the cluster.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { cleanUp, freePorts, root, run } from '../docs/samples.js'
 afterEach(cleanUp)
 
 it.each([false, true])(
-  'fails at once, with an error that names its case (useWorkerThreads: %s)',
+  'a sandboxed BullMQ processor that opens the cluster again fails immediately with an error that names the cause (useWorkerThreads: %s)',
   async (useWorkerThreads) => {
     const directory = tempDirectory('sandbox-', { parent: join(root, 'data') })
     const [port] = await freePorts(1)

@@ -1,4 +1,5 @@
-// One side of the comparison: BullMQ's objects on Redis or on the cluster, and everything that an application can read.
+// One side of the differential test: BullMQ's objects on either Redis or the cluster, and everything that an
+// application can read from them.
 import { createRedisBackend, FlowProducer, type Job, Queue, Worker, type WorkerOptions } from 'bullmq'
 
 export const QUEUES = ['p', 'q'] as const
@@ -12,13 +13,13 @@ export const STATES = [
   'failed',
 ] as const
 export const KEYS = ['k', 'l'] as const
-/** Redis expires keys by its own clock, so everything with a lifetime lasts a multiple of this and never expires. */
+/** All lifetimes are multiples of this, so that nothing expires during the test, which can't control Redis's clock. */
 export const LONG_MS = 360_000_000
 
 export type QueueName = (typeof QUEUES)[number]
 /**
- * What can be read, by path: `p.waiting` holds the ids in a state, `p:a.priority` a field of a job, `p.events` the events
- * since the last view, and `answer` the result of the last call.
+ * The observable state of the queues, by path: `p.waiting` holds the ids in a state, `p:a.priority` a field of a job,
+ * `p.events` the events since the last view, and `answer` the result of the last call.
  */
 export type View = Readonly<Record<string, any>>
 
@@ -26,7 +27,7 @@ export class Side {
   readonly queues: Record<QueueName, Queue>
   readonly workers: Record<QueueName, Worker>
   readonly flows: FlowProducer
-  /** The ids that calls have given to parents. Only their children are read. */
+  /** The ids of jobs that were used as parents. Children are read only for these jobs. */
   readonly parents = new Set<string>()
   readonly #isRedis: boolean
   readonly #lastEvents = { p: '0-0', q: '0-0' }
@@ -50,7 +51,10 @@ export class Side {
     await this.flows.close()
   }
 
-  /** Redis leaves `delay` on the promoted jobs. Clearing it there lets the comparison continue ("delay is cleared"). */
+  /**
+   * Promotes all delayed jobs. Redis leaves their `delay` set, a known difference, so this clears it to keep both sides
+   * comparable.
+   */
   async promoteJobs(name: QueueName): Promise<void> {
     const queue = this.queues[name]
     const ids = await queue.getRanges(['delayed'], 0, -1)
@@ -85,7 +89,10 @@ export class Side {
     ].map(([path, value]) => [path as string, normalized(value)])
   }
 
-  /** Reads up to an event of its own, because a read from Redis would wait if there were none. */
+  /**
+   * Returns the queue's new events. Publishes an end marker first, because a read from Redis would block if there were
+   * no events.
+   */
   async #eventsOf(name: QueueName): Promise<string[]> {
     const backend = this.queues[name].getBackend() as any
     const last = await backend.publishEvent({ event: 'viewed' }, 10_000)
@@ -97,14 +104,14 @@ export class Side {
         if (id !== last) events.push(fields.join(' '))
       }
     }
-    // The order of the events of one call is not compared.
+    // Sort the events, because their order within one call may differ between Redis and the cluster.
     return events.sort()
   }
 }
 
 async function fieldsOf(job: Job | undefined, isParent: boolean): Promise<object> {
   if (job === undefined) return { isMissing: true }
-  // Only a job with progress has a log, because one call writes both.
+  // Read logs only for jobs with progress, because the test always writes both together.
   const [children, logs]: [{ unprocessed?: string[]; failed?: string[] }, unknown] = await Promise.all([
     isParent ? job.getDependencies() : {},
     job.progress && (job as any).queue.getJobLogs(job.id),

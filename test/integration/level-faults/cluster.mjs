@@ -1,4 +1,5 @@
-// Three processes of node.mjs and their clients. The first failure ends the run: every later wait rejects with it.
+// Runs three processes of node.mjs and their clients. The first failure ends the run, and every later wait rejects with
+// it.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { poll } from '../../support/poll.mjs'
@@ -8,11 +9,11 @@ import { Operations } from './operations.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const CLIENTS_PER_PROCESS = 3
-/** The client number of the calls that the rounds make themselves. */
+/** The client number for calls that the fault injector makes itself. */
 const PROBE_CLIENT = 0
 /** How long a client waits after a failed call, or while its process is down. */
 const BACKOFF_MS = 20
-/** Only a stalled cluster takes this long, even on a slow machine. */
+/** Timeout for each wait. Only a stalled cluster reaches it, even on a slow machine. */
 const PATIENCE_MS = 120_000
 
 export class Cluster {
@@ -60,7 +61,7 @@ export class Cluster {
     await this.until(`${count} writes on ${processes.map(({ id }) => id).join(', ')}`, isReached)
   }
 
-  /** Makes one call, which may fail. */
+  /** Makes one database call on a process and records it in the history. The call may fail. */
   call(process, input) {
     return this.history.call(process, PROBE_CLIENT, input)
   }
@@ -73,7 +74,7 @@ export class Cluster {
     )
   }
 
-  /** Reads the groups from `first` on through every process, so that the history shows what each replica holds. */
+  /** Reads all key groups from `first` on through every process, so that the history shows what each replica holds. */
   async scanFrom(first) {
     const scans = this.operations.scansFrom(first)
     const scan = async (process) => {
@@ -82,7 +83,7 @@ export class Cluster {
     await Promise.all(this.processes.map(scan))
   }
 
-  /** Lets the clients finish, and reads everything a last time. */
+  /** Waits for the clients to finish, then reads all keys once more. */
   async finish() {
     this.#isOver = true
     let isIdle = false

@@ -1,15 +1,17 @@
-// Makes the clients' calls and records them. All times are taken in this process, so no clocks have to agree.
+// Makes the clients' calls and records them for the linearizability check. All times come from this process's clock.
 import { isRead, TYPES } from './model.mjs'
 
-/** What a fault can cause. `update` reports LEVEL_CONFLICT when its time is up. */
+/** The error codes that an injected fault can cause. `update` reports LEVEL_CONFLICT when it times out. */
 const EXPECTED_CODES = ['KILLED', 'LEVEL_CONNECTION_LOST', 'LEVEL_CONFLICT']
 
 export class History {
   /** @type {import('helios-raft/testing').Operation<import('./model.mjs').Input, unknown>[]} */
   operations = []
-  /** Answered operations by type, conditional writes whose condition failed, and writes of unknown outcome. */
+  /**
+   * Counts of answered operations by type, conditional writes whose condition failed, and writes of unknown outcome.
+   */
   counts = { ...Object.fromEntries(TYPES.map((type) => [type, 0])), conflicts: 0, unknown: 0 }
-  /** Calls that certainly had no effect. */
+  /** Number of failed calls that certainly had no effect. */
   rejected = 0
   #writesBy = new Map()
 
@@ -19,13 +21,13 @@ export class History {
   }
 
   /**
-   * Resolves with the output, or with undefined if the call failed.
+   * Makes a call and records it. Resolves with the output, or with undefined if the call failed.
    * @param {import('../support/node-process.mjs').NodeProcess} process
    * @param {number} client
    * @param {import('./model.mjs').Input} input
    */
   async call(process, client, input) {
-    // It stays open unless an answer proves otherwise.
+    // The operation's outcome stays unknown unless an answer arrives.
     const operation = { client, input, invokedMs: performance.now(), returnedMs: Infinity, outcome: 'unknown' }
     this.operations.push(operation)
     try {

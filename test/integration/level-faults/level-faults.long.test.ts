@@ -1,11 +1,12 @@
-// A short run of `npm run crash -- --level-faults` on the built package, and one that must fail.
+// Tests a short run of `npm run crash -- --level-faults` on the built package, and a run with stale reads that must
+// fail.
 import { spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 
-/** On an overloaded machine, each start of a process can take half a minute. */
+/** The timeout is long because each process can take half a minute to start on an overloaded machine. */
 const TIMEOUT_MS = 900_000
 
 async function run(path: string, ...args: readonly string[]) {
@@ -28,7 +29,7 @@ test(
 
 // The first round is a partition, in which the isolated node is asked for a key that the others have just written.
 test(
-  "the checker rejects the history of a partitioned ReplicatedLevel that reads with consistency: 'local'",
+  "the linearizability checker rejects the history of a partitioned ReplicatedLevel that reads with consistency: 'local'",
   async () => {
     const { stdout, stderr } = await run('./main.mjs', 'wal', '1', '1', tmpdir(), 'local')
     expect(stderr).toContain('is not linearizable')

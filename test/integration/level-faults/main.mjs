@@ -9,7 +9,10 @@ import { Cluster } from './cluster.mjs'
 import { model } from './model.mjs'
 import { Rounds } from './rounds.mjs'
 
-/** Tried in turn, because the checker spends what is left of its time on shortening a violation, which is slow here. */
+/**
+ * Checker timeouts, tried in order. Short ones come first, because the checker spends any remaining time shrinking a
+ * violation.
+ */
 const CHECK_TIMEOUTS_MS = [1_000, 5_000, 25_000, 300_000]
 
 const [store, count, seed, parent, consistency = 'linearizable'] = process.argv.slice(2)

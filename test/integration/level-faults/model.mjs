@@ -1,7 +1,7 @@
 // The sequential specification of a ReplicatedLevel, for the linearizability checker. Each operation stays within one
 // group of keys, so groups are checked independently, while batches, conditions and ranges still span several keys.
 
-/** The keys of a group, in sorted order. */
+/** The keys in each key group, in sorted order. */
 export const KEYS = ['a', 'b', 'c', 'd']
 
 /**
@@ -17,7 +17,10 @@ export const KEYS = ['a', 'b', 'c', 'd']
  * @property {{ gt?: string, gte?: string, lt?: string, lte?: string, limit: number }} [range]
  */
 
-/** What `update` writes. It names the value that it replaces, so that a lost or repeated update shows. */
+/**
+ * Returns the value that `update` writes. It includes the previous value, so that a lost or repeated update is
+ * detected.
+ */
 export function updated(previous, value) {
   return `${value}<${previous?.split('<')[0] ?? 'none'}`
 }
@@ -29,7 +32,7 @@ const READS = {
   reverseRange: (state, { range }) => entriesIn(state, range).reverse().slice(0, range.limit),
 }
 
-/** Each returns the writes and the output. */
+/** The model of each write operation, which returns the changed keys and the operation's output. */
 const WRITES = {
   put: (_, { key, value }) => [{ [key]: value }, true],
   del: (_, { key }) => [{ [key]: null }, true],

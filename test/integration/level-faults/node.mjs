@@ -7,11 +7,13 @@ import { CRASH_STORES } from '../../tools/dist/crash/crash-stores.js'
 import { answerCalls } from '../support/answer-calls.mjs'
 import { updated } from './model.mjs'
 
-/** The log is short, so that a node that was away for long needs a snapshot. */
+/** Retain few log entries, so that a node that was down for long needs a snapshot. */
 const NODE = { electionTimeoutMs: 400, heartbeatIntervalMs: 50, snapshot: { everyEntries: 25, trailingEntries: 50 } }
-/** Longer than an election, so that some calls outlast a fault, and short enough that others time out. */
+/**
+ * The call timeout: longer than an election, so that some calls survive a fault, but short enough that others time out.
+ */
 const CALL_TIMEOUT_MS = 1_500
-/** Keeps the membership the same, however long a restart takes. */
+/** A long `aliveMs`, so that no member is removed however long its restart takes. */
 const ALIVE_MS = 600_000
 
 class PartitionedTransport extends TcpTransport {
@@ -32,16 +34,17 @@ let installedCount = 0
 
 const logger = {
   debug() {},
-  // The `snapshot` event would miss one that is installed before `openCluster` has resolved.
+  // Count installed snapshots from the log output, because an event listener would miss those during `openCluster`.
   info(_, message) {
     if (message === 'Snapshot installed') installedCount += 1
   },
   warn() {},
-  // No fault of this run justifies an error. A damaged folder, for one, would be replaced without any client noticing.
+  // Fail on any logged error: no injected fault should cause one, and clients wouldn't notice one such as a damaged
+  // folder.
   error: (fields, message) => fail(`${message}: ${JSON.stringify(fields)}`),
 }
 
-/** The operations of model.mjs. */
+/** Runs each operation of model.mjs on the real database. */
 const OPERATIONS = {
   get: async ({ group, key }) => (await db.get(group + key)) ?? null,
   put: ({ group, key, value }) => db.put(group + key, value).then(() => true),
@@ -54,7 +57,7 @@ const OPERATIONS = {
     await snapshots.get(client)?.close()
     const snapshot = db.snapshot({ track: true })
     snapshots.set(client, snapshot)
-    // One read after the other, so that writes are applied in between.
+    // Read the keys sequentially, so that writes can be applied between the reads.
     const values = []
     for (const key of keys) values.push((await db.get(group + key, { snapshot })) ?? null)
     return values

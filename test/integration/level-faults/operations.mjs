@@ -1,9 +1,11 @@
 // Draws the clients' operations. Every written value is unique, so that a read identifies the write that it saw.
 import { KEYS } from './model.mjs'
 
-/** The load moves on to a new group this often. That bounds the open calls of a group, and so the checker's search. */
+/**
+ * Clients move to a new group of keys after this many operations, which bounds the linearizability checker's search.
+ */
 const OPERATIONS_PER_GROUP = 120
-/** A `snapshot` is followed by a `conditional`. */
+/** The operation types, repeated by weight. Each `snapshot` is followed by a `conditional` write. */
 const MIX = ['get', 'get', 'put', 'put', 'del', 'batch', 'snapshot', 'snapshot', 'update', 'range', 'reverseRange']
 
 export class Operations {
@@ -15,7 +17,7 @@ export class Operations {
     this.#random = random
   }
 
-  /** The older of the two groups that are in use. */
+  /** The older of the two key groups that clients are currently using. */
   get currentGroup() {
     return Math.floor(this.#count / OPERATIONS_PER_GROUP)
   }
@@ -35,14 +37,14 @@ export class Operations {
     return { ...common, range: { ...bounds, limit: random.integer(1, KEYS.length) } }
   }
 
-  /** Returns a write on the condition that a `snapshot` operation would still read these values. */
+  /** Returns a write that succeeds only if the keys still have the values that a `snapshot` operation read. */
   conditionalOn({ group, keys }, values) {
     this.#count += 1
     const expected = Object.fromEntries(keys.map((key, at) => [key, values[at]]))
     return { type: 'conditional', group, expected, writes: this.#writes() }
   }
 
-  /** Returns a read of each whole group, from `first` to the newest. */
+  /** Returns a range read for each key group, from `first` to the newest. */
   scansFrom(first) {
     const range = { gte: KEYS[0], lte: KEYS.at(-1), limit: KEYS.length }
     const length = this.currentGroup + 2 - first

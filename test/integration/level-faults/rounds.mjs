@@ -1,7 +1,9 @@
 // The rounds of `npm run crash -- --level-faults`. Each injects one fault under load, and repairs it. A fault lasts for
 // a number of writes, not for a time, so a slow machine covers as much as a fast one.
 
-/** The first pass has this order, and later ones are shuffled. With `isLong`, the others' logs move past the victim's. */
+/**
+ * The faults, in this order at first and shuffled later. A fault with `isLong` lasts until the victim needs a snapshot.
+ */
 const FAULTS = [
   { name: 'partition', isLong: false },
   { name: 'kill', isLong: true },
@@ -10,11 +12,11 @@ const FAULTS = [
   { name: 'kill of all', isLong: false },
   { name: 'kill', isLong: false },
 ]
-/** Probability that a fault that may be short is long. */
+/** Probability that a fault without `isLong` also lasts until the victim needs a snapshot. */
 const LONG_CHANCE = 0.3
-/** Writes that each running node acknowledges between two faults, and during one. */
+/** Range for the number of writes that each running node acknowledges during a fault and between two faults. */
 const WRITES = { least: 3, most: 15 }
-/** More than the victim can have beyond the others' logs. */
+/** An upper bound on how far the faulty node's log can extend beyond the other nodes' logs. */
 const IN_FLIGHT_ENTRIES = 20
 
 export class Rounds {
@@ -23,7 +25,7 @@ export class Rounds {
   number = 0
   #cluster
   #random
-  /** The faults that are left of this pass. */
+  /** The faults that remain to be injected before the list is reshuffled. */
   #faults = [...FAULTS]
 
   /**
@@ -44,7 +46,7 @@ export class Rounds {
     const firstGroup = cluster.operations.currentGroup
     await this.#someWrites(cluster.processes)
     const leader = await cluster.leader()
-    // Chosen by role, so that a seed has the same meaning whichever node won the elections.
+    // Choose the victim by role, so that a seed means the same whichever node won the elections.
     const victim = random.chance(0.5) ? leader : random.pick(cluster.processes.filter((each) => each !== leader))
     const others = cluster.processes.filter((each) => each !== victim)
     const scene = { victim, others, isLong: fault.isLong || random.chance(LONG_CHANCE) }
@@ -72,13 +74,16 @@ export class Rounds {
     scene.victim.sigstop()
     this.counts.pauses += 1
     await this.#continueWithout(scene)
-    // The read is waiting when the victim resumes, perhaps still as a leader.
+    // Send the read before resuming the paused node, which may still believe that it is the leader.
     const read = this.#cluster.call(scene.victim, await this.#writeUnseen(scene))
     scene.victim.sigcont()
     await read
   }
 
-  /** In a one-way partition the victim still sends, so its writes may be applied without its knowledge. */
+  /**
+   * Partitions the victim from the others. In a one-way partition it can still send, so its writes may be applied
+   * without its knowledge.
+   */
   async #partition(scene, { isOneWay }) {
     const { victim, others } = scene
     if (!isOneWay) await victim.ask('disconnect', { ids: others.map(({ id }) => id) })
@@ -89,7 +94,10 @@ export class Rounds {
     await Promise.all(this.#cluster.processes.map((each) => each.ask('disconnect', { ids: [] })))
   }
 
-  /** Writes a key that the victim can't have and no client touches. Returns its read, which exposes a stale replica. */
+  /**
+   * Writes a new key that the faulty node can't have received. Returns a read of that key, which would expose a stale
+   * replica.
+   */
   async #writeUnseen({ others }) {
     const target = { group: `round-${this.number}/`, key: 'a' }
     await this.#cluster.callUntilAnswered(others[0], { type: 'put', ...target, value: 'new' })

@@ -37,7 +37,7 @@ test("each node's flight recording, captured while leaders are killed under load
     const found = await replayed(join(directory, `${id}.flight`))
     expect(found).toMatchObject({ divergedAt: null, nodes: [id] })
     expect(found.steps).toBeGreaterThan(acknowledged / 4)
-    // Each increment is an entry, and all were applied before the nodes were stopped.
+    // Each acknowledged increment is one log entry, and all were applied before the nodes stopped.
     expect(found.lastApplied).toBeGreaterThan(acknowledged)
     lives += found.lives
   }

@@ -10,7 +10,7 @@ import { buildRelease, FIRST_RELEASE, hasRevision } from '../upgrade/release.mjs
 type Library = Pick<typeof import('helios-raft'), 'RaftNode' | 'memoryStorage'> &
   Pick<typeof import('helios-raft/tcp'), 'TcpTransport'>
 
-// Long enough that a busy machine causes no election, since the test picks members by their role.
+// The election timeout is long, so that a busy machine doesn't change the leader during the test.
 const timings = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 }
 
 // A shallow clone doesn't have the first release.

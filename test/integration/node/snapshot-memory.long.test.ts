@@ -25,21 +25,24 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const MIB = 1024 * 1024
 const CHUNK_BYTES = 64 * 1024
 const STATE_BYTES = 32 * MIB
-/** A leader has up to four chunks of 1 MiB in flight, and reads one more. */
+/** The memory limit allows for the four 1 MiB chunks that a leader has in flight, and one more that it reads ahead. */
 const MAX_HELD_BYTES = 8 * MIB
 const PATIENT = { timeoutMs: 80_000 }
 
-/** Sees every chunk that enters or leaves the state machine, the snapshot store or the backup of one node. */
+/** Observes every snapshot chunk that passes through one node's state machine, snapshot store or backup. */
 class Probe {
   readonly #live = new LiveBuffers()
-  /** The larger of the live bytes and the lead over the consumer, at the end of each stream. */
+  /**
+   * Bytes held at the end of each stream: the live chunks or the producer's lead over its consumer, whichever is
+   * larger.
+   */
   readonly #heldBytes: number[] = []
   producedBytes = 0
   consumedBytes = 0
-  /** The probes whose consumption this one's production is compared with. */
+  /** The probes that consume this probe's chunks, against which its lead is measured. */
   consumers: readonly Probe[] = [this]
 
-  /** Passes a stream on without delay, and measures shortly before its end. */
+  /** Passes a stream through unchanged, and measures the memory held just before its last chunk. */
   async *produce(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let leftBytes = STATE_BYTES
     for await (const chunk of chunks) {
@@ -50,7 +53,7 @@ class Probe {
     }
   }
 
-  /** Takes a chunk slowly: the producer gets several turns of the event loop to run ahead. */
+  /** Consumes a chunk slowly, giving the producer several event loop turns to run ahead. */
   async consume(chunk: Uint8Array): Promise<void> {
     this.#live.track(chunk)
     for (let turn = 0; turn < 3; turn++) await nextTurn()
@@ -62,7 +65,7 @@ class Probe {
     this.#heldBytes.push(Math.max(leadBytes, await this.#live.bytes()))
   }
 
-  /** Checks the measurements since the previous call, of which there must be some. */
+  /** Checks that there are new memory measurements, and that all are below `maxBytes`. */
   expectBounded(step: string, maxBytes = MAX_HELD_BYTES): void {
     const held = this.#heldBytes.splice(0)
     expect(held.length, step).toBeGreaterThan(0)
@@ -72,7 +75,7 @@ class Probe {
   }
 }
 
-/** Holds nothing but the size of its state, which a command sets. */
+/** A state machine that generates snapshots of any size, and stores only that size. */
 class Generated implements StateMachine<number, void> {
   readonly #probe: Probe
   sizeBytes = 0
@@ -102,7 +105,7 @@ function* zeros(sizeBytes: number): Generator<Uint8Array> {
   for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES) yield new Uint8Array(CHUNK_BYTES)
 }
 
-/** Lets `reads` see what the store yields, and `writes` what it is given. */
+/** Wraps a snapshot store, so that the probes `reads` and `writes` observe its chunks. */
 function probed(store: SnapshotStore, { reads, writes }: { reads: Probe; writes: Probe }): SnapshotStore {
   const watched = (stored: StoredSnapshot): StoredSnapshot => {
     const { meta, sizeBytes, digest } = stored
@@ -222,7 +225,7 @@ describe.each<Variant>([
     backup.expectBounded('backing up')
     await node.stop()
 
-    // A recovery reads the snapshot only to verify it, so whatever it has read counts as consumed.
+    // `recoverCluster` reads the snapshot only to verify it, so every chunk that it reads counts as consumed.
     const verifier = new Probe()
     verifier.consumedBytes = Number.POSITIVE_INFINITY
     leader.reads.consumers = [verifier]

@@ -1,4 +1,5 @@
-// Real directories: a start on damaged old entries, markers, and tools that must leave a directory as it is.
+// Tests on real directories: startup with damaged old entries, marker files, and tools that must not modify the
+// directory.
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -52,7 +53,7 @@ async function written(make: Make): Promise<string> {
   const { node } = await start(make(directory))
   for (const command of COMMANDS) if ((await node.propose(command)).result === SNAPSHOT_AFTER) await node.takeSnapshot()
   await node.stop()
-  // LevelDB turns its journal into a table when it is opened.
+  // Start the node once more, which makes LevelDB turn its journal into a table.
   await (await start(make(directory))).node.stop()
   return directory
 }
@@ -65,7 +66,7 @@ function filesIn(directory: string): string[] {
 const digestsIn = (directory: string) =>
   filesIn(directory).map((path) => `${path} ${createHash('sha256').update(readFileSync(path)).digest('hex')}`)
 
-/** Returns the file that holds a command. */
+/** Returns the path of the log file that contains the command with this number. */
 const fileOf = (directory: string, number: number) =>
   filesIn(directory).find((path) => readFileSync(path).includes(COMMANDS[number - 1]!.subarray(900, 920)))!
 
@@ -83,7 +84,7 @@ const COVERED: readonly (readonly [string, Make, (directory: string) => void])[]
 ]
 
 describe('damage at startup', () => {
-  test.each(COVERED)('a node starts and reports the repair if its snapshot covers %s', async (_, make, damage) => {
+  test.each(COVERED)('a node starts and logs the repair if its snapshot covers %s', async (_, make, damage) => {
     const directory = await written(make)
     damage(directory)
     const before = digestsIn(directory)
@@ -98,13 +99,13 @@ describe('damage at startup', () => {
   })
 
   test.each(COVERED)(
-    'a node refuses %s and changes nothing if its snapshot is damaged too',
+    'a node refuses to start, and changes nothing, if it finds %s and its snapshot is damaged too',
     async (_, make, damage) => {
       const directory = await written(make)
       damage(directory)
       const snapshot = filesIn(join(directory, 'snapshots'))[0]!
       writeFileSync(snapshot, Buffer.concat([readFileSync(snapshot).subarray(0, -1), Buffer.of(0)]))
-      // LevelDB rotates its diagnostic output, LOG, when its lock is tested.
+      // Ignore LevelDB's diagnostic file LOG, which is rotated whenever the database's lock is tested.
       const dataIn = () => digestsIn(directory).filter((line) => !/LOG(\.old)? /.test(line))
       const before = dataIn()
       await expect(start(make(directory))).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -112,7 +113,7 @@ describe('damage at startup', () => {
     },
   )
 
-  test('a node applies the entries after its snapshot from a WAL segment that is damaged before the snapshot', async () => {
+  test('a node replays the entries after its snapshot even if their WAL segment is damaged at an entry that the snapshot covers', async () => {
     const directory = await written(wal)
     expect(fileOf(directory, SNAPSHOT_AFTER - 2)).toBe(fileOf(directory, SNAPSHOT_AFTER + 1))
     flipCommand(directory, SNAPSHOT_AFTER - 2)
@@ -154,7 +155,7 @@ describe.each([
   ['levelStorage', level, 'log'],
 ])('%s', (name, make, folder) => {
   test.each([true, false])(
-    `recoverCluster (dryRun: %s) names a mistyped path of ${name} and creates nothing`,
+    `recoverCluster (dryRun: %s) reports a mistyped directory of ${name} in its error and creates nothing`,
     async (dryRun) => {
       const directory = join(tempDirectory('helios-evidence-'), 'mistyped')
       await expect(recoverCluster({ ...make(directory), member, dryRun })).rejects.toMatchObject({
@@ -174,7 +175,7 @@ describe.each([
     expect(await recoverCluster({ ...make(directory), member })).toEqual(found)
   })
 
-  test(`a history conflict recorded in ${name} keeps the node off until the file that the error names is deleted`, async () => {
+  test(`a history conflict recorded in ${name} prevents the node from starting until the file that the error names is deleted`, async () => {
     const directory = await written(make)
     const { logStore } = make(directory)
     await logStore.open()

@@ -1,17 +1,17 @@
-// The state machine of each part, and the run's own model of it. A command returns its position and extends a chain of
-// hashes, so a command that is lost, repeated or reordered changes the state permanently.
+// The test's state machine, and a model that predicts it. Each command extends a hash chain and returns its position,
+// so a lost, repeated or reordered command changes the state permanently.
 import { createHash } from 'node:crypto'
 
-/** The part in memory lies between the two on disk, so that each kind precedes the other in a snapshot. */
+/** The in-memory part is between the two on-disk parts, so that a snapshot has both kinds in both orders. */
 export const PARTS = ['first', 'memory', 'second']
 export const DISK_PARTS = ['first', 'second']
-/** A state keeps this many of the last hashes, which makes a snapshot longer than one message. */
+/** Number of recent hashes that a state keeps: enough that its snapshot needs more than one message. */
 const SLOTS = 128
 
 /** @typedef {{ get(key: string): Buffer | undefined, put(key: string, value: Buffer): void }} Store */
 
 /**
- * Returns the command's position in the chain, from 1.
+ * Appends a command to the hash chain, and returns its position, starting at 1.
  * @param {Store} store
  * @param {string} command
  */
@@ -61,9 +61,9 @@ export class MemoryStore {
   }
 }
 
-/** What the clients' answers imply about one part. */
+/** The expected state of one part, derived from the answers that the clients received. */
 export class ExpectedChain {
-  /** The highest position that a client was given. */
+  /** The highest chain position that any client received as an answer. */
   highest = 0
   #name
   #store = new MemoryStore()
@@ -76,6 +76,7 @@ export class ExpectedChain {
   }
 
   /**
+   * Records a command's answer.
    * @param {string} command
    * @param {number} position - its result
    * @throws if that is no position, or another command's

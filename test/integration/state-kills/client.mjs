@@ -4,11 +4,11 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { PARTS } from './chain.mjs'
 
-/** The cluster keeps this many answers of a client; its own limit is 1,024. */
+/** Number of answers that each client asks the cluster to keep cached. The cluster's limit is 1,024. */
 const KEPT_ANSWERS = 400
 const CALL_MS = 5_000
 const PACE_MS = 30
-/** An election, a restart or a slow machine causes these. Any other error is a violation. */
+/** Error codes that an election, a restart or a slow machine can cause. Any other error is a violation. */
 const PASSING_CODES = ['KILLED', 'RAFT_TIMEOUT', 'RAFT_NO_LEADER']
 
 /** @typedef {{ number: number, part: string, command: string, answer?: object }} Call */
@@ -27,8 +27,9 @@ export class Client {
   }
 
   /**
-   * Sends commands until `isOver` returns true and the last one is answered, or `hasEnded` does.
-   * @param {{ pickProcess(): object | undefined, isOver(): boolean, hasEnded(): boolean, onAnswer(call: Call): void }} run
+   * Sends commands until `isOver` returns true, and waits for the last answer unless `hasEnded` returns true.
+   * @param {{ pickProcess(): object | undefined, isOver(): boolean, hasEnded(): boolean, onAnswer(call: Call): void }}
+   * run
    */
   async work({ pickProcess, isOver, hasEnded, onAnswer }) {
     while (!isOver()) {
@@ -73,7 +74,8 @@ export class Client {
   }
 
   async #send(process, { number, part, command }) {
-    // Only even sequences are used. A session object acknowledges consecutive answers by itself, and the gaps stop that.
+    // Use only even sequence numbers. The gaps keep the session from acknowledging answers itself, so the answers stay
+    // cached.
     const sequences = { sequence: 2 * number, acknowledged: 2 * Math.max(0, this.answered - KEPT_ANSWERS) }
     const session = { id: this.#id, openedAt: this.#openedAt, ...sequences }
     try {

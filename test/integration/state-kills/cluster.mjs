@@ -1,4 +1,4 @@
-// Three processes of node.mjs and their clients, and the checks of what they hold. The first violation ends the run:
+// Runs three processes of node.mjs and their clients, and checks their states. The first violation ends the run, and
 // every later wait rejects with it.
 import { fileURLToPath } from 'node:url'
 import { poll } from '../../support/poll.mjs'
@@ -8,13 +8,13 @@ import { Client } from './client.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const CLIENTS = 6
-/** After a restart, each client repeats this many of its last commands before the kill. */
+/** After a restart, each client resends this many of the commands that it sent last before the kill. */
 const RETRIES = 12
-/** Only a stalled cluster takes this long, even on a slow machine. */
+/** Timeout for each wait. Only a stalled cluster reaches it, even on a slow machine. */
 export const PATIENCE_MS = 60_000
 
 export class Cluster {
-  /** Retries that got their first answer, and those among them whose command a state had skipped in a replay. */
+  /** Number of retries that got their original answer, and how many of those answers came from a commit receipt. */
   retries = 0
   skipped = 0
   #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`))
@@ -53,7 +53,8 @@ export class Cluster {
   }
 
   /**
-   * Restarts a process from its directory. With a trap, it may be dead again by the time this resolves.
+   * Restarts a process from its directory. If a kill point is armed, the process may be dead again by the time this
+   * resolves.
    * @param {NodeProcess} process
    * @param {object} [armed] - for `Trap.arm`
    */
@@ -108,7 +109,8 @@ export class Cluster {
     const least = new Map([...this.#chains].map(([part, { highest }]) => [part, highest]))
     const read = async (process) => ({ id: process.id, parts: await process.ask('read', { timeoutMs: PATIENCE_MS }) })
     const replicas = await Promise.all(this.processes.map(read))
-    // The nodes may have applied commands whose answers are still in flight, one for each client.
+    // Wait for one more answer per client, because the nodes may have applied commands whose answers are still in
+    // flight.
     const before = this.#clients.map(({ answered }) => answered)
     const isAnswered = () => this.#isOver || this.#clients.every(({ answered }, at) => answered > before[at])
     await this.until('an answer for each client', isAnswered)
@@ -123,7 +125,7 @@ export class Cluster {
     }
   }
 
-  /** Lets the clients finish, and compares a last time. */
+  /** Waits for the clients to finish, then compares the nodes' states once more. */
   async finish() {
     this.#isOver = true
     let isIdle = false

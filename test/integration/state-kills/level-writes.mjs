@@ -19,7 +19,7 @@ export function watchLevelWrites(delayMs) {
     await write.call(this, operations, options)
     const folder = dirname(this.location)
     const updated = countsOf(folder)
-    // On macOS a LevelState syncs the journal itself, which can't be seen here.
+    // On macOS a LevelState syncs the journal itself instead of passing `sync`, so count every batch as synced.
     updated[options.sync === true || process.platform === 'darwin' ? 'synced' : 'unsynced'] += 1
     counts.set(folder, updated)
   }

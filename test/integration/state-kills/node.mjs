@@ -8,7 +8,10 @@ import { answerCalls } from '../support/answer-calls.mjs'
 import { DISK_PARTS, extend, MemoryStore, PARTS, summarize } from './chain.mjs'
 import { Trap } from './trap.mjs'
 
-/** Checkpoints are frequent. The log stays long, so that a node gets a snapshot only when the run intends it. */
+/**
+ * Take checkpoints often, but retain a long log, so that a node needs a snapshot transfer only when the test intends
+ * it.
+ */
 const SNAPSHOT = { everyEntries: 100, trailingEntries: 5_000 }
 const SESSION_TTL_MS = 3_600_000
 
@@ -27,7 +30,7 @@ const stores = new Map(PARTS.map((part) => [part, DISK_PARTS.includes(part) ? ne
 const sessions = new Map()
 let transport
 let node
-/** The status after the start, until a snapshot replaces the sessions that the replay has rebuilt. */
+/** The node's status right after startup; null once an installed snapshot has replaced the replayed sessions. */
 let atStart = null
 
 /** @param {LevelChain | MemoryStore} store */
@@ -42,12 +45,12 @@ function machineOn(store) {
     },
   }
   if (store instanceof MemoryStore) return machine
-  // The state's own digest covers what was written, and the summary what is read back.
+  // Combine the state's digest of its writes with a hash of the values that are read back.
   const digest = () => `${store.digest()} ${summarize(store).hash}`
   return trap.aroundState({ ...machine, apply: store.apply, digest, disk: store.disk })
 }
 
-/** Whether this process replayed the entry, but its state held it already, so that the result came from a receipt. */
+/** Whether the state already contained this entry during the replay, so that its result came from a commit receipt. */
 function wasSkipped(part, index) {
   const state = atStart?.statesOnDisk.find(({ name }) => name === part)
   return state !== undefined && atStart.snapshotIndex < index && index <= state.committedIndex

@@ -7,22 +7,25 @@ import { KILL_POINTS } from './kill-points.mjs'
 /** Probabilities that all nodes are killed, and that a node is killed again while its start repeats the restore. */
 const ALL_CHANCE = 0.3
 const AGAIN_CHANCE = 0.5
-/** Longest wait before a trap is set or a random kill, so that kills fall anywhere between two checkpoints. */
+/** Maximum random delay before a kill is armed or made, so that kills fall anywhere between two checkpoints. */
 const LONGEST_WAIT_MS = 400
-/** A node that catches up without reaching the kill point is made to lag again, at most this often. */
+/** How often a node is made to lag again if it catches up without reaching the kill point. */
 const MAX_MISSES = 5
-/** More than a killed node can have beyond the others' logs: one command of each client, and a few other entries. */
+/**
+ * An upper bound on how far a killed node's log can extend beyond the others': one command per client, plus a few
+ * entries.
+ */
 const IN_FLIGHT_ENTRIES = 30
 
 /** @typedef {import('../support/node-process.mjs').NodeProcess} NodeProcess */
 /** @typedef {import('./kill-points.mjs').KillPoint} KillPoint */
 
 export class Rounds {
-  /** For each kill point, the kills there, those that took all nodes, and those during a start. */
+  /** For each kill point, the number of kills: in total, of all nodes together, and during startup. */
   counts = KILL_POINTS.map(({ name }) => ({ point: name, kills: 0, ofAll: 0, atStart: 0 }))
   #cluster
   #random
-  /** The points that are left of this pass. Every pass has all of them, in a new order. */
+  /** The kill points that remain before the list is reshuffled. */
   #points = []
 
   /**
@@ -40,7 +43,7 @@ export class Rounds {
     if (this.#points.length === 0) this.#points = random.shuffle(KILL_POINTS)
     const point = this.#points.pop()
     const leader = await cluster.leader()
-    // Chosen by role, so that a seed has the same meaning whichever node won the elections.
+    // Choose the victim by role, so that a seed means the same whichever node won the elections.
     const [victim, ...others] = random.shuffle([leader, ...cluster.processes.filter((each) => each !== leader)])
     const killed = random.chance(ALL_CHANCE) ? [victim, ...others] : [victim]
     const isKilledAgain = point.recursAtStart === true && random.chance(AGAIN_CHANCE)
@@ -65,7 +68,7 @@ export class Rounds {
     await Promise.all([cluster.compare(), ...killed.map((each) => cluster.retry(each, lastCalls))])
   }
 
-  /** Resolves once the victim has died at the kill point. */
+  /** Kills the victim at the kill point, and resolves once it has exited. */
   async #kill(victim, { cause, armed, others }) {
     if (cause === 'timer') return await this.#cluster.kill(victim)
     if (cause === 'transfer') return await this.#killInTransfer(victim, { armed, others })
@@ -85,7 +88,7 @@ export class Rounds {
     throw new Error(`${victim.id} caught up ${MAX_MISSES + 1} times without reaching the kill point`)
   }
 
-  /** Makes these nodes delete entries that the third lacks, so that it needs a snapshot. */
+  /** Makes these nodes compact their logs past the end of the stopped node's log, so that it needs a snapshot. */
   async #compactPastLast(processes) {
     const statuses = await Promise.all(processes.map((each) => each.ask('status')))
     const goal = Math.max(...statuses.map(({ lastIndex }) => lastIndex)) + IN_FLIGHT_ENTRIES

@@ -4,20 +4,23 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
 import { watchLevelWrites } from './level-writes.mjs'
 
-/** Begins every checkpoint, and no full snapshot. */
+/** The first bytes of a checkpoint, which distinguish it from a full snapshot. */
 const CHECKPOINT_MAGIC = Buffer.from('HRSTSESS\x02')
-/** Around a checkpoint, commits are this slow, so that one which didn't wait for them would overtake them. */
+/**
+ * Delay added to state commits when testing checkpoints, so that a checkpoint that fails to wait for them finishes
+ * first.
+ */
 const SLOW_WRITE_MS = 80
-/** A kill within a commit comes up to this long after its start. The limit halves whenever the commit ends first. */
+/** Maximum delay from the start of a commit to the kill. It is halved whenever the commit finishes first. */
 const WITHIN_COMMIT_MS = 8
-/** A restore gets its data in pieces of this size, and each is a chance to be killed. */
+/** A restore receives its data in pieces of this size, and the process may be killed after any piece. */
 const PIECE_BYTES = 1024
 
 export class Trap {
   #point = null
   #random = new SimulationRandom(0n)
   #withinMs = WITHIN_COMMIT_MS
-  /** Each state's `isChanged` and `isRestored` since its last commit, and its commit in progress. */
+  /** For each state on disk: whether it was changed or restored since its last commit, and any commit in progress. */
   #states = []
   #writesIn = watchLevelWrites(() => (this.#point?.endsWith('-checkpoint') ? SLOW_WRITE_MS : 0))
 
@@ -63,14 +66,14 @@ export class Trap {
     }
   }
 
-  /** Calls `begin` synchronously, because later changes belong to the next commit. */
+  /** Wraps a state's commit. Calls `begin` synchronously, because later changes belong to the next commit. */
   async #commit(state, begin) {
     const kind = state.isRestored ? 'restore-commit' : 'commit'
     const other = this.#states.find((each) => each !== state)
     this.#reach(state.isRestored ? 'after-restore' : 'before-commit')
     state.isChanged = false
     if (this.#point === `between-${kind}s` && this.#isHeldBack(other)) {
-      // The other state's commit begins in this turn, at the latest.
+      // Wait one event loop turn, by which time the other state's commit has begun.
       await nextTurn()
       await other.committing
       die()
@@ -82,7 +85,7 @@ export class Trap {
     if (kind === 'commit' || !other.isRestored) this.#reach(`after-${kind}`)
   }
 
-  /** Whether a commit never begins, while that of `other` completes. Either state may be the one. */
+  /** Whether to hold back this state's commit, so that the kill comes after only `other` has committed. */
   #isHeldBack(other) {
     return other.committing !== null || (other.isChanged && this.#random.chance(0.5))
   }
@@ -99,14 +102,14 @@ export class Trap {
     let hasEnded = false
     const onEnd = () => (hasEnded = true)
     committing.then(onEnd, onEnd)
-    // Timers are too coarse for a commit that takes a millisecond.
+    // Poll the clock, because timers are too coarse for a commit that takes a millisecond.
     const dueAt = performance.now() + this.#random.between(0, this.#withinMs)
     while (!hasEnded && performance.now() < dueAt) await nextTurn()
     if (!hasEnded) die()
     this.#withinMs /= 2
   }
 
-  /** Dies in this state's restore or, if it is the first, perhaps in the next. */
+  /** Kills the process during this state's restore. The first state to restore may leave the kill to the next one. */
   async *#dyingWithin(chunks) {
     if (!this.#states.some(({ isRestored }) => isRestored) && this.#random.chance(0.5)) return yield* chunks
     for await (const chunk of chunks) {
@@ -118,7 +121,10 @@ export class Trap {
     die()
   }
 
-  /** @param source - undefined for a snapshot of this node */
+  /**
+   * Wraps a snapshot sink with the kill points for writing a snapshot.
+   * @param source - undefined for a snapshot of this node
+   */
   #aroundSink(sink, source) {
     let isCheckpoint
     return {

@@ -1,4 +1,5 @@
-// The tests that both banks of examples/state-on-disk must pass: the contract, and a life in a cluster on real files.
+// The tests that both banks of examples/state-on-disk must pass: the `StateDisk` contract, and cluster operations on
+// real files.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -21,7 +22,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 type Bank = StateMachine<Command, Result> & { balance(name: string): number }
 
-/** No call of these tests should time out, however busy the machine is. */
+/** A timeout that no call should reach, however busy the machine is. */
 export const PATIENT = { timeoutMs: 60_000 }
 const PROGRAM = fileURLToPath(new URL('../../../examples/state-on-disk/dist/main.js', import.meta.url))
 
@@ -36,7 +37,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
 export const deposit = (to: string, amount: number): Command => ({ type: 'deposit', to, amount })
 const memberOf = (id: string) => ({ id, address: id })
 
-/** Nodes with real files on an in-memory network, which stop with the test. */
+/** Creates nodes with real files on an in-memory network. The nodes are stopped when the test ends. */
 export function clusterOf<B extends Bank>(create: () => B) {
   const root = tempDirectory()
   const network = new MemoryNetwork()
@@ -69,12 +70,12 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
   const digest = (bank: Bank) => NAMES.map((name) => bank.balance(name))
   void testStateMachine(create, { command, digest, seed: 1, numRuns: 10 }, it)
 
-  it('the example program keeps its balance across a restart', async () => {
+  it('the state-on-disk example keeps its balance across a restart', async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, database])
     expect(stdout).toBe('ann has 100\nrestarting\nann has 200\n')
   })
 
-  it('after all three nodes restart, no command runs twice and a retry gets its first answer', async () => {
+  it('after all three nodes of the example bank restart, no command runs twice and a retry gets its original answer', async () => {
     const { startAll } = clusterOf(create)
     const before = await startAll(['a', 'b', 'c'])
     const session = await before[0]!.node.openSession(PATIENT)
@@ -89,11 +90,11 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
     for (const { balance } of after) expect(await balance('ann')).toBe(100)
   })
 
-  it('a follower joins through a snapshot, and still has the state after a restart', async () => {
+  it('a follower of the example bank joins through a snapshot, and still has the balances after a restart', async () => {
     const { start, startAll } = clusterOf(create)
     const founders = await startAll(['a', 'b'])
     const session = await founders[0]!.node.openSession(PATIENT)
-    // More accounts than one page of either snapshot.
+    // Create more accounts than fit in one snapshot page of either bank.
     const names = Array.from({ length: 5_000 }, (_, at) => `account-${at}`)
     await Promise.all(names.map((name, at) => session.propose(deposit(name, at + 1), PATIENT)))
     for (const { node, balance } of founders) {
@@ -118,7 +119,7 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
     expect(names.map((name) => bank.balance(name))).toEqual(names.map((_, at) => (at === 9 ? 0 : at + 1)))
   })
 
-  it('a backup of a three-node cluster restores its balances', async () => {
+  it("a backup of the example bank's three-node cluster restores its balances", async () => {
     const { start, startAll, storageOf } = clusterOf(create)
     const members = await startAll(['a', 'b', 'c'])
     await (await members[0]!.node.openSession(PATIENT)).propose(deposit('ann', 100), PATIENT)

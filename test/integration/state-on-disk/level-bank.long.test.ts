@@ -1,4 +1,4 @@
-// The LevelDB bank of examples/state-on-disk.
+// Tests the LevelDB bank of examples/state-on-disk.
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { MemoryNetwork, RaftNode, recoverCluster } from 'helios-raft'
@@ -12,7 +12,7 @@ import { clusterOf, deposit, PATIENT, testBank } from './bank-tests.js'
 describe('the bank on LevelDB', () => {
   testBank('level', () => new LevelBank())
 
-  it('a dry run of recoverCluster accepts a missing folder while the log can rebuild the state', async () => {
+  it('a dry run of recoverCluster accepts a missing state folder if the log can rebuild the state', async () => {
     const [directory, member] = [tempDirectory(), { id: 'a', address: 'a' }]
     const parts = () => ({ ...walStorage({ directory }), stateMachine: new LevelBank() })
     const node = new RaftNode({
@@ -27,7 +27,7 @@ describe('the bank on LevelDB', () => {
     expect(await recoverCluster({ ...parts(), member, dryRun: true })).toMatchObject({ lastIndex: index })
   })
 
-  it('totalOf adds up the balances that were acknowledged before it', async () => {
+  it('totalOf sums all account balances, including every deposit acknowledged before the call', async () => {
     const [member] = await clusterOf(() => new LevelBank()).startAll(['a'])
     const { node, bank } = member!
     await node.proposeMany([deposit('ann', 3), deposit('bob', 4)], PATIENT)

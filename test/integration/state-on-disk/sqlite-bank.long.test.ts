@@ -1,4 +1,5 @@
-// The SQLite bank of examples/state-on-disk. A Node without `node:sqlite` runs this file again in a newer one.
+// Tests the SQLite bank of examples/state-on-disk. If this Node.js lacks `node:sqlite`, the file reruns itself in a
+// newer version.
 import { execFile } from 'node:child_process'
 import { isBuiltin } from 'node:module'
 import { fileURLToPath } from 'node:url'

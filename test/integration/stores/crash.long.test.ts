@@ -52,7 +52,7 @@ test.each([
   240_000,
 )
 
-// Fifteen rounds reach every kill point.
+// Fifteen rounds are enough to reach every kill point.
 test('nodes with states on disk that are killed around commits and restores apply each command once, and answer each retry as before', async () => {
   const { code, stdout, stderr } = await crash('--state-kills', '15')
   expect(stdout, stderr).toMatch(

@@ -1,4 +1,4 @@
-// What a full send queue drops: only messages that Raft retransmits, and never silently.
+// Tests that a full TCP send queue drops only messages that Raft retransmits, and never silently.
 import type { Message } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { bulk, control, entries, Node, until } from './support.js'
@@ -25,7 +25,7 @@ async function pair(isConnected: boolean): Promise<readonly [Node, Node]> {
 describe.each([{ isConnected: true }, { isConnected: false }])(
   'a full queue (connected: $isConnected)',
   ({ isConnected }) => {
-    it('entries beyond maxQueuedBytes are dropped, counted and logged once', async () => {
+    it('TcpTransport drops and counts entries beyond maxQueuedBytes, and logs one warning', async () => {
       const [a, b] = await pair(isConnected)
       for (let count = 0; count < 15; count++) a.send(b, entries(100_000))
       expect(a.transport.counters.droppedMessages).toBe(5)
@@ -34,20 +34,20 @@ describe.each([{ isConnected: true }, { isConnected: false }])(
       ])
     })
 
-    it('messages that are sent only once arrive although others have filled both queues', async () => {
+    it('TcpTransport delivers messages that Raft never retransmits even when its send queues are full', async () => {
       const [a, b] = await pair(isConnected)
       for (let count = 0; count < 15; count++) a.send(b, entries(100_000))
       for (let count = 0; count < 30_000; count++) a.send(b, { type: 'heartbeatResponse', ...HEARTBEAT })
       for (let count = 0; count < 100; count++) a.send(b, { type: 'digestRequest', term: 1, index: 1, outvotedAt: 0 })
       const { droppedMessages } = a.transport.counters
-      // Several of each, so that they don't fit into the space that the larger messages have left.
+      // Send several of each message, so that they can't fit in the space that the larger messages left over.
       for (let count = 0; count < 10; count++) for (const message of SENT_ONCE) a.send(b, message)
       expect(a.transport.counters.droppedMessages).toBe(droppedMessages)
       const countOf = ({ type }: Message): number => b.received.filter((line) => line.includes(` ${type} `)).length
       await until(() => SENT_ONCE.every((message) => countOf(message) === 10), 'all have arrived')
     })
 
-    it('the reserve for messages that are sent only once is bounded', async () => {
+    it('TcpTransport drops even messages that Raft never retransmits once their extra queue space is used up', async () => {
       const [a, b] = await pair(isConnected)
       const fitting = (QUEUE_BYTES + RESERVE_BYTES) / QUEUE_BYTES
       for (let count = 0; count < fitting; count++) a.send(b, bulk(count, QUEUE_BYTES - 100))

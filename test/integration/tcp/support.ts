@@ -73,7 +73,7 @@ export function bulk(number: number, sizeBytes: number): Message {
   }
 }
 
-/** A bulk message that Raft retransmits, unlike `bulk`, and that a full queue therefore drops first. */
+/** Returns a large AppendEntries. Raft retransmits it, so a full queue drops it first, unlike a `bulk` message. */
 export function entries(sizeBytes: number): Message {
   const entry = { index: 1, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) } as const
   return append({ term: 1, entries: [entry] })

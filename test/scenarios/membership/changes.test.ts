@@ -278,11 +278,11 @@ describe('leadership transfer during a membership change', () => {
     },
   )
 
-  it('H20: a removed leader appends no configuration after TimeoutNow, and leaves a waiting change to its successor', () => {
+  it('H20: a removed leader appends no configuration after sending TimeoutNow, and leaves a pending membership change to its successor', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
-    // As after a re-election: the removal is in the log, but is not this leader's change.
+    // Simulate a re-election: the removal is in the log, but the leader no longer tracks it as its own change.
     leader.state.change = null
     const id = leader.change('add', ['d'])
     const { lastIndex } = leader.state.log
@@ -293,7 +293,7 @@ describe('leadership transfer during a membership change', () => {
     expect(leaderOf(cluster).id).toBe('c')
   })
 
-  it('H20: a leader that hands over while it removes itself still reports the removal as done', () => {
+  it('H20: a leader that transfers leadership while removing itself still reports the removal as done', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     const id = leader.change('remove', ['a'])
@@ -307,7 +307,7 @@ describe('leadership transfer during a membership change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
-    // As after a re-election: the removal is in the log, and its client asks again.
+    // Simulate a re-election: the removal is already in the log when its client retries.
     leader.state.change = null
     const id = leader.change('remove', ['a'])
     leader.transfer('c')

@@ -1,4 +1,4 @@
-// What ReplicatedLevel adds to abstract-level: ordering, conditions, limits and errors.
+// Tests what ReplicatedLevel adds to abstract-level: ordering, conditional writes, limits and errors.
 import { readdirSync } from 'node:fs'
 import { jsonCodec, MemoryNetwork, memoryStorage, RaftError, RaftNode } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
@@ -19,7 +19,7 @@ function lower(limit: keyof typeof LEVEL_LIMITS, value: number): void {
 }
 
 describe('writes of a ReplicatedLevel', () => {
-  it('share a log entry when they are concurrent, and keep their order', async () => {
+  it('concurrent ReplicatedLevel writes share a log entry and keep their order', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.open()
@@ -27,7 +27,7 @@ describe('writes of a ReplicatedLevel', () => {
     expect([driver.proposals, await db.get('key')]).toEqual([1, '99'])
   })
 
-  it('are split when their group exceeds commandBytes, and only an oversized one is refused', async () => {
+  it('ReplicatedLevel splits a group of writes that exceeds commandBytes, and refuses only a write that is too large by itself', async () => {
     const driver = await Driver.open()
     driver.commandBytes = 100
     const db = driver.level()
@@ -42,17 +42,20 @@ describe('writes of a ReplicatedLevel', () => {
     expect(await db.keys().all()).toHaveLength(19)
   })
 
-  it.each([1, 2])('are not sent again if a group of %i is too large but may have been applied', async (count) => {
-    const driver = await Driver.open()
-    const db = driver.level()
-    await db.open()
-    driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TOO_LARGE', 'too large', { outcome: 'unknown' }))
-    for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', '')))))
-      expect(error).toMatchObject({ code: 'LEVEL_TOO_LARGE', outcome: 'unknown' })
-    expect(driver.proposals).toBe(1)
-  })
+  it.each([1, 2])(
+    "ReplicatedLevel doesn't resend a group of %i writes that was reported as too large but may have been applied",
+    async (count) => {
+      const driver = await Driver.open()
+      const db = driver.level()
+      await db.open()
+      driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TOO_LARGE', 'too large', { outcome: 'unknown' }))
+      for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', '')))))
+        expect(error).toMatchObject({ code: 'LEVEL_TOO_LARGE', outcome: 'unknown' })
+      expect(driver.proposals).toBe(1)
+    },
+  )
 
-  it("aren't sent after an earlier part of their split group has met an outage", async () => {
+  it("ReplicatedLevel doesn't send the rest of a split group of writes after its first part times out", async () => {
     const driver = await Driver.open()
     driver.commandBytes = 100
     driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TIMEOUT', 'no answer', { outcome: 'unknown' }))
@@ -61,7 +64,7 @@ describe('writes of a ReplicatedLevel', () => {
     expect([errors.map(({ outcome }) => outcome), driver.proposals]).toEqual([['unknown', 'rejected'], 1])
   })
 
-  it('have an unknown outcome only if they were sent', async () => {
+  it('after a timeout, a ReplicatedLevel write has an unknown outcome only if it was sent', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const { opened, open } = gate()
@@ -77,7 +80,7 @@ describe('writes of a ReplicatedLevel', () => {
     expect(driver.proposals).toBe(1)
   })
 
-  it('are refused and counted once the queue is full, and accepted again when it has drained', async () => {
+  it('ReplicatedLevel refuses and counts writes while its queue is full, and accepts them again once it has drained', async () => {
     lower('queuedBytes', 3 * (256 + 21))
     const driver = await Driver.open()
     const db = driver.level()
@@ -89,7 +92,7 @@ describe('writes of a ReplicatedLevel', () => {
     await db.put('3', 'x')
   })
 
-  it('are unaffected by a caller that changes the bytes it gave or got', async () => {
+  it("a ReplicatedLevel's data is unaffected when a caller modifies a buffer that it wrote or read", async () => {
     const db = (await Driver.open()).level<string, Buffer>('db', { valueEncoding: 'buffer' })
     await db.open()
     const given = Buffer.from('one')
@@ -101,7 +104,7 @@ describe('writes of a ReplicatedLevel', () => {
     expect(String(await db.get('key'))).toBe('one')
   })
 
-  it('are refused for a sublevel of another database', async () => {
+  it('ReplicatedLevel refuses a write to a sublevel of another database', async () => {
     const driver = await Driver.open()
     const [db, other] = [driver.level(), driver.level('other')]
     for (const sublevel of [other.sublevel('sub'), other as never]) {
@@ -111,7 +114,7 @@ describe('writes of a ReplicatedLevel', () => {
     expect(driver.proposals).toBe(0)
   })
 
-  it("can't be made on a node whose codec would change their bytes", () => {
+  it("new ReplicatedLevel throws if the node's codec can't preserve byte arrays", () => {
     const lossy = { encode: (value: unknown) => Buffer.from(JSON.stringify(value)), decode: jsonCodec.decode }
     const open = (codec: typeof jsonCodec | undefined, part?: string) => () => {
       const machine = new LevelState()
@@ -125,7 +128,7 @@ describe('writes of a ReplicatedLevel', () => {
     }
   })
 
-  it('complete before close resolves, and so does a clear', async () => {
+  it('closing a ReplicatedLevel waits for pending writes and for a running clear', async () => {
     const driver = await Driver.open()
     const [db, other] = [driver.level(), driver.level()]
     await db.put('old', '1')
@@ -136,7 +139,7 @@ describe('writes of a ReplicatedLevel', () => {
     await Promise.all(calls)
   })
 
-  it('report an unknown outcome for a clear that fails after it has begun to delete', async () => {
+  it('a ReplicatedLevel clear that fails after it has begun to delete reports an unknown outcome', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', '1')
@@ -146,7 +149,7 @@ describe('writes of a ReplicatedLevel', () => {
 })
 
 describe('reads of a ReplicatedLevel', () => {
-  it('share a barrier only with reads that began before it', async () => {
+  it('ReplicatedLevel reads share a read barrier only if they began before it was requested', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.open()
@@ -160,7 +163,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(driver.barriers).toBe(2)
   })
 
-  it('share a call of LevelDB if their barriers pass together, and each get their own values', async () => {
+  it('ReplicatedLevel reads whose barriers pass together share one LevelDB call, and each gets its own values', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.batch(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: key.toUpperCase() })))
@@ -177,7 +180,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect([driver.barriers, getMany.mock.calls.length]).toEqual([2, 1])
   })
 
-  it("don't see a later write of the same object, and delay only writes of their keys", async () => {
+  it("a pending ReplicatedLevel read doesn't see a later write through the same object, and delays only writes to its keys", async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', 'old')
@@ -193,7 +196,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect([await read, await iterator.all(), await db.get('key')]).toEqual(['old', ['old'], 'new'])
   })
 
-  it("don't see a later write when a more recent read of the key has failed first", async () => {
+  it("a pending ReplicatedLevel read doesn't see a later write, even if a newer read of the same key has failed", async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', 'old')
@@ -210,7 +213,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(await read).toBe('old')
   })
 
-  it('continue in the old state after a restore, whose database is deleted with the last iterator', async () => {
+  it('an open ReplicatedLevel iterator keeps reading the old data after a restore, and the old database is deleted when it closes', async () => {
     const [driver, leader] = [await Driver.open(), await Driver.open()]
     const db = driver.level()
     await db.batch(numbers(40).map((at) => ({ type: 'put', key: `k${at}`, value: 'old' })))
@@ -225,7 +228,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(readdirSync(driver.folder).sort()).toEqual(['current-db', 'db-1'])
   })
 
-  it('pass many uncommitted deletions in few reads of LevelDB, even with a limit of 1', async () => {
+  it('a ReplicatedLevel iterator with a limit of 1 skips many uncommitted deletions in few LevelDB reads', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('last', '')
@@ -237,7 +240,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(iterators.mock.calls.length).toBeLessThanOrEqual(8)
   })
 
-  it('can be aborted and closed while they wait for a majority, and leave no view open', async () => {
+  it('ReplicatedLevel iterators and snapshots can be aborted or closed while waiting for a majority, and leak no view', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const { opened, open } = gate()
@@ -255,7 +258,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(driver.state.stats().openViews).toBe(0)
   })
 
-  it('are refused at the limit of open views, while commands and snapshots still work', async () => {
+  it('at the limit of open iterators and snapshots, ReplicatedLevel refuses new ones, while commands and Raft snapshots still work', async () => {
     lower('views', 2)
     const driver = await Driver.open()
     const db = driver.level()
@@ -272,7 +275,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(await db.keys().all()).toEqual(['key'])
   })
 
-  it('are refused once open views keep too many committed writes in memory', async () => {
+  it('ReplicatedLevel refuses new iterators once open snapshots retain too many committed writes in memory', async () => {
     lower('viewBytes', 1_000)
     const driver = await Driver.open()
     const db = driver.level()
@@ -285,7 +288,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect([await db.keys().all(), driver.state.stats().viewBytes]).toEqual([['key'], 0])
   })
 
-  it('fail with LEVEL_DATABASE_NOT_OPEN once the node has closed the state', async () => {
+  it('ReplicatedLevel reads fail with LEVEL_DATABASE_NOT_OPEN once the node has closed the state', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', 'value')
@@ -304,38 +307,41 @@ describe('conditional writes', () => {
     ['a long value', 'x'.repeat(40), `${'x'.repeat(39)}y`],
     ['a missing key', undefined, ''],
     ['a deleted key', '', undefined],
-  ])('write nothing if %s has changed, and succeed if it is as it was read', async (_, before, after) => {
-    const driver = await Driver.open()
-    const db = driver.level()
-    const set = (value?: string) => (value === undefined ? db.del('key') : db.put('key', value))
-    await set(before)
-    await driver.commit()
-    const ifUnchanged = db.snapshot({ track: true })
-    await db.get('key', { snapshot: ifUnchanged })
-    await set(after)
-    const attempts = [
-      db.put('other', '1', { ifUnchanged }),
-      db.del('key', { ifUnchanged }),
-      db.batch([{ type: 'put', key: 'other', value: '1' }], { ifUnchanged }),
-      db
-        .batch()
-        .put('other', '1')
-        .write({ ifUnchanged } as never),
-      db
-        .batch()
-        .put('other', '1', { ifUnchanged } as never)
-        .write(),
-      db.sublevel('sub').put('other', '1', { ifUnchanged } as never),
-    ]
-    for (const error of await Promise.all(attempts.map(errorOf)))
-      expect(error).toMatchObject({ code: 'LEVEL_CONFLICT', outcome: 'rejected' })
-    expect(await db.iterator().all()).toEqual(after === undefined ? [] : [['key', after]])
-    await set(before)
-    await db.put('other', '1', { ifUnchanged })
-    expect(driver.state.stats().conflicts).toBe(attempts.length)
-  })
+  ])(
+    'a conditional write changes nothing if %s has changed since it was read, and succeeds otherwise',
+    async (_, before, after) => {
+      const driver = await Driver.open()
+      const db = driver.level()
+      const set = (value?: string) => (value === undefined ? db.del('key') : db.put('key', value))
+      await set(before)
+      await driver.commit()
+      const ifUnchanged = db.snapshot({ track: true })
+      await db.get('key', { snapshot: ifUnchanged })
+      await set(after)
+      const attempts = [
+        db.put('other', '1', { ifUnchanged }),
+        db.del('key', { ifUnchanged }),
+        db.batch([{ type: 'put', key: 'other', value: '1' }], { ifUnchanged }),
+        db
+          .batch()
+          .put('other', '1')
+          .write({ ifUnchanged } as never),
+        db
+          .batch()
+          .put('other', '1', { ifUnchanged } as never)
+          .write(),
+        db.sublevel('sub').put('other', '1', { ifUnchanged } as never),
+      ]
+      for (const error of await Promise.all(attempts.map(errorOf)))
+        expect(error).toMatchObject({ code: 'LEVEL_CONFLICT', outcome: 'rejected' })
+      expect(await db.iterator().all()).toEqual(after === undefined ? [] : [['key', after]])
+      await set(before)
+      await db.put('other', '1', { ifUnchanged })
+      expect(driver.state.stats().conflicts).toBe(attempts.length)
+    },
+  )
 
-  it('refuse what a condition would not protect', async () => {
+  it('ReplicatedLevel refuses ifUnchanged with range reads, with clear, and with an untracked or foreign snapshot', async () => {
     const db = (await Driver.open()).level()
     const foreign = (await Driver.open()).level()
     await Promise.all([db.open(), foreign.open()])
@@ -346,7 +352,7 @@ describe('conditional writes', () => {
       expect(await errorOf(db.put('key', 'value', { ifUnchanged }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 
-  it('lose no increment in concurrent updates, and need a linear number of attempts', async () => {
+  it('concurrent ReplicatedLevel.update calls lose no increment, and need a linear number of attempts', async () => {
     const driver = await Driver.open()
     const db = driver.level<string, number>('db', JSON_VALUES)
     let attempts = 0
@@ -355,7 +361,7 @@ describe('conditional writes', () => {
     expect([attempts, driver.state.stats().openViews]).toEqual([99, 0])
   })
 
-  it('prevent write skew across sublevels in transact', async () => {
+  it('ReplicatedLevel.transact prevents write skew across sublevels', async () => {
     const db = (await Driver.open()).level()
     const [left, right] = [db.sublevel('left'), db.sublevel('right')]
     const claim = (own: typeof left, other: typeof left) =>
@@ -366,7 +372,7 @@ describe('conditional writes', () => {
     expect(await db.keys().all()).toHaveLength(1)
   })
 
-  it("update a sublevel with its encodings, and don't take a missing return for a deletion", async () => {
+  it("ReplicatedLevel.update uses a sublevel's encodings, and rejects a callback that returns undefined", async () => {
     const db = (await Driver.open()).level()
     const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
     expect(await db.update('a', (count = 1) => count + 1, { sublevel })).toBe(2)
@@ -376,7 +382,7 @@ describe('conditional writes', () => {
     expect(await sublevel.get('a')).toBe(2)
   })
 
-  it('give up with LEVEL_CONFLICT when a key keeps changing for timeoutMs', async () => {
+  it('ReplicatedLevel.update fails with LEVEL_CONFLICT when the key keeps changing for timeoutMs', async () => {
     const driver = await Driver.open()
     const [db, rival] = [driver.level('db', { timeoutMs: 20 }), driver.level()]
     const error = await errorOf(db.update('key', (value = '') => rival.put('key', `${value}x`).then(() => 'mine')))
@@ -398,7 +404,7 @@ describe('new ReplicatedLevel', () => {
     [[source, 'x'.repeat(256)], /1 to 255/],
     [[source, 'db', { consistency: 'strong' }], /consistency is/],
     [[source, 'db', { timeoutMs: 0 }], /timeoutMs is 0/],
-  ])('names the mistake in its arguments (%#)', (words, message) => {
+  ])('new ReplicatedLevel throws an error that names the invalid argument (case %#)', (words, message) => {
     expect(() => new ReplicatedLevel(...(words as [never, never]))).toThrow(message)
   })
 })

@@ -13,7 +13,7 @@ async function cursorOf(driver: Driver): Promise<string> {
 }
 
 describe('the change feed', () => {
-  it('yields the changes of its database from the call on, whichever object made them, until the database closes', async () => {
+  it('a change feed yields every later change to its database, from any writer, until the database closes', async () => {
     const driver = await Driver.open()
     const [db, writer] = [driver.level(), driver.level()]
     await writer.put('early', '0')
@@ -37,7 +37,7 @@ describe('the change feed', () => {
     expect(await waiting).toEqual({ done: true, value: undefined })
   })
 
-  it('decodes only the keys of a sublevel, and ends at its signal', async () => {
+  it("a sublevel's change feed decodes only that sublevel's keys, and ends when its signal is aborted", async () => {
     const db = (await Driver.open()).level()
     const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
     const controller = new AbortController()
@@ -56,7 +56,7 @@ describe('the change feed', () => {
     expect((await waiting).done).toBe(true)
   })
 
-  it('ends at return() while it waits for a change or for a majority', async () => {
+  it('return() ends a change feed that is waiting for a change or for a majority', async () => {
     const driver = await Driver.open()
     driver.beforeBarrier = () => gate().opened
     for (const after of ['0-0', '99-0']) {
@@ -68,7 +68,7 @@ describe('the change feed', () => {
     }
   })
 
-  it('reports a gap exactly when the next change was evicted, and continues after a snapshot', async () => {
+  it("a change feed reports a gap exactly when its next change was evicted, and can resume from a snapshot's cursor", async () => {
     const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
     const db = driver.level()
     await db.put('a', '')
@@ -82,7 +82,7 @@ describe('the change feed', () => {
     expect(driver.state.stats().feedGaps).toBe(1)
   })
 
-  it('reports a gap after a restore or restart that skipped changes, and for an index that the cluster lacks', async () => {
+  it("a change feed reports a gap after a restore or restart that skipped changes, and for a cursor beyond the cluster's log", async () => {
     const [driver, leader] = [await Driver.open(), await Driver.open()]
     const db = driver.level()
     const waiting = errorOf(db.changes().next())
@@ -97,7 +97,7 @@ describe('the change feed', () => {
     expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
   })
 
-  it('reports a gap for a cursor whose index another history has used, as after restoring a backup', async () => {
+  it('a change feed reports a gap for a cursor whose index was reused for another write, as after restoring a backup', async () => {
     const [lost, restored] = [await Driver.open(), await Driver.open()]
     for (const driver of [lost, restored]) await driver.level().put('in the backup', '')
     const common = await cursorOf(lost)

@@ -1,4 +1,4 @@
-// A disk that fails while a node restores a snapshot into a LevelState.
+// Tests a disk failure while a node restores a snapshot into a LevelState.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -6,9 +6,9 @@ import { restore } from '../../../src/node/snapshots/restore-state.js'
 import { Driver } from '../../support/level-driver.js'
 
 describe('a restore of a LevelState', () => {
-  it('reports a database that cannot be written as a storage error, not as a bug in the state machine', async () => {
+  it("a LevelState restore that can't write its database fails with a storage error, not as a bug in the state machine", async () => {
     const [leader, follower] = [await Driver.open(), await Driver.open()]
-    // A file where the restore creates its database.
+    // Put a file where the restore must create its database folder.
     writeFileSync(join(follower.folder, 'db-1'), '')
     const clock = { now: () => 0, schedule: () => ({ cancel: () => undefined }) }
     const snapshot = { meta: { lastIncludedIndex: 1 }, sizeBytes: 0, read: () => leader.state.snapshot() }

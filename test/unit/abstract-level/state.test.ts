@@ -1,4 +1,4 @@
-// LevelState as a base for an application's commands, and its snapshots and formats.
+// Tests custom commands on a LevelState, and its snapshots and stored formats.
 import { createHash } from 'node:crypto'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Driver, gate } from '../../support/level-driver.js'
 
-/** Its commands are functions, which no log could hold. */
+/** A LevelState whose commands are functions, so that each test can script a transaction. */
 class Scripted extends LevelState<(transaction: LevelTransaction) => unknown> {
   protected override execute(command: (transaction: LevelTransaction) => unknown, transaction: LevelTransaction) {
     return command(transaction)
@@ -28,7 +28,7 @@ async function* inPieces(bytes: Buffer, size: number) {
 }
 
 describe('a command of a LevelState', () => {
-  it('shares data and encodings with a ReplicatedLevel, and sees its own writes in ranges', async () => {
+  it('a LevelState command shares data and encodings with a ReplicatedLevel, and sees its own writes in range reads', async () => {
     const driver = await Driver.open(new Scripted())
     const db = driver.level<string, number>('stock', { valueEncoding: 'json' })
     await db.open()
@@ -56,22 +56,25 @@ describe('a command of a LevelState', () => {
   it.each([
     ['a string', (text: string) => text],
     ['a Uint8Array', (text: string) => new TextEncoder().encode(text)],
-  ])('stores what classic-level does if an encoding returns %s, and so does a ReplicatedLevel', async (_, encode) => {
-    const encoding = { name: 'custom', encode, decode: String } as never
-    const encodings = { keyEncoding: encoding, valueEncoding: encoding }
-    const driver = await Driver.open(new Scripted())
-    const db = driver.level('db', encodings)
-    await run(driver, (transaction) => transaction.database('db', encodings).put('ä', 'öne'))
-    await db.put('é', 'twö')
-    await db.batch([{ type: 'put', key: 'ü', value: 'thrée' }])
-    await driver.commit()
-    expect(await driver.level().iterator().all()).toEqual(Object.entries({ ä: 'öne', é: 'twö', ü: 'thrée' }))
-    expect(await db.keys({ gt: 'ä' }).all()).toEqual(['é', 'ü'])
-    const valueEncoding = { name: 'number', encode: () => 1, decode: String } as never
-    expect(await errorOf(db.put('key', '', { valueEncoding }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
-  })
+  ])(
+    'LevelState commands and ReplicatedLevel store the same bytes as classic-level if an encoding returns %s',
+    async (_, encode) => {
+      const encoding = { name: 'custom', encode, decode: String } as never
+      const encodings = { keyEncoding: encoding, valueEncoding: encoding }
+      const driver = await Driver.open(new Scripted())
+      const db = driver.level('db', encodings)
+      await run(driver, (transaction) => transaction.database('db', encodings).put('ä', 'öne'))
+      await db.put('é', 'twö')
+      await db.batch([{ type: 'put', key: 'ü', value: 'thrée' }])
+      await driver.commit()
+      expect(await driver.level().iterator().all()).toEqual(Object.entries({ ä: 'öne', é: 'twö', ü: 'thrée' }))
+      expect(await db.keys({ gt: 'ä' }).all()).toEqual(['é', 'ü'])
+      const valueEncoding = { name: 'number', encode: () => 1, decode: String } as never
+      expect(await errorOf(db.put('key', '', { valueEncoding }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    },
+  )
 
-  it('is invisible until it has returned, and permanently if it throws', async () => {
+  it("a LevelState command's writes are invisible until it returns, and are discarded if it throws", async () => {
     const driver = await Driver.open(new Scripted())
     const db = driver.level()
     const { opened, open } = gate()
@@ -87,7 +90,7 @@ describe('a command of a LevelState', () => {
     expect(await db.get('key')).toBe('value')
   })
 
-  it('writes nothing if the state was closed and opened again while it ran', async () => {
+  it('a LevelState command writes nothing if the state was closed and reopened while it ran', async () => {
     const driver = await Driver.open(new Scripted())
     const { opened, open } = gate()
     const running = errorOf(run(driver, (transaction) => (transaction.database('db').put('key', 'value'), opened)))
@@ -97,7 +100,7 @@ describe('a command of a LevelState', () => {
     expect(await driver.level().get('key')).toBeUndefined()
   })
 
-  it("can't use its transaction after it has returned", async () => {
+  it("a LevelState command can't use its transaction after it has returned", async () => {
     const driver = await Driver.open(new Scripted())
     const kept = (await run(driver, (transaction) => transaction)) as LevelTransaction
     expect(() => kept.database('db').put('key', 'value')).toThrow(/transaction has ended/)
@@ -106,7 +109,7 @@ describe('a command of a LevelState', () => {
   it.each([
     ['runs again after a read lacked a file descriptor', 'Too many open files', 'second'],
     ['fails after any other read error', 'Input/output error', 'LEVEL_IO_ERROR'],
-  ])('%s, even if it has caught the error', async (_, reason, outcome) => {
+  ])('a LevelState command %s, even if it has caught the read error', async (_, reason, outcome) => {
     const driver = await Driver.open(new Scripted())
     const store = storeOfState.get(driver.state)!
     store.getSync = () => {
@@ -127,7 +130,7 @@ describe('a command of a LevelState', () => {
     expect(await driver.level().keys().all()).toEqual([])
   })
 
-  it('is kept out of the log if it could only stop the nodes', () => {
+  it('a LevelState refuses to propose a command that is invalid, malformed or has no execute method to run it', () => {
     class Validated extends Scripted {
       protected override validate(): void {
         throw new Error('not valid')
@@ -145,7 +148,7 @@ describe('a command of a LevelState', () => {
 })
 
 describe('a LevelState', () => {
-  it('refuses a subclass that overrides apply, and a storage without a directory', async () => {
+  it('LevelState refuses a subclass that overrides apply, and a storage without a directory', async () => {
     class Mistaken extends LevelState {}
     Object.assign(Mistaken.prototype, { apply() {} })
     expect(() => new Mistaken()).toThrow(/name it `execute`/)
@@ -158,7 +161,7 @@ describe('a LevelState', () => {
     )
   })
 
-  it('keeps the receipts after keepAfter, and drops uncommitted writes when it closes', async () => {
+  it('a reopened LevelState has the receipts after keepAfter, and none of its uncommitted writes', async () => {
     const driver = await Driver.open()
     await driver.level().put('kept', '')
     await driver.commit()
@@ -171,14 +174,14 @@ describe('a LevelState', () => {
     expect([await driver.level().keys().all(), driver.state.digest()]).toEqual([['kept'], digest])
   })
 
-  it("holds a small change in memory of its own, so that it doesn't keep a slab of Node's pool alive (H96)", async () => {
+  it("a LevelState stores a small change for its feeds outside Node's buffer pool, so that it retains no pool slab (H96)", async () => {
     const driver = await Driver.open()
     await driver.level().put('key', 'value')
     const { bytes } = storeOfState.get(driver.state)!.changes.firstAfter(0)!
     expect(bytes.buffer.byteLength).toBe(bytes.length)
   })
 
-  it('applies a write of format 1 and gives the snapshot of format 1', async () => {
+  it('a LevelState applies a format 1 write command and produces the expected format 1 snapshot bytes', async () => {
     const driver = await Driver.open()
     const pair = (key: string, value: string) => `00000004${key}${value}`
     const long = Buffer.alloc(32, 'x')
@@ -193,7 +196,7 @@ describe('a LevelState', () => {
     )
   })
 
-  it('restores a snapshot from chunks of any size, and keeps its state if one is cut off or has a flipped bit', async () => {
+  it('a LevelState restores a snapshot from chunks of any size, and keeps its data if the snapshot is truncated or has a flipped bit', async () => {
     const [leader, follower] = [await Driver.open(), await Driver.open()]
     await Promise.all([leader.level().put('a', '1'), leader.level().put('b', '')])
     await follower.level().put('old', '')
@@ -215,7 +218,7 @@ describe('a LevelState', () => {
     expect([await follower.level().keys().all(), follower.state.digest()]).toEqual([['a', 'b'], leader.state.digest()])
   })
 
-  it('returns to the old state if it closes between a restore and its commit', async () => {
+  it('a LevelState reverts to its old data if it is closed between a restore and the next commit', async () => {
     const [leader, follower] = [await Driver.open(), await Driver.open()]
     await follower.level().put('old', '')
     await follower.commit()

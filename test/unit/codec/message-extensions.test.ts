@@ -1,4 +1,4 @@
-// The optional fields of protocol version 6, and how a snapshot's head is fitted to its receiver.
+// Tests the optional message fields of protocol version 6, and how snapshot metadata is trimmed to suit its receiver.
 import { describe, expect, it } from 'vitest'
 import { decodeMessage, encodedSize, encodeMessage, protocolOf } from '../../../src/codec/message-codec.js'
 import type { AppendEntries, InstallSnapshot } from '../../../src/core/messages.js'
@@ -19,7 +19,7 @@ function snapshotWith(termCount: number): InstallSnapshot {
 
 describe('message extensions', () => {
   it.each([{ ...probe, prevTermTimestamp: 0 }, snapshotWith(1), snapshotWith(MAX_TERM_HISTORY)])(
-    'an $type with an extension round-trips, and needs protocol version 6',
+    'an $type message with an optional extension field round-trips, and needs protocol version 6',
     (message) => {
       const bytes = encodeMessage(message)
       expect(decodeMessage(bytes)).toEqual(message)
@@ -27,16 +27,16 @@ describe('message extensions', () => {
     },
   )
 
-  it('an extension only sets a flag and appends its field', () => {
+  it("a message's extension field only sets a header flag and appends its own bytes", () => {
     const expected = [...encodeMessage(probe).with(2, 1), 0x3f, 0xf0, 0, 0, 0, 0, 0, 0]
     expect([...encodeMessage({ ...probe, prevTermTimestamp: 1 })]).toEqual(expected)
   })
 
-  it('a message of a type without extensions is rejected if it has their flag', () => {
+  it('decodeMessage rejects the extension flag on a message type that has no extension', () => {
     expect(() => decodeMessage(encodeMessage({ type: 'timeoutNow', term: 1 }).with(2, 1))).toThrow(/its flags are 1/)
   })
 
-  it('a term history is rejected if it is too long, or does not lead up to the last entry of its snapshot', () => {
+  it("a snapshot message is rejected if its term history is too long or doesn't end at the snapshot's last entry", () => {
     expect(() => encodeMessage(snapshotWith(MAX_TERM_HISTORY + 1))).toThrow(/at most 128/)
     const bytes = encodeMessage(snapshotWith(2))
     expect(() => decodeMessage(bytes.with(-49, 200))).toThrow(/has 200 items/)
@@ -54,7 +54,7 @@ describe('snapshotHead', () => {
     expect(snapshotHead(whole, { protocol: 6, messageBytes: 1e6 }).head.meta).toEqual(whole.meta)
   })
 
-  it('a peer with small messages is sent the latest terms, and the largest chunk still fits', () => {
+  it("a snapshot's term history is trimmed to the latest terms for a peer with a small message limit, so that a chunk still fits", () => {
     const { head, spareBytes } = snapshotHead(whole, { protocol: 6, messageBytes: 4_096 })
     expect(head.meta.termHistory).toEqual(whole.meta.termHistory!.slice(-82))
     expect(encodedSize({ ...whole, ...head, chunk: new Uint8Array(spareBytes) })).toBe(4_096)

@@ -1,4 +1,4 @@
-// Generators of plain values, and the MessagePack codec of the previous release as the other side of a round trip.
+// Generators of plain values, and the previous release's MessagePack codec for compatibility tests.
 import { createRequire } from 'node:module'
 import fc from 'fast-check'
 
@@ -20,7 +20,9 @@ export const MARK = '\ufeff'
 
 const SPECIAL = [MARK, '\0', '\ufffd', '\ufffe', '\uffff', '\u2028', '\x7f', '\x80', '\u{10ffff}', '"', '\\']
 const character = fc.oneof(fc.constantFrom(...SPECIAL), fc.string({ unit: 'binary', minLength: 1, maxLength: 1 }))
-/** Lengths around those at which MessagePack changes its header, and msgpackr its way of reading. */
+/**
+ * Strings with lengths near the points where MessagePack changes its header or msgpackr changes its decoding method.
+ */
 const padding = fc.tuple(fc.constantFrom(0, 8, 24, 52, 244), fc.nat(16)).map(([base, more]) => 'x'.repeat(base + more))
 
 const text = fc
@@ -41,7 +43,7 @@ function treeOf(...leaves: readonly fc.Arbitrary<unknown>[]): fc.Arbitrary<unkno
   })).value
 }
 
-/** Bytes that look like the tokens which the encoder corrects. */
+/** Binary data that resembles the MessagePack tokens that the encoder patches, and must be left unchanged. */
 const lookalike = fc.constant(Uint8Array.of(0xd3, 0xd9, 70, 0xef, 0xbb, 0xbf, ...new Uint8Array(70)))
 
 export const msgpackValues: fc.Arbitrary<unknown> = treeOf(fc.double(), fc.uint8Array(), lookalike)

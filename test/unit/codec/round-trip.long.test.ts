@@ -1,4 +1,5 @@
-// The round trip over all of Unicode, before and after msgpackr's native addon is loaded, as BullMQ loads it.
+// Round-trips every Unicode code point through the codecs, with and without msgpackr's native addon, which BullMQ
+// loads.
 import { deepStrictEqual } from 'node:assert/strict'
 import { createRequire } from 'node:module'
 import fc from 'fast-check'
@@ -20,9 +21,9 @@ describe.each([
     expect(hasAddon()).toBe(isNative)
   })
 
-  it(`every code point survives alone, and first and last in a long string, ${word} the addon`, () => {
+  it(`every code point round-trips through the codecs, alone and at both ends of a long string, ${word} msgpackr's native addon`, () => {
     for (let first = 0; first <= 0x10ffff; first += BLOCK) {
-      // This block consists of the surrogates, which are refused.
+      // Skip the surrogate code points, which the codecs refuse.
       if (first === 0xd800) continue
       const characters = Array.from({ length: BLOCK }, (_, at) => String.fromCodePoint(first + at))
       const texts = characters.flatMap((character) => [character, character + PADDING + character])
@@ -33,7 +34,7 @@ describe.each([
     }
   })
 
-  it(`random values survive in this and the previous release, ${word} the addon`, () => {
+  it(`random values encoded by msgpackCodec decode unchanged in this and the previous release, ${word} msgpackr's native addon`, () => {
     const property = fc.property(msgpackValues, (value) => {
       const bytes = msgpackCodec.encode(value)
       deepStrictEqual(msgpackCodec.decode(bytes), value)

@@ -1,4 +1,4 @@
-// Every value that a built-in codec accepts comes back unchanged, also to a node of the previous release.
+// Tests that every value that a built-in codec accepts decodes unchanged, including on a node of the previous release.
 import { deepStrictEqual } from 'node:assert/strict'
 import fc from 'fast-check'
 import { type Codec, jsonCodec, msgpackCodec } from 'helios-raft'
@@ -28,7 +28,7 @@ it('jsonCodec decodes what it encodes to the original value', () => {
 })
 
 it.each([3, 31, 32, 64, 65, 252, 253, 255, 256, 65_532, 65_533, 65_535, 65_536])(
-  'a string of %i bytes keeps its leading U+FEFF as a value and as a key',
+  'msgpackCodec preserves the leading U+FEFF of a string of %i bytes, as a value and as a key',
   (bytes) => {
     const text = MARK + 'x'.repeat(bytes - 3)
     const value = [text, { [text]: text, [MARK + text]: 1, [text.slice(1)]: 2 }]
@@ -46,13 +46,13 @@ it.each([
   deepStrictEqual(previousCodec.decode(msgpackCodec.encode(value)), value)
 })
 
-it('an entry of the previous release replays as it did there, without the first U+FEFF of a long string', () => {
+it("msgpackCodec decodes the previous release's entries as that release did, dropping a long string's leading U+FEFF", () => {
   const entry = Buffer.from(`d94cefbbbfefbbbf${'78'.repeat(70)}`, 'hex')
   expect(hex(previousCodec.encode(MARK + LONG))).toBe(hex(entry))
   expect(msgpackCodec.decode(entry)).toBe(LONG)
 })
 
-it('a value without -0 or a long string that begins with U+FEFF has the same bytes as in the previous release', () => {
+it('msgpackCodec writes the same bytes as the previous release for a value with no -0 and no long string starting with U+FEFF', () => {
   const value = { short: `${MARK}x`, inside: `x${LONG}`, list: [0, -1, 0.5, null], bytes: Uint8Array.of(0xd3) }
   expect(hex(msgpackCodec.encode(value))).toBe(hex(previousCodec.encode(value)))
 })
@@ -65,11 +65,14 @@ it("a session's result has the same bytes as in the previous release, and keeps 
   expect(resultCodecOf(jsonCodec).encode([-0])).toEqual(new TextEncoder().encode('[0]'))
 })
 
-it.each([1, 63, 64, 300])('a lone surrogate after %i characters is refused in a value and in a key', (length) => {
-  for (const codec of [msgpackCodec, jsonCodec]) {
-    for (const text of ['\ud800', '\udfff'].map((half) => 'x'.repeat(length) + half)) {
-      expect(() => codec.encode([text])).toThrow('half of a surrogate pair')
-      expect(() => codec.encode({ [text]: 1 })).toThrow('half of a surrogate pair')
+it.each([1, 63, 64, 300])(
+  'the built-in codecs refuse a lone surrogate after %i characters, in a value and in a key',
+  (length) => {
+    for (const codec of [msgpackCodec, jsonCodec]) {
+      for (const text of ['\ud800', '\udfff'].map((half) => 'x'.repeat(length) + half)) {
+        expect(() => codec.encode([text])).toThrow('half of a surrogate pair')
+        expect(() => codec.encode({ [text]: 1 })).toThrow('half of a surrogate pair')
+      }
     }
-  }
-})
+  },
+)

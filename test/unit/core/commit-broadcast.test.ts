@@ -32,7 +32,7 @@ describe('the commit broadcast', () => {
     expect(heartbeats()).toBe(3)
   })
 
-  it('a commit notice gets no response', () => {
+  it("followers don't respond to a heartbeat that only announces the commit index", () => {
     const { cluster, commits } = idleCluster()
     const types: string[] = []
     cluster.node('a').propose('x')
@@ -43,7 +43,7 @@ describe('the commit broadcast', () => {
     expect(commits()).toEqual([2, 2, 2])
   })
 
-  it('a follower that lacks the entry of a commit notice responds, so that the leader sends it again', () => {
+  it('a follower that lacks an entry announced as committed responds, so that the leader resends the entry', () => {
     const { cluster } = idleCluster()
     const { durable } = cluster.node('d')
     cluster.node('a').propose('x')
@@ -55,7 +55,7 @@ describe('the commit broadcast', () => {
     expect(cluster.network.filter(to('a'))).toMatchObject([{ message: { type: 'heartbeatResponse', index: -1 } }])
   })
 
-  it('a follower of a later term responds to a commit notice, so that its sender steps down', () => {
+  it('a follower in a later term responds to a commit announcement, so that the stale leader steps down', () => {
     const { cluster } = idleCluster()
     cluster.node('a').propose('x')
     cluster.settle(ENTRIES)
@@ -66,7 +66,7 @@ describe('the commit broadcast', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm: 2 })
   })
 
-  it('a commit notice that replaces the heartbeat of a read round in the same Output still gets a response', () => {
+  it('a commit announcement still requests a response if it replaces a ReadIndex heartbeat in the same Output', () => {
     const { cluster } = idleCluster()
     const leader = cluster.node('a')
     leader.propose('x')

@@ -1,4 +1,5 @@
-// H131: a leader whose history contradicts this node's, which takes a rolled-back disk and a second failure.
+// Tests a leader whose log contradicts this node's committed entries, which requires a rolled-back disk and a second
+// failure (H131).
 import { describe, expect, it } from 'vitest'
 import type { LogEntry, SnapshotMeta, Term, TermStart } from 'helios-raft/core'
 import { HistoryConflict } from '../../../src/core/assert.js'
@@ -12,7 +13,7 @@ const timed = (first: number, terms: readonly Term[], offset = 0): LogEntry[] =>
   entriesOf(first, ...terms).map((entry) => ({ ...entry, timestamp: 100 * entry.term + offset }))
 const start = (first: number, term: Term, offset = 0): TermStart => ({ first, term, timestamp: 100 * term + offset })
 
-/** A follower of `b` in term 3 with entries of the terms 1, 1, 3, 3, 3, of which four are committed. */
+/** Returns a follower of `b` in term 3 whose entries have the terms 1, 1, 3, 3, 3. The first four are committed. */
 function follower({ isCompacted = false } = {}): SoloCore {
   const node = new SoloCore()
   node.receive('b', append({ term: 3, entries: timed(1, [1, 1, 3, 3, 3]), leaderCommit: 4 }))
@@ -40,11 +41,11 @@ describe.each([{ isCompacted: false }, { isCompacted: true }])('AppendEntries, c
     ['an entry after the committed ones has an earlier term', { prevLogIndex: 9, prevLogTerm: 2 }],
     ['the term of a probe began at another time', { prevLogIndex: 3, prevLogTerm: 3, prevTermTimestamp: 301 }],
     ['a term begins with another timestamp', { prevLogIndex: 2, prevLogTerm: 1, entries: timed(3, [3], 1) }],
-  ])('a follower stops if %s', (_, fields) => {
+  ])('a follower stops with a history conflict if %s', (_, fields) => {
     expect(() => follower(log).receive('c', append({ term: 4, ...fields }))).toThrow(HistoryConflict)
   })
 
-  it('a follower accepts its own history again, and replaces the entries that are not committed', () => {
+  it('a follower accepts an AppendEntries that repeats its committed entries, and replaces its uncommitted ones', () => {
     const node = follower(log)
     const entries = timed(2, [1, 3, 3, 4])
     node.receive('c', append({ term: 4, prevLogIndex: 1, prevLogTerm: 1, prevTermTimestamp: 100, entries }))
@@ -54,7 +55,7 @@ describe.each([{ isCompacted: false }, { isCompacted: true }])('AppendEntries, c
 })
 
 describe('a follower without a term history', () => {
-  it('a follower without a term history stops if a compacted entry has a later term than its snapshot', () => {
+  it("a follower without a term history stops if the leader sends an already compacted index with a later term than the snapshot's", () => {
     const node = follower({ isCompacted: true })
     node.state.log.termHistory = undefined
     node.receive('c', append({ term: 4, prevLogIndex: 2, prevLogTerm: 1 }))
@@ -69,7 +70,7 @@ describe('a snapshot that ends after the log', () => {
     ['has another term at its commit index', [start(1, 1), start(3, 3), start(4, 4)]],
     ['has a term that began at another time', [start(1, 1), start(3, 3, 1), start(9, 4)]],
     ['has an earlier term after its commit index, in a short history', [start(6, 2), start(9, 4)]],
-  ])('a follower stops at the first chunk of a snapshot that %s', (_, history) => {
+  ])('a follower stops with a history conflict at the first chunk of a snapshot that %s', (_, history) => {
     expect(() => offer(follower(), snapshotOf(20, history))).toThrow(HistoryConflict)
   })
 
@@ -78,10 +79,13 @@ describe('a snapshot that ends after the log', () => {
     ['uncommitted', [start(1, 1), start(3, 3), start(5, 4)]],
     ['unknown', [start(6, 4)]],
     ['unknown', undefined],
-  ])('a follower receives a snapshot that does not contradict it; the lost entries are %s', (lost, history) => {
-    const [node, meta] = [follower(), snapshotOf(20, history)]
-    expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
-  })
+  ])(
+    'a follower accepts a snapshot that is consistent with its committed entries, and classifies the entries that it loses as %s',
+    (lost, history) => {
+      const [node, meta] = [follower(), snapshotOf(20, history)]
+      expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
+    },
+  )
 })
 
 describe('before the logs are compared', () => {
@@ -102,7 +106,7 @@ describe('before the logs are compared', () => {
     expect(read(4)?.type).toBe('ready')
   })
 
-  it("a follower counts as fresh only once its committed entries match its new leader's", () => {
+  it("a follower counts as up to date for stale reads only once its committed entries match its new leader's", () => {
     const node = withNewLeader()
     const echo = heartbeat({ term: 4, leaderCommit: 4, echoMs: 0, echoBoot: node.boot })
     node.receive('c', echo)
@@ -112,7 +116,7 @@ describe('before the logs are compared', () => {
     expect(node.state.freshAt).toBe(0)
   })
 
-  it('a follower does not take an entry that it committed under another leader for its forwarded proposal', () => {
+  it("a follower doesn't mistake an entry that it committed under another leader for its forwarded proposal", () => {
     const node = withNewLeader()
     const response = {
       type: 'proposeResponse',
@@ -128,7 +132,7 @@ describe('before the logs are compared', () => {
 })
 
 describe('votes', () => {
-  it('a former leader votes for no log that ends before its own commit index', () => {
+  it("a former leader refuses its vote to a candidate whose log ends before the former leader's commit index", () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     node.becomeLeader()
     node.acknowledge('b', 4)
@@ -142,12 +146,15 @@ describe('votes', () => {
 })
 
 describe('the term history', () => {
-  it.each([-1, 0, 1])('the term history keeps the latest MAX_TERM_HISTORY terms of a log with %i more', (excess) => {
-    const terms = Array.from({ length: MAX_TERM_HISTORY + excess }, (_, at) => at + 1)
-    const node = new SoloCore()
-    node.receive('b', append({ term: terms.length, entries: timed(1, terms) }))
-    expect(node.state.log.termHistory).toEqual(terms.slice(-MAX_TERM_HISTORY).map((term) => start(term, term)))
-  })
+  it.each([-1, 0, 1])(
+    'the term history keeps at most the latest MAX_TERM_HISTORY terms (log with limit + %i terms)',
+    (excess) => {
+      const terms = Array.from({ length: MAX_TERM_HISTORY + excess }, (_, at) => at + 1)
+      const node = new SoloCore()
+      node.receive('b', append({ term: terms.length, entries: timed(1, terms) }))
+      expect(node.state.log.termHistory).toEqual(terms.slice(-MAX_TERM_HISTORY).map((term) => start(term, term)))
+    },
+  )
 
   it('the term history drops a term whose entries are truncated', () => {
     const node = new SoloCore()

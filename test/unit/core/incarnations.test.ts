@@ -1,4 +1,5 @@
-// H66, H115: a node's new store may have lower boot numbers than its old one, if its clock was behind.
+// Tests that the leader accepts requests from a node's new store, whose boot numbers may be lower than the old store's
+// (H66, H115).
 import { expect, it } from 'vitest'
 import { MAX_EARLIER_INCARNATIONS } from '../../../src/core/incarnations.js'
 import { heartbeatResponse, proposeRequest, SoloCore } from '../../support/solo-core.js'
@@ -29,7 +30,7 @@ it('the leader accepts a proposal with a lower boot number from a new store, but
   expect([appends(leader, 50), appends(leader, 49), appends(leader, 51)]).toEqual([true, false, true])
 })
 
-it("delayed duplicates from an old store are not appended again, and don't block the new store", () => {
+it("the leader ignores delayed duplicate proposals from a node's old store, and still accepts proposals from its new store", () => {
   const leader = newLeader()
   for (const boot of [100, 105]) appends(leader, boot)
   connect(leader, 'new')
@@ -39,7 +40,7 @@ it("delayed duplicates from an old store are not appended again, and don't block
 })
 
 it.each([-1, 0, 1])(
-  'the leader remembers a bounded number of incarnations, and ignores evicted ones (bound + %i)',
+  "the leader remembers a bounded number of a node's restarts, and ignores proposals from evicted ones (bound + %i)",
   (excess) => {
     const leader = newLeader()
     for (let boot = 1; boot <= MAX_EARLIER_INCARNATIONS + excess + 1; boot++) appends(leader, boot)

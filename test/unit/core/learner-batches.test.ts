@@ -1,4 +1,5 @@
-// Under load a leader sends learners their entries in batches, unless something waits for them.
+// Tests that under load a leader sends entries to learners in batches, unless a call or a membership change needs them
+// sooner.
 import { describe, expect, it } from 'vitest'
 import { between, CoreCluster } from '../../support/core-cluster.js'
 
@@ -18,13 +19,13 @@ function busyCluster(learnerBatchMs = 10) {
 }
 
 describe('batches for learners', () => {
-  it('a write after a pause reaches every node immediately', () => {
+  it('a write after an idle period reaches learners immediately, without batching', () => {
     const { cluster, lags } = busyCluster()
     expect(lags()).toEqual([0, 0, 0, 0])
     expect(cluster.node('e').state.commitIndex).toBe(2)
   })
 
-  it('the next writes reach voters immediately, and learners when the interval ends', () => {
+  it('writes that closely follow another reach voters immediately, and learners when the batch interval ends', () => {
     const { cluster, write, lags } = busyCluster()
     write()
     cluster.run(8.5)
@@ -36,7 +37,7 @@ describe('batches for learners', () => {
     expect(cluster.node('e').state.commitIndex).toBe(4)
   })
 
-  it('a learner gets one append per interval under continuous writes', () => {
+  it('under continuous writes, a learner gets one AppendEntries per batch interval', () => {
     const { cluster, write } = busyCluster()
     const appends: Record<string, number> = { b: 0, c: 0, d: 0, e: 0 }
     cluster.onDeliver = ({ to, message }) => void (message.type === 'appendEntries' && (appends[to]! += 1))
@@ -48,7 +49,7 @@ describe('batches for learners', () => {
     expect(appends).toEqual({ b: 100, c: 100, d: 10, e: 10 })
   })
 
-  it('writes of the same instant are one batch', () => {
+  it('writes made at the same instant reach learners in the same batch', () => {
     const { cluster, write, lags } = busyCluster()
     cluster.run(20)
     write()
@@ -56,7 +57,7 @@ describe('batches for learners', () => {
     expect(lags()).toEqual([0, 0, 0, 0])
   })
 
-  it("a batch that one learner's late response begins reaches the other learners too", () => {
+  it("a batch of entries triggered by one learner's late response is sent to the other learners too", () => {
     const { cluster, lags } = busyCluster()
     const writeUnansweredByD = (): void => {
       cluster.node('a').propose('x')
@@ -73,7 +74,7 @@ describe('batches for learners', () => {
     expect(lags()).toEqual([0, 0, 0, 0])
   })
 
-  it("a learner that reconnects doesn't wait", () => {
+  it('a learner that reconnects gets its missing entries without waiting for the batch interval', () => {
     const { cluster, write, lags } = busyCluster()
     write()
     cluster.node('a').peerStatus('d', 'up')
@@ -81,7 +82,7 @@ describe('batches for learners', () => {
     expect(lags()).toEqual([0, 0, 0, 1])
   })
 
-  it('512 entries are sent without waiting', () => {
+  it('a learner gets its entries before the batch interval ends once 512 are waiting', () => {
     const { write, lagOf } = busyCluster()
     write(511)
     expect(lagOf('d')).toBe(511)
@@ -89,7 +90,7 @@ describe('batches for learners', () => {
     expect(lagOf('d')).toBe(0)
   })
 
-  it("a learner's own proposal doesn't wait, and the other learners keep waiting", () => {
+  it("a learner's own proposal is replicated to it immediately, while other learners wait for the batch interval", () => {
     const { cluster, write, lags } = busyCluster()
     write()
     write(1, 'd')
@@ -99,7 +100,7 @@ describe('batches for learners', () => {
     expect(lags()).toEqual([0, 0, 0, 0])
   })
 
-  it("a learner's linearizable read doesn't wait", () => {
+  it("a learner's linearizable read doesn't wait for the batch interval", () => {
     const { cluster, write, lags } = busyCluster()
     write()
     cluster.read('d')
@@ -116,13 +117,13 @@ describe('batches for learners', () => {
     expect(cluster.node('d').state.log.lastIndex).toBe(4)
   })
 
-  it('an interval of 0 turns batching off', () => {
+  it('a learnerBatchMs of 0 sends every write to learners immediately', () => {
     const { write, lags } = busyCluster(0)
     write()
     expect(lags()).toEqual([0, 0, 0, 0])
   })
 
-  it('the interval is at most the heartbeat interval', () => {
+  it('the batch interval for learners is capped at the heartbeat interval', () => {
     const { cluster, write, lagOf } = busyCluster(60_000)
     write()
     expect(lagOf('d')).toBe(1)

@@ -1,4 +1,4 @@
-// A follower's ReadIndex request counts toward the leader's quorum (H19, H62, H63, H121).
+// Tests when a follower's ReadIndex request counts toward the quorum that confirms the leader (H19, H62, H63, H121).
 import type { Configuration } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, ofType } from '../../support/core-cluster.js'
@@ -25,7 +25,7 @@ function connect(leader: SoloCore, peer: string, storeId: string): void {
 }
 
 describe("a follower's ReadIndex request", () => {
-  it('with three voters, a read on a follower takes two messages', () => {
+  it('with three voters, a linearizable read on a follower takes only two messages', () => {
     const cluster = new CoreCluster({ learners: ['d'] })
     cluster.elect('a')
     const types: string[] = []
@@ -36,28 +36,31 @@ describe("a follower's ReadIndex request", () => {
     expect(types).toEqual(['readIndexRequest', 'readIndexResponse'])
   })
 
-  it('a request from an earlier term is refused', () => {
+  it('the leader refuses a ReadIndex request from an earlier term', () => {
     expect(ask(settledLeader({ terms: [4] }), 'b', 4)).toEqual([-1])
   })
 
   it.each([
     ['a learner', { learners: ['d'] }, ['b', 'c']],
     ['one of five voters', { voters: ['a', 'b', 'c', 'd', 'e'], learners: ['f'] }, ['b', 'c', 'd', 'e']],
-  ])('H62: the request of %s waits for a round, which goes to the voters only', (_, options, voters) => {
-    const leader = settledLeader(options)
-    expect(ask(leader, 'd')).toEqual([])
-    expect(leader.take('heartbeat').map(({ to }) => to)).toEqual(voters)
-    for (const from of ['b', 'c']) leader.receive(from, heartbeatResponse({ term: 1, round: leader.state.readRound }))
-    expect(leader.last('readIndexResponse').readIndex).toBe(1)
-  })
+  ])(
+    'H62: a ReadIndex request from %s waits for a heartbeat round, which goes to the voters only',
+    (_, options, voters) => {
+      const leader = settledLeader(options)
+      expect(ask(leader, 'd')).toEqual([])
+      expect(leader.take('heartbeat').map(({ to }) => to)).toEqual(voters)
+      for (const from of ['b', 'c']) leader.receive(from, heartbeatResponse({ term: 1, round: leader.state.readRound }))
+      expect(leader.last('readIndexResponse').readIndex).toBe(1)
+    },
+  )
 
-  it('H41: in a joint configuration, the sender and the leader must be a majority of both halves', () => {
+  it('H41: in a joint configuration, a ReadIndex request skips the heartbeat round only if its sender and the leader are a majority of both halves', () => {
     const leader = settledLeader()
     leader.state.quorum = { incoming: ['a', 'b', 'd'], outgoing: ['a', 'b', 'c'] }
     expect(['b', 'c', 'd'].map((from) => ask(leader, from))).toEqual([[1], [], []])
   })
 
-  it("H63: a request confirms nothing until an entry of the leader's term is committed", () => {
+  it('H63: the leader answers no ReadIndex request until an entry of its own term is committed', () => {
     const leader = new SoloCore({ terms: [1, 1] })
     leader.becomeLeader()
     expect(ask(leader, 'b')).toEqual([])
@@ -65,7 +68,7 @@ describe("a follower's ReadIndex request", () => {
     expect(ask(leader, 'b')).toEqual([3])
   })
 
-  it("H19: a request counts only if its sender is known to have the member's store", () => {
+  it("H19: a ReadIndex request counts toward the quorum only if its sender connected with the member's recorded store", () => {
     const leader = settledLeader()
     const { index, configuration: held } = leader.state.log.configurations.pop()!
     const configuration: Configuration = { ...held, members: held.members.map((each) => ({ ...each, storeId: 'own' })) }
@@ -77,7 +80,7 @@ describe("a follower's ReadIndex request", () => {
     expect(ask(leader, 'b')).toEqual([1])
   })
 
-  it('H121: a request does not confirm the other pending reads', () => {
+  it("H121: one follower's ReadIndex request doesn't confirm the leader's other pending reads", () => {
     const leader = settledLeader({ learners: ['d'] })
     leader.read()
     ask(leader, 'd')
@@ -86,15 +89,18 @@ describe("a follower's ReadIndex request", () => {
     expect(leader.state.reads).toHaveLength(2)
   })
 
-  it.each(['b', 'd'])('%s is sent the commit index that its read needs, although the announcement is delayed', (id) => {
-    const cluster = new CoreCluster({ learners: ['d'] })
-    cluster.elect('a')
-    cluster.node('a').propose(...'0123456789')
-    cluster.settle(ofType('appendEntries', 'appendEntriesResponse'))
-    expect(cluster.node(id).state.commitIndex).toBe(1)
-    cluster.read(id)
-    cluster.settle()
-    expect(cluster.node(id).reads).toMatchObject([{ type: 'ready', readIndex: 11 }])
-    expect(cluster.node(id).state.commitIndex).toBe(11)
-  })
+  it.each(['b', 'd'])(
+    'node %s is sent the commit index that its read needs immediately, even while commit announcements are delayed',
+    (id) => {
+      const cluster = new CoreCluster({ learners: ['d'] })
+      cluster.elect('a')
+      cluster.node('a').propose(...'0123456789')
+      cluster.settle(ofType('appendEntries', 'appendEntriesResponse'))
+      expect(cluster.node(id).state.commitIndex).toBe(1)
+      cluster.read(id)
+      cluster.settle()
+      expect(cluster.node(id).reads).toMatchObject([{ type: 'ready', readIndex: 11 }])
+      expect(cluster.node(id).state.commitIndex).toBe(11)
+    },
+  )
 })

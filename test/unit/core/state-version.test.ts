@@ -116,7 +116,9 @@ describe('activating the next state machine version', () => {
 describe('announced state machine versions', () => {
   const ELECTION_ROUNDS = 5
 
-  /** Creates a leader that has `c`'s announcement, and runs it for longer than an election timeout. */
+  /**
+   * Returns the active version after a leader that has `c`'s version announcement has run for over an election timeout.
+   */
   function versionAfter(announced: Partial<AnnouncedVersion>, answerOfC?: number): number {
     const announcedVersions = [{ id: 'c', addedAt: 0, version: 2, endedBoot: 0, ...announced }]
     const leader = newLeader()
@@ -128,15 +130,15 @@ describe('announced state machine versions', () => {
     return inForce(leader)
   }
 
-  it("the leader counts a silent member's announced version", () => {
+  it("the leader uses an unresponsive member's announced state machine version to decide on an upgrade", () => {
     expect([versionAfter({}), versionAfter({ version: 1 })]).toEqual([2, 1])
   })
 
-  it('the leader ignores the announcement of an earlier member with the same id', () => {
+  it('the leader ignores a state machine version announced by an earlier member with the same id', () => {
     expect(versionAfter({ addedAt: 7 })).toBe(1)
   })
 
-  it("a responding member's answer overrides its announcement, unless the announcing incarnation was declared dead", () => {
+  it('the state machine version that a member reports overrides its logged announcement, unless that incarnation was declared dead', () => {
     expect([0, 7, 1].map((endedBoot) => versionAfter({ endedBoot }, 1))).toEqual([1, 1, 2])
   })
 })

@@ -323,7 +323,7 @@ describe('changing timings', () => {
 })
 
 describe('changing learnerBatchMs', () => {
-  test('a new learnerBatchMs applies from the next write, and survives other changes', async () => {
+  test('a reconfigured learnerBatchMs takes effect at the next write, and survives other reconfigurations', async () => {
     const cluster = await new TestCluster({ options: { learnerBatchMs: 0 } }).start()
     const { leader, clock } = cluster
     const learner = cluster.followers[0]!

@@ -30,7 +30,7 @@ describe('a stopping leader that finds no successor', () => {
     expect(lines.filter((line) => line !== 'info: Leadership transfer abandoned')).toEqual([TOGETHER])
   })
 
-  test('a leader warns if the only follower that stopped did so long before', async () => {
+  test('a stopping leader warns that it found no successor if only one follower has stopped, and did so long before', async () => {
     const { leader, followers, clock, network } = await begin()
     await followers[0]!.stop()
     network.local(leader.id).peerStatus(followers[0]!.id, 'reset')
@@ -40,7 +40,7 @@ describe('a stopping leader that finds no successor', () => {
     expect(lines).toContain(ALONE)
   })
 
-  test('a leader that is cut off from running followers warns', async () => {
+  test('a stopping leader that is cut off from its running followers warns that it found no successor', async () => {
     const { leader, network } = await begin()
     network.isolate(leader.id)
     await cluster.settled(leader.stop())

@@ -17,7 +17,7 @@ async function watched(labels: Readonly<Record<string, string>> = {}) {
 const PROGRESS = /^raft_(snapshot_progress|peer_snapshot)_/
 
 describe('metrics of states on disk and snapshots', () => {
-  test('while a commit hangs, its duration rises and the committed index stays', async () => {
+  test("while a state's commit to disk hangs, the commit duration metric rises and the committed index metric doesn't", async () => {
     const { cluster, read } = await watched()
     const committedIndex = cluster.node('a').status().lastApplied
     cluster.state('a').takesMs.commit = 3_000
@@ -32,7 +32,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test('a snapshot that is being written has progress but no size, and no samples remain afterwards', async () => {
+  test('the metrics show progress but no total size while a snapshot is written, and no samples afterwards', async () => {
     const { cluster, read } = await watched()
     await cluster.prepareHalfway()
     expect(await read(PROGRESS)).toEqual({
@@ -45,7 +45,7 @@ describe('metrics of states on disk and snapshots', () => {
     expect(await read(PROGRESS)).toEqual({})
   })
 
-  test('sender and receiver report the same progress of a transfer', async () => {
+  test("the metrics of a snapshot's sender and receiver report the same transfer progress", async () => {
     const { cluster, read } = await watched()
     await cluster.receiveHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!
@@ -57,7 +57,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test('the restore within start() is reported', async () => {
+  test('the metrics report the progress of a snapshot restore during start()', async () => {
     const { cluster, read } = await watched()
     await cluster.restartHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!
@@ -68,7 +68,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test("an application's own labels 'state' and 'activity' keep their values", async () => {
+  test("the snapshot and disk metrics don't overwrite an application's own labels 'state' and 'activity'", async () => {
     const { cluster, read } = await watched({ state: 'TX', activity: 'sales' })
     await cluster.prepareHalfway()
     expect(Object.keys(await read(/^raft_(disk_state_committed|snapshot_progress).*node="a"/))).toEqual([

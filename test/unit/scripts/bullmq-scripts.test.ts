@@ -1,4 +1,4 @@
-// The check of `npm run bullmq` that notices changed Lua scripts.
+// Tests the check in `npm run bullmq` that detects changes to BullMQ's Lua scripts.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -20,7 +20,7 @@ it('the installed BullMQ has the reviewed Lua scripts', () => {
   expect(changedScripts(fileURLToPath(new URL('../../../node_modules/bullmq', import.meta.url)))).toBeNull()
 })
 
-it('a newer BullMQ with other Lua scripts is reported with the files and the next step, but an older one is not', () => {
+it('changedScripts lists the changed Lua scripts and the next step for a newer BullMQ release, and ignores an older release', () => {
   expect(changedScripts(releaseOf('6.10.0'), REVIEWED)).toMatch(
     /gone.lua \(removed\), includes\/limit.lua \(changed\), added.lua \(new\).*--reviewed 6.10.0/,
   )

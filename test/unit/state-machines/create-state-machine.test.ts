@@ -9,7 +9,7 @@ type Machine = PlainStateMachine<State, (state: State) => unknown, unknown>
 const context = { index: 1, term: 1, timestamp: 0, signal: new AbortController().signal }
 const meta = {} as SnapshotMeta
 
-/** Its commands are functions that change the state. */
+/** Returns a state machine whose commands are functions that change the state. */
 const machineOf = (initialState: State = {}): Machine =>
   createStateMachine({ initialState, apply: (state, change: (state: State) => unknown) => change(state) })
 
@@ -29,7 +29,7 @@ async function* streamOf(...chunks: Uint8Array[]): AsyncGenerator<Uint8Array> {
 }
 
 describe('createStateMachine', () => {
-  it('gives each state machine its own copy of the initial state', () => {
+  it('createStateMachine gives each state machine its own copy of the initial state', () => {
     const initialState = { names: new Set<string>() }
     const options = { initialState, apply: (state: typeof initialState, name: string) => state.names.add(name).size }
     const [one, other] = [createStateMachine(options), createStateMachine(options)]
@@ -38,7 +38,7 @@ describe('createStateMachine', () => {
     expect(initialState.names.size).toBe(0)
   })
 
-  it('captures the state when snapshot is called, before any chunk is read', async () => {
+  it('a createStateMachine snapshot captures the state when snapshot() is called, before any chunk is read', async () => {
     const [machine, other] = [holding(Uint8Array.of(1)), machineOf()]
     const chunks = machine.snapshot(context)
     machine.apply((state) => (state['value'] as Uint8Array).fill(2), context)
@@ -46,7 +46,7 @@ describe('createStateMachine', () => {
     expect(other.state).toEqual({ value: Uint8Array.of(1) })
   })
 
-  it('restores any supported value unchanged', async () => {
+  it('createStateMachine restores any supported value unchanged', async () => {
     const all = { withBigInt: true, withDate: true, withMap: true, withSet: true, withNullPrototype: true }
     const property = fc.asyncProperty(fc.anything({ ...all, maxDepth: 2 }), async (value) => {
       expect(await restored(holding(value))).toStrictEqual({ value })
@@ -63,20 +63,20 @@ describe('createStateMachine', () => {
     ['a Buffer as a Buffer', [Buffer.from('ab'), Uint8Array.of(1)]],
     ['an array with holes', Object.assign(new Array(5), { 1: undefined, 3: { a: 1 } })],
     ['an array with named properties', /(?<letter>b)/.exec('ab')],
-  ])('restores %s', async (_, value) => {
+  ])('createStateMachine restores %s unchanged from a snapshot', async (_, value) => {
     expect(await restored(holding(value))).toStrictEqual({ value })
   })
 
-  it('restores an object without a prototype as one', async () => {
+  it('createStateMachine restores an object with a null prototype without giving it a prototype', async () => {
     expect(Object.getPrototypeOf((await restored(holding(Object.create(null))))['value'])).toBeNull()
   })
 
-  it('restores a Map from another realm', async () => {
+  it('createStateMachine restores a Map that was created in another JavaScript realm', async () => {
     const value: unknown = runInNewContext('new Map([[1, [{ a: 2 }]]])')
     expect(await restored(holding(value))).toEqual({ value: new Map([[1, [{ a: 2 }]]]) })
   })
 
-  it('keeps an object that the state holds twice as one object, also in a long cycle', async () => {
+  it('createStateMachine preserves shared references across a restore, even in a long cycle', async () => {
     const last: State = {}
     let first = last
     for (let link = 0; link < 20_000; link++) first = { next: first }
@@ -99,7 +99,7 @@ describe('createStateMachine', () => {
       "state.value has the accessor or hidden property 'a'",
       Object.defineProperty({}, 'a', { get: () => 1, enumerable: true }),
     ],
-  ])('refuses a snapshot when %s', (message, value) => {
+  ])('createStateMachine refuses a snapshot when %s', (message, value) => {
     expect(() => holding(value).snapshot(context)).toThrow(message)
   })
 
@@ -110,11 +110,11 @@ describe('createStateMachine', () => {
     ['digest is 1', { digest: 1 }],
     ['beforePropose is 1', { beforePropose: 1 }],
     ["unknown option of createStateMachine 'state'", { state: {} }],
-  ])('throws "%s"', (message, wrong) => {
+  ])('createStateMachine rejects invalid options with "%s"', (message, wrong) => {
     expect(() => createStateMachine({ initialState: {}, apply() {}, ...wrong } as never)).toThrow(message)
   })
 
-  it('keeps the old state if the snapshot has another format, or its stream fails at the end', async () => {
+  it('a createStateMachine restore keeps the old state if the snapshot has another format or its stream fails at the end', async () => {
     const machine = holding('old')
     for (const foreign of [Buffer.from('{"count":1}'), Uint8Array.of(0x93, 1, 0x90, 0x91, 0x91, 0)])
       await expect(machine.restore(streamOf(foreign), meta)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
@@ -126,27 +126,27 @@ describe('createStateMachine', () => {
     expect(machine.state).toEqual({ value: 'old' })
   })
 
-  it('gives a field that a later release added its initial value, but leaves a deleted field deleted', async () => {
+  it('restoring an older createStateMachine snapshot initializes newly added fields, but leaves deleted fields deleted', async () => {
     const old = machineOf({ kept: 1, deleted: 1 })
     old.apply((state) => delete state['deleted'] && Object.assign(state, { kept: 2, early: 2 }), context)
     const upgraded = machineOf({ kept: 1, deleted: 1, early: 1, added: [1] })
     expect(await restored(old, upgraded)).toEqual({ kept: 2, early: 2, added: [1] })
   })
 
-  it('orders the fields of an older snapshot as on a node that replays the log', async () => {
+  it('restoring an older createStateMachine snapshot gives the same field order as replaying the log', async () => {
     const [old, replayed] = [machineOf({ a: 1, z: 1 }), machineOf({ a: 1, added: 1, z: 1 })]
     for (const machine of [old, replayed]) machine.apply((state) => (state['late'] = 1), context)
     const state = await restored(old, machineOf({ a: 1, added: 1, z: 1 }))
     expect(Object.keys(state)).toEqual(Object.keys(replayed.state))
   })
 
-  it('keeps the position of a field that was deleted and set again', async () => {
+  it('a createStateMachine restore keeps the position of a field that was deleted and set again', async () => {
     const machine = machineOf({ a: 1, z: 1 })
     machine.apply((state) => delete state['a'] && (state['a'] = 2), context)
     expect(Object.keys(await restored(machine, machineOf({ a: 1, z: 1 })))).toEqual(['z', 'a'])
   })
 
-  it('restores into the same state object, so a spread copy of the state machine stays current', async () => {
+  it('createStateMachine restores into the same state object, so a spread copy of the state machine stays current', async () => {
     const [source, inner] = [machineOf(), holding('old')]
     source.apply((state) => (state['self'] = state), context)
     const wrapper = { ...inner }
@@ -156,14 +156,14 @@ describe('createStateMachine', () => {
     expect(wrapper.state['self']).toBe(wrapper.state)
   })
 
-  it('reads the stored format of a Buffer and a sparse array', async () => {
+  it('createStateMachine restores a Buffer and a sparse array from fixed snapshot bytes', async () => {
     const machine = machineOf()
     const stored = '93b368656c696f732d726166742f73746174652f3190939300a1769200019408a131920002039207c40106'
     await machine.restore(streamOf(Buffer.from(stored, 'hex')), meta)
     expect(machine.state).toStrictEqual({ v: Object.assign(new Array(3), { 1: Buffer.of(6) }) })
   })
 
-  it('reads the stored format', async () => {
+  it('createStateMachine restores Map, Set, Date, bigint and other values from fixed snapshot bytes', async () => {
     const machine = machineOf()
     const stored =
       '93b368656c696f732d726166742f73746174652f3191a576616c7565979300a576616c7565920001' +
@@ -173,7 +173,7 @@ describe('createStateMachine', () => {
     expect(machine.state).toStrictEqual({ value })
   })
 
-  it('passes on version and beforePropose, and gives digest the current state', async () => {
+  it('createStateMachine passes on version and beforePropose, and gives digest the current state', async () => {
     const machine = createStateMachine({
       initialState: { count: 0 },
       apply: (state, by: number) => (state.count += by),

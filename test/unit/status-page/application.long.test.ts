@@ -1,4 +1,4 @@
-// The roles, locks, queues and budgets on the page of a cluster.
+// Tests the roles, locks, queues and budgets on a cluster's status page.
 import { statusPage } from 'helios-raft/status-page'
 import { describe, expect, it } from 'vitest'
 import { add, produceIn, sim, useCluster, work } from '../bullmq/bullmq-cluster.js'
@@ -9,7 +9,7 @@ const pageOf = ({ cluster } = sim.leader) => requestPage(statusPage(cluster))
 const HOSTILE = '<img src=x onerror=alert(1)>'
 
 describe('the status page of a cluster', () => {
-  it('shows who holds a role, for how long, and that its holder is missing', async () => {
+  it('the status page shows who holds a role and for how long, and flags an unreachable holder', async () => {
     const [holder, standby] = sim.followers
     holder!.cluster.lead(HOSTILE, () => {})
     await sim.run(200)
@@ -23,7 +23,7 @@ describe('the status page of a cluster', () => {
     expect((await pageOf()).words).toMatch(/1 role is held by a missing process.* Held by \w , silent/)
   })
 
-  it('shows the contended locks first, and counts those that it leaves out', async () => {
+  it('the status page lists contended locks first, and counts the locks that it omits', async () => {
     const { cluster } = sim.leader
     for (let at = 0; at < 25; at++) await sim.settled(cluster.lock(`lock ${at}`).tryAcquire())
     cluster
@@ -34,7 +34,7 @@ describe('the status page of a cluster', () => {
     expect((await pageOf()).words).toMatch(/Waiting lock 24 .*? Waiting 1 lock 0 .* lock 18 .* and 5 more locks/)
   })
 
-  it('shows both kinds of queues with their oldest job and latest errors, but no data', async () => {
+  it('the status page shows cluster and BullMQ queues with their oldest job and latest errors, but no job data', async () => {
     const mails = sim.leader.cluster.queue('own')
     const worker = mails.work(() => Promise.reject(new Error(`no route ${HOSTILE}`)))
     produceIn(sim.leader)
@@ -56,7 +56,7 @@ describe('the status page of a cluster', () => {
     expect([body.includes('secret'), body.includes('<img')]).toEqual([false, false])
   })
 
-  it('shows a nearly full budget, and nothing of the application if it is given only the node', async () => {
+  it('the status page warns of a nearly full budget, and shows no budgets if it is given only the node', async () => {
     const { state, cluster, node } = sim.leader
     const limits = { ...state.limits, mapBytes: 10_000 }
     Object.defineProperty(state, 'limits', { value: limits })

@@ -24,15 +24,18 @@ describe('snapshots on the status page', () => {
     ['receiveHalfway', 'Receiving a snapshot', `a Work Sending to c ${PROGRESS} c Work Receiving ${PROGRESS}`],
     ['restoreHalfway', 'Installing a snapshot', `c Work Restoring ${PROGRESS}`],
     ['restartHalfway', 'Starting', `c Work Restoring ${PROGRESS}`],
-  ] as const)("after %s, the member is shown as '%s' with its progress", async (step, state, rows) => {
-    const cluster = await startSlowCluster()
-    await cluster[step]()
-    const { words } = await renderPage(cluster.node('b'), { others: () => cluster.statuses })
-    expect(words).toContain(` c c:1 State ${state} `)
-    expect(words).toMatch(new RegExp(`Snapshots in progress Member Work Progress ${rows} Logs `))
-  })
+  ] as const)(
+    "after the snapshot step %s, the status page shows the member as '%s' with its progress",
+    async (step, state, rows) => {
+      const cluster = await startSlowCluster()
+      await cluster[step]()
+      const { words } = await renderPage(cluster.node('b'), { others: () => cluster.statuses })
+      expect(words).toContain(` c c:1 State ${state} `)
+      expect(words).toMatch(new RegExp(`Snapshots in progress Member Work Progress ${rows} Logs `))
+    },
+  )
 
-  test("without the member's own status, the page shows that the leader waits for its installation", async () => {
+  test("without a follower's own status, the status page shows that the leader is waiting for it to install a snapshot", async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     const { words } = await renderPage(cluster.node('a'))
@@ -41,7 +44,7 @@ describe('snapshots on the status page', () => {
 })
 
 describe('states on disk on the status page', () => {
-  test('each state has a row with its committed index, and its name is text', async () => {
+  test('the status page has a row with the committed index for each state on disk, and escapes HTML in its name', async () => {
     const name = '<img src=x onerror=alert(1)>'
     const statesOnDisk = [
       { name, committedIndex: 1_234, commitMs: 12 },
@@ -57,7 +60,7 @@ describe('states on disk on the status page', () => {
     [63, null],
     [64, null],
     [65, 'and 1 more state'],
-  ])('of %i states, at most 64 are listed', async (length, rest) => {
+  ])("the status page lists at most 64 of a member's %i states on disk", async (length, rest) => {
     const statesOnDisk = Array.from({ length }, () => ({ name: 'part', committedIndex: 1, commitMs: 1 }))
     const { words } = await pageWith({ statesOnDisk })
     expect(words.match(/State part /g)).toHaveLength(Math.min(length, 64))
@@ -73,9 +76,12 @@ describe('states on disk on the status page', () => {
     },
     { snapshotProgress: { activity: 'restoring', doneBytes: -1, totalBytes: 5 } },
     { snapshotProgress: { activity: 'constructor', doneBytes: 1, totalBytes: 5 } },
-  ])('a status with %j adds no table, and is otherwise shown', async (fields) => {
-    const { words } = await pageWith(fields)
-    expect(words).not.toMatch(/States on disk|Snapshots in progress/)
-    expect(words).toMatch(/ b Committed \d+ Applied /)
-  })
+  ])(
+    'the status page shows a member whose status has %j, but no table of snapshots or states on disk',
+    async (fields) => {
+      const { words } = await pageWith(fields)
+      expect(words).not.toMatch(/States on disk|Snapshots in progress/)
+      expect(words).toMatch(/ b Committed \d+ Applied /)
+    },
+  )
 })

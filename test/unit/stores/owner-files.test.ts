@@ -77,7 +77,7 @@ test("renewing a directory lock's heartbeat file fails, and writes nothing, if t
   expect([await files.read(NAME), await files.names()]).toEqual([null, []])
 })
 
-test('a renewal notices that the heartbeat file was removed or replaced, although it is kept open', async () => {
+test('renewing a directory lock detects that its heartbeat file was removed or replaced, although the file is kept open', async () => {
   const own = ownerFiles()
   const path = join(directory, NAME)
   const renew = (): Promise<boolean> => own.renew(NAME, text(STATE_OWNER, 0), (found) => found === text(STATE_OWNER, 0))

@@ -1,4 +1,4 @@
-// A read from the middle of a large snapshot file doesn't hash again what an earlier read has passed.
+// Tests that a read from the middle of a large snapshot file doesn't rehash what an earlier read already hashed.
 import { randomBytes } from 'node:crypto'
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -29,13 +29,13 @@ async function storedSnapshot() {
   return { read: (offset: number) => buffer(snapshot.read(offset)), damage }
 }
 
-it('a snapshot file is read correctly from offsets around a kept hash, and to its end', async () => {
+it('a snapshot file is read correctly to its end from offsets around a point where its running hash was saved', async () => {
   const { read } = await storedSnapshot()
   for (const offset of [RESUME_BYTES + 1, RESUME_BYTES - 1, RESUME_BYTES, CONTENT.length - 1, CONTENT.length, 0])
     expect((await read(offset)).equals(CONTENT.subarray(offset)), `from ${offset}`).toBe(true)
 })
 
-it('a resumed read skips the hashed beginning of a snapshot file, which a read from the start still verifies', async () => {
+it('a resumed read of a snapshot file skips the part that was already hashed, while a read from the start still verifies it', async () => {
   const { read, damage } = await storedSnapshot()
   await read(0)
   await damage(7)

@@ -1,4 +1,4 @@
-// Which of the lock markers that killed processes left behind are removed.
+// Tests which of the lock markers left by killed processes are removed.
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -25,14 +25,17 @@ test.each([
   { what: 'an older release, recently written', text: () => HEARTBEAT, isKept: true },
   { what: 'an older release, a day old', text: () => HEARTBEAT, isOld: true, isKept: false },
   { what: 'another program', text: () => `{"pid":${PID}}\n`, isOld: true, isKept: true },
-])('a lock marker of $what is kept: $isKept', async ({ text, exists, isOld, isRunning = false, isKept }) => {
-  const [folder, directory] = [tempDirectory('helios-markers-'), join(tempDirectory('helios-markers-'), 'data')]
-  mkdirSync(directory)
-  const name = markerName(statSync(directory, { bigint: true }))
-  writeFileSync(join(folder, name), text(directory))
-  const longAgo = new Date(Date.now() - 2 * UNCHECKED_MARKER_MS)
-  if (isOld) utimesSync(join(folder, name), longAgo, longAgo)
-  if (!exists) rmSync(directory, { recursive: true })
-  await removeStaleMarkers(folder, { read: (path) => readFileSync(path, 'utf8'), isRunning: () => isRunning })
-  expect(readdirSync(folder)).toEqual(isKept ? [name] : [])
-})
+])(
+  'the stale lock marker cleanup keeps or removes the marker of $what (kept: $isKept)',
+  async ({ text, exists, isOld, isRunning = false, isKept }) => {
+    const [folder, directory] = [tempDirectory('helios-markers-'), join(tempDirectory('helios-markers-'), 'data')]
+    mkdirSync(directory)
+    const name = markerName(statSync(directory, { bigint: true }))
+    writeFileSync(join(folder, name), text(directory))
+    const longAgo = new Date(Date.now() - 2 * UNCHECKED_MARKER_MS)
+    if (isOld) utimesSync(join(folder, name), longAgo, longAgo)
+    if (!exists) rmSync(directory, { recursive: true })
+    await removeStaleMarkers(folder, { read: (path) => readFileSync(path, 'utf8'), isRunning: () => isRunning })
+    expect(readdirSync(folder)).toEqual(isKept ? [name] : [])
+  },
+)

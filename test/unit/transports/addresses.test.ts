@@ -112,7 +112,7 @@ describe('routeToOtherMachine', () => {
     [['unknown:1', 'both:1'], { member: 'both:1', source: '10.0.0.9' }],
     [['local:1', 'localhost:1', '[::1]:1', '10.0.0.9:1'], 'none'],
     [['local:1', 'unknown:1'], 'unknown'],
-  ])('given the member addresses %j, the route to another machine is %j', async (members, route) => {
+  ])('given the member addresses %j, routeToOtherMachine returns %j', async (members, route) => {
     names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
     expect(await routeToOtherMachine(members)).toEqual(route)
     expect(openSockets).toBe(0)

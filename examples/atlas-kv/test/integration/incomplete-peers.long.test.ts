@@ -9,7 +9,7 @@ import { AtlasProcess, cleanUp, createSecuritySettings, freePorts, poll } from '
 
 afterEach(cleanUp)
 
-/** The numbers of the nodes in each node's HELIOS_RAFT_PEERS. */
+/** For each of the three nodes, the node numbers that its HELIOS_RAFT_PEERS lists. */
 type Lists = readonly [readonly number[], readonly number[], readonly number[]]
 const NONE_ON_FIRST: Lists = [[], [1, 3], [1, 2]]
 const SAME_LINE: Lists = [
@@ -17,17 +17,17 @@ const SAME_LINE: Lists = [
   [2, 3],
   [2, 3],
 ]
-/** The first, second and last start of node-1. */
+/** Start orders in which node-1 comes first, second and last. */
 const ORDERS = ['123', '312', '231']
 
 interface Server {
   readonly directory: string
-  /** The process of the latest start. */
+  /** The server's most recently started process. */
   readonly process: AtlasProcess
   start(...flags: readonly string[]): Promise<void>
   /** Kills the process and deletes its directory. */
   wipe(): Promise<void>
-  /** Resolves to the reply, or to the error as text. */
+  /** Sends a command to the server, and resolves to the reply or to the error's text. */
   ask(...words: readonly string[]): Promise<unknown>
 }
 
@@ -69,14 +69,14 @@ const hasAllVoters = (server: Server): Promise<unknown> =>
   poll(async () => /raft_voters:3\r\n[^]*raft_ready:1|raft_ready:1[^]*raft_voters:3/.test(await statusOf(server)))
 const statusOf = async (server: Server): Promise<string> => String(await server.ask('RAFT', 'STATUS'))
 
-/** Checks that each server reads what the one before it wrote. */
+/** Checks that the servers form one cluster: each reads what the previous server wrote. */
 async function expectOneCluster(servers: readonly Server[]): Promise<void> {
   for (const server of servers) await hasAllVoters(server)
   const first = Number(await servers[0]?.ask('GET', 'n'))
   for (const [at, server] of servers.entries()) expect(await server.ask('INCR', 'n')).toBe(first + at + 1)
 }
 
-/** Starts a cluster in which `k` is `kept`. */
+/** Starts a cluster, and sets the key `k` to the value `kept`. */
 async function runningCluster(lists: Lists): Promise<readonly [Server, Server, Server]> {
   const servers = await serversWith(lists)
   await Promise.all(servers.map((server) => server.start()))
@@ -94,13 +94,16 @@ describe.each([
   ['node-1 has no peers, and the others list each other and it', NONE_ON_FIRST],
   ['all three have the same peers, node-2 and node-3', SAME_LINE],
 ])('%s', { timeout: 180_000 }, (_, lists) => {
-  it.each(ORDERS)('they form one cluster when started in the order %s', async (order) => {
-    const servers = await serversWith(lists)
-    for (const number of order) await servers[Number(number) - 1]?.start()
-    await expectOneCluster(servers)
-  })
+  it.each(ORDERS)(
+    'three servers with incomplete peer lists form one cluster when started in the order %s',
+    async (order) => {
+      const servers = await serversWith(lists)
+      for (const number of order) await servers[Number(number) - 1]?.start()
+      await expectOneCluster(servers)
+    },
+  )
 
-  it('they form one cluster over TLS', async () => {
+  it('three servers with incomplete peer lists form one cluster over TLS', async () => {
     const [servers, { directory }] = [await serversWith(lists), await createSecuritySettings()]
     for (const [at, server] of servers.entries()) {
       const files = [`--tls-cert=${directory}/node-${at + 1}.crt`, `--tls-key=${directory}/node-${at + 1}.key`]
@@ -109,7 +112,7 @@ describe.each([
     for (const { process } of servers) await process.waitForOutput(/voters=(node-\d,){2}node-\d /)
   })
 
-  it('the cluster keeps its data when all are killed, and node-1 takes no write while it is back alone', async () => {
+  it('a cluster keeps its data when all servers are killed, and node-1 accepts no write while it alone has restarted', async () => {
     const servers = await runningCluster(lists)
     const [first, ...others] = servers
     for (const { process } of servers) await process.kill()
@@ -120,12 +123,12 @@ describe.each([
     expect(await first.ask('GET', 'k')).toBe('kept')
   })
 
-  it('node-1 serves no read or write after it lost its disk, and returns with the data once it is removed and added', async () => {
+  it('a member that lost its disk serves no read or write, and gets its data back once it is removed and added again', async () => {
     const servers = await runningCluster(lists)
     const [first, second] = servers
     const address = /node-1 .*?(127\.0\.0\.1:\d+)/.exec(String(await second.ask('RAFT', 'NODES')))?.[1] ?? ''
     await first.wipe()
-    // Requests are sent from the very start, so that some arrive before the cluster dials the node.
+    // Send requests as soon as the process starts, so that some arrive before the cluster contacts the node.
     const started = first.start()
     const answers: unknown[] = []
     await poll(async () => {
@@ -142,7 +145,7 @@ describe.each([
     expect(await first.ask('GET', 'k')).toBe('kept')
   })
 
-  it('node-1 and node-2 create no cluster after both lost their disks', async () => {
+  it('two of three members that both lost their disks create no new cluster', async () => {
     const [first, second, third] = await runningCluster(lists)
     await Promise.all([first.wipe(), second.wipe(), third.process.kill()])
     await second.start()
@@ -156,7 +159,7 @@ describe.each([
 })
 
 describe('a node without peers', { timeout: 180_000 }, () => {
-  it('stays out of a cluster of its own, even after a restart, once its cluster has refused its empty disk', async () => {
+  it('a member without --raft-peers that lost its disk and was refused by its cluster never runs standalone, even after a restart', async () => {
     const [first, ...others] = await runningCluster(NONE_ON_FIRST)
     await first.wipe()
     await first.start()
@@ -166,7 +169,7 @@ describe('a node without peers', { timeout: 180_000 }, () => {
     await expectNoWrite(first)
   })
 
-  it('keeps its cluster and creates no other when the two others lost their disks', async () => {
+  it('a member without --raft-peers keeps its cluster, and no new cluster forms, when the other two members lose their disks', async () => {
     const [first, ...others] = await runningCluster(NONE_ON_FIRST)
     for (const server of others) await server.wipe()
     for (const server of others) await server.start()
@@ -176,13 +179,13 @@ describe('a node without peers', { timeout: 180_000 }, () => {
     expect(await statusOf(first)).toMatch(/raft_voters:3\r/)
   })
 
-  it('records the list of the others before it creates the cluster, and names the flag that it lacks', async () => {
+  it('a node without --raft-peers persists the bootstrap list that its peers send, and logs the flag to add', async () => {
     const [first] = await runningCluster(NONE_ON_FIRST)
     expect(readBootstrapRecord(first.directory)?.map(({ id }) => id)).toEqual(['node-1', 'node-2', 'node-3'])
     expect(first.process.stdout).toMatch(/Add --raft-peers node-2:127\.0\.0\.1:\d+,node-3:127\.0\.0\.1:\d+ to its/)
   })
 
-  it('keeps its data when it was written to before the others started, and they create no cluster', async () => {
+  it('a standalone node that was written to before its peers started keeps its data, and the peers create no cluster', async () => {
     const [first, ...others] = await serversWith(NONE_ON_FIRST)
     await first.start()
     expect(await first.ask('SET', 'k', 'kept')).toBe('OK')
@@ -193,7 +196,7 @@ describe('a node without peers', { timeout: 180_000 }, () => {
 })
 
 describe('a node that its peers leave out', { timeout: 180_000 }, () => {
-  it('joins their cluster after it was written to, and stays out once it is removed', async () => {
+  it("a node that its peers' lists omit joins their running cluster, and doesn't rejoin after it is removed", async () => {
     const servers = await serversWith(SAME_LINE)
     const [first, second, third] = servers
     await Promise.all([second.start(), third.start()])
@@ -208,7 +211,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
     expect(await statusOf(second)).toMatch(/raft_voters:2\r/)
   })
 
-  it("doesn't join their cluster without its password", async () => {
+  it("a node that its peers' lists omit can't join their cluster without the cluster's password", async () => {
     const [[first, ...others], { directory }] = [await serversWith(SAME_LINE), await createSecuritySettings()]
     for (const server of others) await server.start(`--requirepass-file=${directory}/password`)
     await first.start()
@@ -219,7 +222,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
     await first.process.waitForOutput('Joined the cluster')
   })
 
-  it('keeps its own cluster when they all lose their disks and create an empty cluster', async () => {
+  it('a member keeps its original cluster when its peers all lose their disks and create an empty cluster', async () => {
     const [first, ...others] = await runningCluster(SAME_LINE)
     await first.process.kill()
     for (const server of others) await server.wipe()
@@ -234,7 +237,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
 })
 
 it.each<[Lists]>([[[[], [1, 3], [2]]], [[[2, 3], [1], [1, 2]]], [[[2, 3], [3], [1, 2]]]])(
-  'servers with the contradictory peers %j create no cluster',
+  'servers with the contradictory peer lists %j create no cluster',
   { timeout: 180_000 },
   async (lists) => {
     const servers = await serversWith(lists)
@@ -245,7 +248,7 @@ it.each<[Lists]>([[[[], [1, 3], [2]]], [[[2, 3], [1], [1, 2]]], [[[2, 3], [3], [
 )
 
 describe('a new server without peers', () => {
-  it('the first clients of a new single node wait while it listens for an existing cluster, and are then served', async () => {
+  it('the first clients of a new single node wait while it checks for an existing cluster, and are then served', async () => {
     const [server] = await serversWith([[], [], []])
     const [http] = await freePorts(1)
     const started = server.start(`--http=127.0.0.1:${http}`)

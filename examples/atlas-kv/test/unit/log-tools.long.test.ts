@@ -195,14 +195,17 @@ describe('damage in an older segment, with a snapshot', () => {
   it.each([
     ['a damaged entry', 15, () => flip('large 12')],
     ['a missing segment', 27, () => rmSync(segment())],
-  ])('log verify advises starting the node if the snapshot covers %s', async (_, snapshotIndex, damage) => {
-    await writeWithSnapshot(snapshotIndex)
-    damage()
-    const { text, isHealthy } = await verifyLog(data)
-    expect(isHealthy).toBe(false)
-    expect(text).toMatch(/^DAMAGED: .*0000000001\.wal.*nothing is lost.*start the node/m)
-    expect(text).not.toContain('Leave this node off')
-  })
+  ])(
+    'log verify advises starting the node if the snapshot covers the damage (%s)',
+    async (_, snapshotIndex, damage) => {
+      await writeWithSnapshot(snapshotIndex)
+      damage()
+      const { text, isHealthy } = await verifyLog(data)
+      expect(isHealthy).toBe(false)
+      expect(text).toMatch(/^DAMAGED: .*0000000001\.wal.*nothing is lost.*start the node/m)
+      expect(text).not.toContain('Leave this node off')
+    },
+  )
 
   it('log verify advises replacing the node if the damage lies after the snapshot', async () => {
     await writeWithSnapshot(10)

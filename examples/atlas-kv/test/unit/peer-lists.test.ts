@@ -1,4 +1,4 @@
-// Which bootstrap list a node without one takes from the others.
+// Tests which of its peers' bootstrap lists a node without its own list accepts.
 import { decodeMessage, encodeMessage } from 'helios-raft'
 import { expect, it } from 'vitest'
 import type { Peer } from '../../src/config/values.js'
@@ -8,7 +8,7 @@ const listOf = (ids: string): readonly Peer[] => [...ids].map((id) => ({ id, add
 const agreed = (lists: Record<string, string>) =>
   agreedPeers('a', new Map(Object.entries(lists).map(([id, ids]) => [id, listOf(ids)])))
 
-it('a node takes a bootstrap list that all the other nodes on it have sent, in any order', () => {
+it('a node accepts a bootstrap list that all other listed nodes have sent, whatever the order of its members', () => {
   expect(agreed({ x: 'axy', c: 'cab', b: 'bac' })).toEqual(listOf('bc'))
 })
 
@@ -18,17 +18,17 @@ it.each<[string, Record<string, string>]>([
   ['one node lists more', { b: 'bac', c: 'cabd' }],
   ['the list leaves it out', { b: 'bc', c: 'cb' }],
   ['the list names no other node', { b: 'a' }],
-])('a node takes no bootstrap list if %s', (_, lists) => {
+])('a node accepts no bootstrap list from its peers if %s', (_, lists) => {
   expect(agreed(lists)).toBeNull()
 })
 
-it('a node that listens on all interfaces gets the address at which another one lists it', () => {
+it("a peer's wildcard address in a bootstrap list is replaced by the address that another peer lists for it", () => {
   const lists = new Map([['b', [{ id: 'b', address: '0.0.0.0:7000' }, ...listOf('ac')]]])
   expect(agreedPeers('a', new Map([...lists, ['c', listOf('cab')]]))).toEqual(listOf('bc'))
   expect(agreedPeers('a', new Map([['b', [{ id: 'b', address: 'nowhere' }, ...listOf('a')]]]))).toBeNull()
 })
 
-it('a bootstrap list survives encoding, and a real request to add members is not taken for one', () => {
+it('a bootstrap list survives message encoding, and a real request to add members is not mistaken for a list', () => {
   const message = listMessage(listOf('abc'))
   expect(listIn(decodeMessage(encodeMessage(message)))).toEqual(listOf('abc'))
   expect(listIn({ ...message, boot: 1 } as typeof message)).toBeNull()

@@ -75,7 +75,7 @@ const set: KvCommand = {
   returnPrevious: false,
 }
 
-it('leaveCluster reports a store that has no cluster yet as free to join one, and leaves it in place', async () => {
+it('leaveCluster treats a store without a cluster as free to join one, and leaves its directory in place', async () => {
   const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
   const node = new RaftNode({
     ...{ id: self.id, logStore: storage.logStore, snapshotStore: storage.snapshotStore },

@@ -16,7 +16,7 @@ function aMinuteLater(leader: RaftStatus, changes: object = {}): RaftStatus {
 }
 
 describe('a long snapshot', () => {
-  test('while the leader writes a full snapshot, the lag and the diagnosis count what it has written', async () => {
+  test("while the leader writes a full snapshot for a peer, the peer's lag and the diagnosis report the bytes written so far", async () => {
     const cluster = await startSlowCluster()
     await cluster.prepareHalfway()
 
@@ -29,7 +29,7 @@ describe('a long snapshot', () => {
     expect([causesOf(cluster.statuses), causesOf([aMinuteLater(leader)])]).toEqual([[cause], [cause]])
   })
 
-  test('during a transfer both sides report its progress, and the lag is what remains', async () => {
+  test('during a snapshot transfer, leader and follower both report its progress, and the lag is the remaining bytes', async () => {
     const cluster = await startSlowCluster()
     await cluster.receiveHalfway()
 
@@ -48,7 +48,7 @@ describe('a long snapshot', () => {
     expect(causesOf([own])).toEqual([matching(`'c' is catching up: it is receiving a snapshot, ${PROGRESS}.`)])
   })
 
-  test('a node whose transfer was cut off explains that it has no leader', async () => {
+  test('a node that is isolated during a snapshot transfer explains in its status that it has no leader', async () => {
     const cluster = await startSlowCluster()
     await cluster.receiveHalfway()
     cluster.network.isolate('c')
@@ -56,7 +56,7 @@ describe('a long snapshot', () => {
     expect(cluster.node('c').status().explanation).toMatch(/^No leader is known/)
   })
 
-  test('a restoring node reports its progress, and announces no election when it loses its leader', async () => {
+  test('a node that is restoring a snapshot reports its progress, and its status announces no election when it loses its leader', async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     await cluster.clock.run(200)
@@ -77,7 +77,7 @@ describe('a long snapshot', () => {
     )
   })
 
-  test('a node that commits a restored state explains that it is installing the snapshot', async () => {
+  test('while a node commits a restored state to disk, its status explains that it is installing the snapshot', async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     Object.assign(cluster.state('c').takesMs, { restore: 0, commit: SLOW_CHUNK_MS })
@@ -85,7 +85,7 @@ describe('a long snapshot', () => {
     expect(cluster.node('c').status().explanation).toMatch(/^This node is installing the snapshot of index \d+\./)
   })
 
-  test('a node that restores within start() is reported as starting, and not as down', async () => {
+  test('a node that restores a snapshot during start() is diagnosed as starting, not as down', async () => {
     const cluster = await startSlowCluster()
     await cluster.restartHalfway()
 
@@ -105,7 +105,7 @@ describe('a long snapshot', () => {
     ])
   })
 
-  test('diagnose ignores a transfer that is missing, malformed or of an unknown kind', async () => {
+  test("diagnose ignores a peer's snapshotTransfer that is missing, malformed or of an unknown kind", async () => {
     const cluster = await startSlowCluster()
     await cluster.receiveHalfway()
     const leader = cluster.node('a').status()

@@ -1,4 +1,4 @@
-// When states on disk commit, and what a failed commit or a damaged state does to the node.
+// Tests when states on disk commit, and how a node handles a failed commit or a damaged state.
 import { buffer } from 'node:stream/consumers'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +11,7 @@ import {
 import { committedIndex, DiskCluster, gate } from './disk-cluster.js'
 
 describe('commits of states on disk', () => {
-  it('a changed state commits once per interval at the applied index, and an unchanged one does not', async () => {
+  it("a changed state on disk commits once per interval at the applied index, and an unchanged state doesn't commit", async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 1)
@@ -26,7 +26,7 @@ describe('commits of states on disk', () => {
     ])
   })
 
-  it('commands are applied during a commit until the limit is reached, and the stall names the commit', async () => {
+  it('during a slow commit of a state on disk, commands are applied up to COMMIT_BYTES, and the status then blames the commit', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     const slow = gate()
@@ -43,7 +43,7 @@ describe('commits of states on disk', () => {
     expect((await cluster.settled(held)).result).toBe(10)
   })
 
-  it('a failed commit stops the node and is not repeated, and a restart loses nothing', async () => {
+  it('a failed commit of a state on disk stops the node and is not retried, and a restart loses nothing', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     a.x.onCommit = () => Promise.reject(Object.assign(new Error('no space'), { code: 'ENOSPC' }))
@@ -56,7 +56,7 @@ describe('commits of states on disk', () => {
     expect(await cluster.totals(await cluster.start())).toEqual([5, 0, 0])
   })
 
-  it('a regular stop commits what is left, and then closes the state', async () => {
+  it("a clean stop commits a state's remaining changes to disk, and then closes the state", async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 5)
@@ -64,7 +64,7 @@ describe('commits of states on disk', () => {
     expect([a.x.calls, cluster.disk().x.total]).toEqual([['open', 'commit', 'close'], 5])
   })
 
-  it('a stop during an asynchronous apply commits nothing, because the state is between two indexes', async () => {
+  it('stopping a node during an asynchronous apply commits nothing to disk, because the entry is only partly applied', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 5)
@@ -76,7 +76,7 @@ describe('commits of states on disk', () => {
     expect(await cluster.totals(await cluster.start())).toEqual([6, 0, 0])
   })
 
-  it('an apply that throws commits nothing of its changes', async () => {
+  it('a state on disk commits none of the changes of an apply that throws', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 5)
@@ -86,14 +86,14 @@ describe('commits of states on disk', () => {
     expect([a.fatal[0]?.code, a.x.commits]).toEqual(['RAFT_STATE_MACHINE', []])
   })
 
-  it('receipts are kept while the log could replace a damaged snapshot, up to a limit', () => {
+  it('commit receipts are kept, up to a limit, while the log is complete and could replace a damaged snapshot', () => {
     const keptAfter = (snapshotIndex: number, isLogComplete: boolean) =>
       DISK_RULES.receiptsKeptAfter({ snapshotIndex, appliedIndex: snapshotIndex + 5, isLogComplete, resultBytes: 0 })
     const limit = MAX_REPLAYABLE_ENTRIES
     expect([keptAfter(7, false), keptAfter(limit, true), keptAfter(limit + 1, true)]).toEqual([7, 0, limit + 1])
   })
 
-  it('receipts that a checkpoint covers are released, but never the last one', async () => {
+  it('commit receipts that a checkpoint covers are deleted, except for the newest receipt', async () => {
     const cluster = new DiskCluster(['a'], { snapshot: { trailingEntries: 0 } })
     const a = await cluster.start()
     for (const amount of [1, 2]) await cluster.addDurably(a, 'x', amount)
@@ -114,31 +114,34 @@ describe('a state on disk that turns out to be damaged', () => {
     ['commit', 'onCommit', damage],
     ['snapshot', 'onSnapshot', damage],
     ['a query', null, damage],
-  ] as const)('in %s stops the node, and keeps it from starting again', async (_, hook, error) => {
-    const cluster = new DiskCluster()
-    const a = await cluster.start()
-    await cluster.addDurably(a, 'x', 1)
-    if (hook === null) a.x.context?.reportCorruption(error)
-    else {
-      a.x[hook] = () => {
-        throw error
+  ] as const)(
+    'corruption of a state on disk stops the node and prevents a restart (found in %s)',
+    async (_, hook, error) => {
+      const cluster = new DiskCluster()
+      const a = await cluster.start()
+      await cluster.addDurably(a, 'x', 1)
+      if (hook === null) a.x.context?.reportCorruption(error)
+      else {
+        a.x[hook] = () => {
+          throw error
+        }
+        await cluster.add(a, 'x', 1).catch(() => undefined)
+        if (hook === 'onSnapshot') await cluster.settled(buffer(a.node.backup())).catch(() => undefined)
       }
-      await cluster.add(a, 'x', 1).catch(() => undefined)
-      if (hook === 'onSnapshot') await cluster.settled(buffer(a.node.backup())).catch(() => undefined)
-    }
-    await cluster.until(() => a.fatal.length > 0)
-    expect(a.fatal).toMatchObject([
-      { code: 'RAFT_CORRUPTION', message: expect.stringContaining("the state 'x' on disk is damaged") },
-    ])
-    const next = cluster.make()
-    await expect(next.node.start()).rejects.toMatchObject({
-      code: 'RAFT_CORRUPTION',
-      message: expect.stringMatching(/when this node last ran, the state 'x' on disk is damaged .*damaged-state/),
-    })
-    expect(next.x.calls).toEqual([])
-  })
+      await cluster.until(() => a.fatal.length > 0)
+      expect(a.fatal).toMatchObject([
+        { code: 'RAFT_CORRUPTION', message: expect.stringContaining("the state 'x' on disk is damaged") },
+      ])
+      const next = cluster.make()
+      await expect(next.node.start()).rejects.toMatchObject({
+        code: 'RAFT_CORRUPTION',
+        message: expect.stringMatching(/when this node last ran, the state 'x' on disk is damaged .*damaged-state/),
+      })
+      expect(next.x.calls).toEqual([])
+    },
+  )
 
-  it('a constraint error of SQLite is a failure of the state machine, and leaves no marker', async () => {
+  it('an SQLite constraint error is reported as a state machine failure, not as corruption, and the node can restart', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     a.x.onApply = () => Promise.reject(coded('ERR_SQLITE_ERROR', { errcode: 1555 }))

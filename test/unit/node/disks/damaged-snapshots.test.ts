@@ -1,4 +1,5 @@
-// A start, or `recoverCluster`, that finds the snapshot or a state unusable while the log may still replace it.
+// Tests startup and `recoverCluster` when the snapshot or a state on disk is unusable but the log may be able to
+// rebuild it.
 import { combine, RaftError, recoverCluster } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { Counter, DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
@@ -17,7 +18,7 @@ async function damageSnapshot(cluster: DiskCluster): Promise<void> {
   snapshotStore.latest = async () => ({ meta, sizeBytes, digest, read })
 }
 
-/** A stopped node with a checkpoint and a log that begins at index 1. */
+/** Returns a cluster whose only node is stopped, with a checkpoint and a log that begins at index 1. */
 async function stoppedWithWholeLog(): Promise<DiskCluster> {
   const cluster = new DiskCluster()
   const a = await cluster.start()
@@ -28,7 +29,10 @@ async function stoppedWithWholeLog(): Promise<DiskCluster> {
 }
 
 describe('a damaged snapshot next to a state on disk', () => {
-  /** A node whose last part is on disk, so that nothing in memory reads the end of the snapshot. */
+  /**
+   * Returns a stopped node with a damaged snapshot. Its last part is on disk, so no in-memory part reads the snapshot's
+   * end.
+   */
   async function stoppedWithDamage(
     options = {},
   ): Promise<{ cluster: DiskCluster; parts: { memory: Counter; x: DiskCounter } }> {
@@ -43,27 +47,27 @@ describe('a damaged snapshot next to a state on disk', () => {
     return { cluster, parts: makeParts() }
   }
 
-  it('is replaced by the log, although the state skips its section', async () => {
+  it('a node replays its log instead of a damaged snapshot, even if the damage is in the section that a state on disk skips', async () => {
     const { cluster, parts } = await stoppedWithDamage()
     const { node } = await cluster.start('a', { stateMachine: combine(parts) })
     await cluster.settled(node.read(() => undefined))
     expect([parts.memory.total, parts.x.total, parts.x.applied]).toEqual([7, 7, []])
   })
 
-  it('is reported as corruption, not as a fault of the state machine, if the log is compacted', async () => {
+  it('a damaged snapshot with a compacted log fails the start with RAFT_CORRUPTION, not as a state machine failure', async () => {
     const { cluster, parts } = await stoppedWithDamage({ snapshot: { trailingEntries: 0 } })
     const starting = cluster.start('a', { stateMachine: combine(parts) })
     await expect(starting).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it('is replaced by the log if a part rejects its bytes before the digest is checked', async () => {
+  it("a node replays its log if a part rejects a damaged snapshot's bytes before the checksum is verified", async () => {
     const { cluster, parts } = await stoppedWithDamage()
     parts.memory.restore = () => Promise.reject(new Error('not a number'))
     const { node } = await cluster.start('a', { stateMachine: combine(parts) })
     expect((await cluster.settled(node.read(() => parts.memory.total))).value).toBe(7)
   })
 
-  it('leaves nothing of a restore that it interrupted, because the state is closed before the replay', async () => {
+  it('a state on disk keeps nothing from a partly restored damaged snapshot, because it is reopened before the log is replayed', async () => {
     const cluster = new DiskCluster()
     const before = await cluster.start('a', { stateMachine: new Counter() })
     await cluster.settled(before.node.propose(7))
@@ -71,7 +75,7 @@ describe('a damaged snapshot next to a state on disk', () => {
     await cluster.stop(before)
     await damageSnapshot(cluster)
     const state = new DiskCounter(new Medium())
-    // Like a restore within an open transaction, which `close` rolls back.
+    // Simulate a restore inside an open transaction, which `close` rolls back.
     state.restore = async (chunks) => {
       for await (const chunk of chunks) state.total += chunk.length
     }
@@ -81,7 +85,7 @@ describe('a damaged snapshot next to a state on disk', () => {
 })
 
 describe('a state on disk that was wiped while the log begins at index 1', () => {
-  it('is rebuilt from the log, and the warning does not blame the snapshot', async () => {
+  it("a wiped state on disk is rebuilt from a complete log, and the warning doesn't blame the snapshot", async () => {
     const cluster = await stoppedWithWholeLog()
     cluster.disk().x = new Medium()
     expect(await cluster.totals(await cluster.start())).toEqual([7, 0, 0])
@@ -90,7 +94,7 @@ describe('a state on disk that was wiped while the log begins at index 1', () =>
     ])
   })
 
-  it('is accepted by recoverCluster, as by a start', async () => {
+  it('recoverCluster accepts a wiped state on disk if the log is complete and can rebuild it', async () => {
     const cluster = await stoppedWithWholeLog()
     cluster.disk().x = new Medium()
     const { storage, x } = cluster.disk()
@@ -100,7 +104,7 @@ describe('a state on disk that was wiped while the log begins at index 1', () =>
 })
 
 describe('a state on disk that reports damage while it opens', () => {
-  it('is refused by recoverCluster, because no node could start on it', async () => {
+  it('recoverCluster refuses a state on disk that reports corruption while it opens', async () => {
     const { storage, x } = (await stoppedWithWholeLog()).disk()
     const state = new DiskCounter(x)
     const open = state.disk.open.bind(state.disk)
@@ -116,7 +120,7 @@ describe('a state on disk that reports damage while it opens', () => {
 })
 
 describe('a state on disk that reports damage during a restore', () => {
-  it('fails the start with RAFT_CORRUPTION, whichever error the restore ends with', async () => {
+  it('a state on disk that reports corruption during a restore fails the start with RAFT_CORRUPTION, whatever the restore throws', async () => {
     const again = (await stoppedWithWholeLog()).make()
     again.memory.restore = async () => {
       again.x.context?.reportCorruption(new Error('a page fails its checksum'))

@@ -1,10 +1,11 @@
-// Nodes on a test clock whose counters keep themselves on fake disks. A test can hold or fail a commit, and crash a node.
+// Test nodes on a simulated clock, with counters stored on fake disks. A test can delay or fail a commit, and crash a
+// node.
 import { combine, memoryStorage, RaftNode } from 'helios-raft'
 import type { RaftError, RaftNodeOptions, RaftStorage, StateCommit, StateDisk, StateOpenContext } from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { memberOptions, TestClock, TestNetwork } from '../../../support/test-cluster.js'
 
-/** What survives a crash. */
+/** A fake disk, holding the data that survives a crash. */
 export class Medium {
   total = 0
   receipts = new Map<number, Uint8Array>()
@@ -16,11 +17,14 @@ export class Medium {
 
 type Command = number | Uint8Array
 
-/** Adds numbers, and counts one for bytes. Its snapshot is the total as text, padded to `snapshotBytes`. */
+/**
+ * A state machine that sums numbers; a byte array counts as 1. Its snapshot is the total as text, padded to
+ * `snapshotBytes`.
+ */
 export class Counter {
   total = 0
   snapshotBytes = 1_000
-  /** Every call except `apply`, in order. */
+  /** The names of all calls to this state except `apply`, in order. */
   readonly calls: string[] = []
   readonly applied: number[] = []
   onApply: () => void | Promise<void> = () => undefined
@@ -50,9 +54,9 @@ export class Counter {
 export class DiskCounter extends Counter {
   readonly commits: StateCommit[] = []
   context: StateOpenContext | null = null
-  /** Runs before a commit reaches the medium. */
+  /** Hook that runs before a commit is written to the fake disk. */
   onCommit: () => void | Promise<void> = () => undefined
-  /** Once set, no commit reaches the medium. */
+  /** Once set, commits are no longer written to the fake disk. */
   hasCrashed = false
   readonly disk: StateDisk
 
@@ -164,7 +168,7 @@ export class DiskCluster {
     return this.settled(node.stop({ transferMs: 0 }))
   }
 
-  /** Stops the node, and loses what its states haven't committed. */
+  /** Simulates a crash: stops the node, and drops what its states haven't committed. */
   crash(run: Run): Promise<void> {
     run.x.hasCrashed = true
     run.y.hasCrashed = true

@@ -6,7 +6,7 @@ import { DiskCluster } from './disk-cluster.js'
 const LARGE_BYTES = 100_000
 
 describe('a failed snapshot of states on disk', () => {
-  it('does not keep a leader from compacting its log while a follower waits for a full one', async () => {
+  it('a leader keeps compacting its log while the full snapshot that a follower needs keeps failing', async () => {
     const cluster = new DiskCluster(['a', 'b', 'c'], { snapshot: { trailingEntries: 0, everyEntries: 5 } })
     const runs = [await cluster.start('a'), await cluster.start('b')]
     await cluster.until(() => runs.some(({ node }) => node.status().role === 'leader'))
@@ -23,7 +23,7 @@ describe('a failed snapshot of states on disk', () => {
     expect(leader.node.status().firstIndex).toBeGreaterThan(firstIndex)
   })
 
-  it('is tried again if it was the checkpoint that replaces a full one', async () => {
+  it('a failed checkpoint that was to replace a full snapshot is retried', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     a.x.snapshotBytes = LARGE_BYTES

@@ -12,7 +12,7 @@ function wrapped(inner: ReturnType<typeof combine<any>>, more: object) {
 }
 
 describe('finding states on disk', () => {
-  it('nested parts are named by their path, and survive a checkpoint and a restart', async () => {
+  it('a state on disk in a nested combine() is named by its path, and survives a checkpoint and a restart', async () => {
     const cluster = new DiskCluster(['a'], { snapshot: { trailingEntries: 0 } })
     const medium = new Medium()
     const start = async () => {
@@ -31,7 +31,7 @@ describe('finding states on disk', () => {
     expect([parts.orders.total, parts.orders.calls, parts.carts.total]).toEqual([3, ['open'], 3])
   })
 
-  it('a wrapper around a combined state machine works if it passes the disk on', async () => {
+  it('a wrapper around a combined state machine can commit to disk if it passes the `disk` property on', async () => {
     const cluster = new DiskCluster()
     const inner = combine({ x: new DiskCounter(cluster.disk().x) })
     const a = await cluster.start('a', { stateMachine: wrapped(inner, { disk: inner.disk }) })
@@ -39,20 +39,20 @@ describe('finding states on disk', () => {
     expect(cluster.disk().x.total).toBe(3)
   })
 
-  it('a wrapper that hides the disk has its commands refused before they reach the log', async () => {
+  it("commands are refused before they reach the log if a wrapper hides its state machine's `disk` property", async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start('a', { stateMachine: wrapped(combine({ x: onDisk() }), {}) })
     await expect(cluster.add(a, 'x', 3)).rejects.toThrow(/must pass its `disk` on unchanged/)
     expect(a.fatal).toEqual([])
   })
 
-  it('a wrapper that modifies the disk of a combined state machine does not start', async () => {
+  it('a node fails to start if a wrapper modifies the `disk` property of a combined state machine', async () => {
     const inner = combine({ x: onDisk() })
     const stateMachine = wrapped(inner, { disk: { ...inner.disk, close() {} } })
     await expect(new DiskCluster().start('a', { stateMachine })).rejects.toThrow(/commit separately/)
   })
 
-  it('a combined state machine that one node has open is not taken or closed by a second node', async () => {
+  it("a second node fails with RAFT_LOCKED on a state on disk that another node has open, and doesn't close it", async () => {
     const x = onDisk()
     const stateMachine = combine({ x })
     await new DiskCluster().start('a', { stateMachine })
@@ -70,14 +70,14 @@ describe('finding states on disk', () => {
         close() {}
       })(),
     ],
-  ])('a member `disk` that is %s keeps its meaning for the application', async (_, disk) => {
+  ])('a state machine whose `disk` property is %s is not treated as a state on disk', async (_, disk) => {
     const { node } = await new DiskCluster().start('a', {
       stateMachine: Object.assign(new Counter(), { disk }) as never,
     })
     expect(node.status()).not.toHaveProperty('statesOnDisk')
   })
 
-  it('an incomplete disk is refused', () => {
+  it('combine() refuses a part whose `disk` lacks a required method', () => {
     const x = Object.assign(new Counter(), { disk: { open: () => [], commit() {} } })
     expect(() => combine({ x: x as never })).toThrow("the disk of the part 'x' has no method 'close'")
   })
@@ -85,9 +85,12 @@ describe('finding states on disk', () => {
   it.each([
     [['..'], /don't end it with a dot/],
     [['data', 'Data'], /would share a folder/],
-  ])('the names %j are refused, because they name folders too', (names, text) => {
-    expect(() => combine(Object.fromEntries(names.map((name) => [name, onDisk()])))).toThrow(text)
-  })
+  ])(
+    'combine() refuses the names %j for states on disk, because they are unsuitable as folder names',
+    (names, text) => {
+      expect(() => combine(Object.fromEntries(names.map((name) => [name, onDisk()])))).toThrow(text)
+    },
+  )
 
   it.each([
     ['returns nothing', () => undefined, 'RAFT_STATE_MACHINE', /disk.open returned undefined/],
@@ -98,7 +101,7 @@ describe('finding states on disk', () => {
       'RAFT_STORAGE',
       /not open: held/,
     ],
-  ])('an open that %s fails the start, and the state is closed', async (_, open, code, text) => {
+  ])("a node fails to start, and closes the state, if the state's disk.open %s", async (_, open, code, text) => {
     const { node, x } = new DiskCluster().make()
     Object.assign(x.disk, { open })
     await expect(node.start()).rejects.toMatchObject({ code, message: expect.stringMatching(text) })

@@ -1,4 +1,5 @@
-// The stored bytes of receipts and checkpoints, spelled out as in docs/reference/on-disk-format.md. Users' disks hold them.
+// Tests the stored bytes of commit receipts and checkpoints against docs/reference/on-disk-format.md. These formats
+// must not change.
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
@@ -15,16 +16,16 @@ function sealed(format: string): Uint8Array {
   return Uint8Array.from([...body, ...Buffer.from(crc32(body).toString(16).padStart(8, '0'), 'hex')])
 }
 
-it('a receipt has the documented bytes', () => {
+it('a commit receipt is encoded in the documented byte format', () => {
   const receipt = { ...RECEIPT, results: [RESULT] }
   expect([encodeReceipt(receipt), decodeReceipt(sealed('01'))]).toEqual([sealed('01'), receipt])
 })
 
-it('a receipt of a later format is refused as such, and not as damage', () => {
+it('a commit receipt in a newer format is refused with RAFT_VERSION, not as corruption', () => {
   expect(() => decodeReceipt(sealed('02'))).toThrow(expect.objectContaining({ code: 'RAFT_VERSION' }))
 })
 
-it('a checkpoint has the documented bytes', async () => {
+it('a checkpoint is stored in the documented byte format', async () => {
   const cluster = new DiskCluster()
   const { node } = await cluster.start('a', { stateMachine: new DiskCounter(new Medium()) })
   await cluster.settled(node.propose(1))

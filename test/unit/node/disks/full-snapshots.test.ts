@@ -28,7 +28,7 @@ async function leaderWithCheckpoint(options = {}): Promise<{ cluster: DiskCluste
 }
 
 describe('a checkpoint', () => {
-  it('is stored only after the states are durable, and applying continues in the meantime', async () => {
+  it('a checkpoint is stored only after the states on disk are durable, and commands are applied in the meantime', async () => {
     const cluster = new DiskCluster(['a'], { ...COMPACTING, maxVersion: 1 })
     const a = await cluster.start()
     const { index } = await cluster.add(a, 'x', 1)
@@ -45,7 +45,7 @@ describe('a checkpoint', () => {
     expect(await cluster.totals(await cluster.start())).toEqual([1, 0, 1])
   })
 
-  it('waits for the commit in progress, and then begins before the next one', async () => {
+  it('a due checkpoint waits for the state commit in progress, and begins before the next commit', async () => {
     const cluster = new DiskCluster(['a'], { snapshot: { everyEntries: 5 } })
     const a = await cluster.start()
     const slow = gate()
@@ -59,7 +59,7 @@ describe('a checkpoint', () => {
     expect(a.x.commits.slice(1).map(({ index }) => index)).toEqual([a.node.status().snapshotIndex])
   })
 
-  it('is not reported as taken by a store that keeps the earlier snapshot of the same index', async () => {
+  it('a backup fails if the snapshot store returns the earlier checkpoint instead of the full snapshot with the same index', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 1)
@@ -72,7 +72,7 @@ describe('a checkpoint', () => {
 })
 
 describe('a full snapshot', () => {
-  it('is written for a follower, which commits it before applying, and both then return to checkpoints', async () => {
+  it('a lagging follower gets a full snapshot and commits it before applying, and both nodes then return to checkpoints', async () => {
     const { cluster, leader } = await leaderWithCheckpoint()
     expect([holdsFull(leader), snapshotsOf(leader)]).toEqual([false, 0])
     const c = await cluster.start('c')
@@ -84,7 +84,7 @@ describe('a full snapshot', () => {
     expect([holdsFull(leader), snapshotsOf(leader), snapshotsOf(c)]).toEqual([false, 1, 0])
   })
 
-  it('is written once for a transfer under load, whatever the thresholds', async () => {
+  it('a leader under load writes only one full snapshot for a transfer, even with a low snapshot threshold', async () => {
     const { cluster, leader } = await leaderWithCheckpoint({ snapshot: { trailingEntries: 0, everyEntries: 5 } })
     const c = cluster.make('c')
     const slow = gate()
@@ -97,7 +97,7 @@ describe('a full snapshot', () => {
     expect([snapshotsOf(leader), c.x.calls.filter((call) => call === 'restore').length]).toEqual([1, 1])
   })
 
-  it('is restored again after a crash before the commit that follows', async () => {
+  it('a follower restores a full snapshot again if it crashed before committing the restored state', async () => {
     const { cluster } = await leaderWithCheckpoint()
     const c = cluster.make('c')
     c.x.onCommit = () => Promise.reject(new Error('power cut'))
@@ -111,7 +111,7 @@ describe('a full snapshot', () => {
     ])
   })
 
-  it('shows its progress while it is restored', async () => {
+  it("a follower's status shows the progress of restoring a full snapshot", async () => {
     const { cluster, leader } = await leaderWithCheckpoint()
     const c = cluster.make('c')
     const slow = gate()
@@ -127,7 +127,7 @@ describe('a full snapshot', () => {
     expect(c.node.status().snapshotProgress?.activity).not.toBe('restoring')
   })
 
-  it('is what a backup holds, so that a program without a disk can restore it', async () => {
+  it('a backup holds the full snapshot, so a program that keeps its state in memory can restore it', async () => {
     const { cluster, leader } = await leaderWithCheckpoint()
     const backup = Readable.from([await cluster.settled(buffer(leader.node.backup()))])
     const storage = memoryStorage()

@@ -1,11 +1,11 @@
-// A start reads all receipts into memory, so large results of session commands must not pile up in them.
+// Startup reads all commit receipts into memory, so large results of session commands must not pile up in them.
 import { expect, it } from 'vitest'
 import { MAX_RESULT_BYTES_IN_RECEIPTS } from '../../../../src/node/rules/disk-rules.js'
 import { DiskCluster, DiskCounter } from './disk-cluster.js'
 
 const RESULT_BYTES = MAX_RESULT_BYTES_IN_RECEIPTS / 16
 
-it('large results make a checkpoint due and release their receipts, although the log is small and complete', async () => {
+it('large session results trigger a checkpoint and the deletion of their receipts, even if the log is small and complete', async () => {
   const cluster = new DiskCluster()
   const { x: medium } = cluster.disk()
   const counter = new DiskCounter(medium)

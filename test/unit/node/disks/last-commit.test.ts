@@ -1,8 +1,8 @@
-// The commit with which a node stops.
+// Tests the final commit of a state on disk when its node stops.
 import { expect, it } from 'vitest'
 import { DiskCluster } from './disk-cluster.js'
 
-it('a last commit that fails is logged, and a restart loses nothing', async () => {
+it("a failed commit during a node's stop is logged, and a restart loses nothing", async () => {
   const cluster = new DiskCluster()
   const a = await cluster.start()
   await cluster.add(a, 'x', 5)

@@ -6,7 +6,10 @@ import { Counter, DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
 const COMPACTING = { snapshot: { trailingEntries: 0 } }
 const refusal = (code: string, text: RegExp) => ({ code, message: expect.stringMatching(text) })
 
-/** A stopped node whose state `x` has committed before and after a checkpoint. `early` is a copy from before it. */
+/**
+ * Returns a stopped node whose state `x` committed before and after a checkpoint. `early` is a copy of `x` from before
+ * the checkpoint.
+ */
 async function stoppedAfterCheckpoint(): Promise<{ cluster: DiskCluster; early: Medium; atCheckpoint: Medium }> {
   const cluster = new DiskCluster(['a'], COMPACTING)
   const a = await cluster.start()
@@ -21,7 +24,7 @@ async function stoppedAfterCheckpoint(): Promise<{ cluster: DiskCluster; early: 
 }
 
 describe('a restart with states on disk', () => {
-  it('gives each part only the commands that it lacks', async () => {
+  it('after a crash, each part of the state machine is replayed only the commands that it lacks', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'memory', 1)
@@ -33,7 +36,7 @@ describe('a restart with states on disk', () => {
     expect([again.x.applied, again.y.applied]).toEqual([[], [index]])
   })
 
-  it('answers a retried session command as the first time, although the state skips it', async () => {
+  it('after a crash, a retried session command gets its original answer, although the state on disk skips the command', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     const session = await cluster.settled(a.node.openSession())
@@ -46,7 +49,7 @@ describe('a restart with states on disk', () => {
     expect([first.result, retried.result, again.x.total, again.x.applied]).toEqual([100, 100, 101, []])
   })
 
-  it('runs no local read before the parts in memory have caught up with the state on disk', async () => {
+  it('after a crash, local reads wait until the in-memory parts have caught up with the state on disk', async () => {
     const cluster = new DiskCluster()
     const { logStore } = cluster.disk().storage
     Object.assign(logStore, { noteCommitted: undefined })
@@ -59,19 +62,19 @@ describe('a restart with states on disk', () => {
     expect((await cluster.settled(read)).value).toEqual([10, 1])
   })
 
-  it('neither restores nor snapshots a state that a checkpoint omits', async () => {
+  it('a restart from a checkpoint calls neither restore nor snapshot on a state on disk', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const again = await cluster.start()
     expect([await cluster.totals(again), again.x.calls]).toEqual([[15, 0, 0], ['open']])
   })
 
-  it('replays the log into a state that was put back to the checkpoint', async () => {
+  it("a restart replays the log into a state on disk that was rolled back to the checkpoint's index", async () => {
     const { cluster, atCheckpoint } = await stoppedAfterCheckpoint()
     cluster.disk().x = atCheckpoint
     expect(await cluster.totals(await cluster.start())).toEqual([15, 0, 0])
   })
 
-  it('restores once when a state machine gets a disk, and then replaces the snapshot by a checkpoint', async () => {
+  it('a state machine that newly has a disk restores the existing snapshot once, and then replaces it with a checkpoint', async () => {
     const cluster = new DiskCluster(['a'], COMPACTING)
     const before = await cluster.start('a', { stateMachine: new Counter() })
     await cluster.settled(before.node.propose(7))
@@ -87,7 +90,7 @@ describe('a restart with states on disk', () => {
     expect([second.calls, second.total, node.status().statesOnDisk?.[0]?.name]).toEqual([['open'], 7, 'main'])
   })
 
-  it('keeps snapshots readable for the previous program while a new part on disk is unused', async () => {
+  it('snapshots stay readable by the previous program as long as a newly added state on disk is unused', async () => {
     const cluster = new DiskCluster(['a'], { ...COMPACTING, maxVersion: 1 })
     for (const amount of [1, 2]) {
       const a = await cluster.start()
@@ -100,7 +103,7 @@ describe('a restart with states on disk', () => {
     expect(memory.total).toBe(3)
   })
 
-  it('drops a restored state again when the rest of the snapshot is damaged and the log replaces it', async () => {
+  it('a restored state on disk is discarded and rebuilt from the log if a later part of the snapshot is damaged', async () => {
     const cluster = new DiskCluster()
     const parts = { x: new Counter(), y: new Counter(), memory: new Counter() }
     const before = await cluster.start('a', { stateMachine: combine(parts) })
@@ -127,15 +130,18 @@ describe('a state on disk that does not match its log', () => {
   it.each([
     ['an older copy', (early: Medium) => early, /'x' on disk ends at index \d+, but had committed index \d+/],
     ['an empty state', () => new Medium(), /'x' on disk is empty, but had committed index \d+/],
-  ])('is refused if it is %s from before the checkpoint', async (_, replacement, text) => {
-    const { cluster, early } = await stoppedAfterCheckpoint()
-    cluster.disk().x = replacement(early)
-    const { node, x } = cluster.make()
-    await expect(node.start()).rejects.toMatchObject(refusal('RAFT_CORRUPTION', text))
-    expect(x.calls).toEqual(['open', 'close'])
-  })
+  ])(
+    'a node refuses to start if its state on disk was replaced by %s that predates the checkpoint',
+    async (_, replacement, text) => {
+      const { cluster, early } = await stoppedAfterCheckpoint()
+      cluster.disk().x = replacement(early)
+      const { node, x } = cluster.make()
+      await expect(node.start()).rejects.toMatchObject(refusal('RAFT_CORRUPTION', text))
+      expect(x.calls).toEqual(['open', 'close'])
+    },
+  )
 
-  it('is refused if the log is older', async () => {
+  it('a node refuses to start if its state on disk is ahead of its log', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     const index = await cluster.addDurably(a, 'x', 1)
@@ -148,14 +154,14 @@ describe('a state on disk that does not match its log', () => {
     )
   })
 
-  it('is refused if a commit in the middle is missing', async () => {
+  it('a node refuses to start if its state on disk has lost an intermediate commit', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const { receipts } = cluster.disk().x
     receipts.delete(Math.min(...receipts.keys()))
     await expect(cluster.start()).rejects.toMatchObject(refusal('RAFT_CORRUPTION', /has lost the commit of index/))
   })
 
-  it('is refused if any bit of a receipt is flipped', async () => {
+  it('a node refuses to start if any byte of a commit receipt has a flipped bit', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const [receipt] = [...cluster.disk().x.receipts.values()] as [Uint8Array]
     for (const [at, byte] of receipt.entries()) {
@@ -165,7 +171,7 @@ describe('a state on disk that does not match its log', () => {
     }
   })
 
-  it('is refused with the reason that its database gives only in a cause', async () => {
+  it("the error for a corrupt state on disk includes the reason that the database gives only in the error's cause", async () => {
     const stateMachine = new DiskCounter(new Medium())
     const cause = Object.assign(new Error('1 missing files'), { code: 'LEVEL_CORRUPTION' })
     stateMachine.disk.open = () => Promise.reject(new Error('Database failed to open', { cause }))
@@ -174,14 +180,14 @@ describe('a state on disk that does not match its log', () => {
     )
   })
 
-  it('is refused next to an empty log, which stays empty', async () => {
+  it('a node refuses to start with a used state on disk and an empty log, and leaves the log empty', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const storage = memoryStorage()
     await expect(cluster.start('a', storage)).rejects.toMatchObject(refusal('RAFT_IDENTITY', /has lost its log/))
     expect((await storage.logStore.open()).identity).toBeNull()
   })
 
-  it("is refused if it is another cluster's, even with the same index and term", async () => {
+  it("a node refuses to start with another cluster's state on disk, even if index and term match", async () => {
     const [{ cluster }, other] = [await stoppedAfterCheckpoint(), await stoppedAfterCheckpoint()]
     cluster.disk().x = other.cluster.disk().x
     await expect(cluster.start()).rejects.toMatchObject(
@@ -189,7 +195,7 @@ describe('a state on disk that does not match its log', () => {
     )
   })
 
-  it("is refused, and left intact, if it is another part's", async () => {
+  it('a node refuses to start if two states on disk have swapped folders, and leaves both intact', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.addDurably(a, 'x', 1)
@@ -205,26 +211,29 @@ describe('a state on disk that does not match its log', () => {
   it.each([
     ['no part has', () => new Counter()],
     ['only another part has', () => new DiskCounter(new Medium())],
-  ])('is refused, and left intact, if %s a disk now', async (_, y) => {
-    const { cluster } = await stoppedAfterCheckpoint()
-    const stateMachine = combine({ x: new Counter(), y: y(), memory: new Counter() })
-    await expect(cluster.start('a', { stateMachine })).rejects.toMatchObject(
-      refusal('RAFT_VERSION', /'x' is kept on disk/),
-    )
-    expect(await cluster.totals(await cluster.start())).toEqual([15, 0, 0])
-  })
+  ])(
+    'a node whose checkpoint omits a state on disk refuses to start, and changes nothing, if %s a disk in the new program',
+    async (_, y) => {
+      const { cluster } = await stoppedAfterCheckpoint()
+      const stateMachine = combine({ x: new Counter(), y: y(), memory: new Counter() })
+      await expect(cluster.start('a', { stateMachine })).rejects.toMatchObject(
+        refusal('RAFT_VERSION', /'x' is kept on disk/),
+      )
+      expect(await cluster.totals(await cluster.start())).toEqual([15, 0, 0])
+    },
+  )
 })
 
 describe('recoverCluster with states on disk', () => {
   const member = { id: 'a', address: 'a:1' }
 
-  it('asks for the state machine if the snapshot is a checkpoint', async () => {
+  it('recoverCluster requires the stateMachine option if the snapshot omits a state on disk', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const recovering = recoverCluster({ ...cluster.disk().storage, member })
     await expect(recovering).rejects.toMatchObject(refusal('RAFT_INVALID_OPTION', /'x' on disk.*option stateMachine/))
   })
 
-  it('refuses a survivor whose state is too old, and recovers one whose state fits', async () => {
+  it('recoverCluster refuses a survivor whose state on disk is too old, and accepts one whose state is current', async () => {
     const { cluster, early } = await stoppedAfterCheckpoint()
     const { storage, x } = cluster.disk()
     const recover = (state: DiskCounter) => recoverCluster({ ...storage, member, stateMachine: combine({ x: state }) })

@@ -3,7 +3,7 @@ import { RaftError } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { Counter, DiskCluster } from './disk-cluster.js'
 
-it('a retry in a session whose node has closed its states on disk ends with RAFT_STOPPED and an unknown outcome', async () => {
+it('a session retry after the node has stopped and closed its states on disk fails with RAFT_STOPPED and an unknown outcome', async () => {
   const cluster = new DiskCluster()
   const a = await cluster.start()
   const session = await cluster.settled(a.node.openSession())
@@ -13,7 +13,7 @@ it('a retry in a session whose node has closed its states on disk ends with RAFT
   await expect(attempt()).rejects.toMatchObject({ code: 'RAFT_STOPPED', outcome: 'unknown' })
 })
 
-it('a command that beforePropose refuses for now is rejected, but its outcome is unknown if it is a retry', async () => {
+it('a retryable refusal by beforePropose has the outcome rejected for a new session command, and unknown for a retry', async () => {
   const cluster = new DiskCluster()
   const beforePropose = (): never => {
     throw new RaftError('RAFT_VERSION', 'not yet', { retryable: true })

@@ -167,7 +167,10 @@ describe('a call made from inside apply', () => {
 })
 
 describe('an entry with several commands', () => {
-  /** Proposes the values in one entry. Each takes a tenth of the limit on the leader, and `SLOW` hangs there. */
+  /**
+   * Proposes the values in one entry. On the leader, each takes a tenth of the stall timeout to apply, and `SLOW`
+   * hangs.
+   */
   async function proposeBatch(values: readonly number[]): Promise<Promise<number>[]> {
     const { leader, clock } = cluster
     const session = (await cluster.settled(leader.openSession())) as BatchingSession<Uint8Array, number>
@@ -176,14 +179,14 @@ describe('an entry with several commands', () => {
     return values.map((value) => session.proposeBatched(bytes(value), { timeoutMs: 60_000 }))
   }
 
-  test('is no stall while each of its commands ends in time, however long they take together', async () => {
+  test("a batched entry doesn't count as an apply stall if each of its commands finishes in time, however long they take together", async () => {
     const { leader } = await begin()
     const results = await cluster.settled(Promise.all(await proposeBatch(Array.from({ length: 20 }, () => 1))))
     expect(new Set(cluster.machine(leader.id).calls.map(({ index }) => index)).size).toBe(1)
     expect([results.at(-1), warnings, cluster.leader.id]).toEqual([20, [], leader.id])
   })
 
-  test('is a stall if one of its commands hangs', async () => {
+  test('a batched entry counts as an apply stall if one of its commands hangs', async () => {
     const { leader, clock } = await begin()
     void Promise.allSettled(await proposeBatch([1, 1, SLOW, 1]))
     await clock.run(LIMIT_MS + 700)

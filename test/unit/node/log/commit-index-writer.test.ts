@@ -92,7 +92,7 @@ describe('a node that restarts without its peers', () => {
 })
 
 describe('a node that rejoins a cluster that has lost committed entries', () => {
-  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its marker is deleted', async () => {
+  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its history-conflict marker is deleted', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }

@@ -1,4 +1,5 @@
-// What a node keeps across a restart after a disk rollback has cost its cluster an acknowledged write.
+// Tests the markers that a node keeps across restarts after a disk rollback has made its cluster lose an acknowledged
+// write.
 import { memoryStorage, type RaftStorage, recoverCluster } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
@@ -17,7 +18,7 @@ async function copyOf({ logStore }: RaftStorage): Promise<RaftStorage> {
   return copy
 }
 
-/** Only 'a' and 'b' get a write. Then 'a' stops, and 'b' returns with an older disk. */
+/** Makes the cluster lose a write: only 'a' and 'b' store it, then 'a' stops and 'b' restarts with an older disk. */
 async function lostWrite({ isKnownToC }: { isKnownToC: boolean }) {
   const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
   onTestFinished(() => cluster.stop())
@@ -46,7 +47,7 @@ async function lostWrite({ isKnownToC }: { isKnownToC: boolean }) {
 }
 
 describe('a commit index that blocks an election', () => {
-  test('a known commit index is recorded before a standstill is reported, so that a kill does not lose it', async () => {
+  test("a voter persists a commit index that it lacks the entries for before it reports a blocked election, so that a kill doesn't lose it", async () => {
     const { cluster, knownCommit } = await lostWrite({ isKnownToC: true })
     await cluster.clock.run(300)
     expect(cluster.node('c').status().standstill).toBeNull()
@@ -54,7 +55,7 @@ describe('a commit index that blocks an election', () => {
   })
 
   test.each([0, 2_000])(
-    'a voter restarted %i ms after losing its leader elects no leader without the committed entries',
+    'a voter restarted %i ms after losing its leader still refuses to elect a node that lacks committed entries',
     async (ms) => {
       const { cluster, start, stop, knownCommit } = await lostWrite({ isKnownToC: true })
       await cluster.clock.run(ms)
@@ -71,7 +72,7 @@ describe('a commit index that blocks an election', () => {
     },
   )
 
-  test('a voter whose disk is full keeps the commit index in memory, and records it once there is space', async () => {
+  test('a voter with a full disk keeps a commit index that it lacks the entries for in memory, and persists it once there is space', async () => {
     const { cluster, disks, knownCommit } = await lostWrite({ isKnownToC: true })
     const markers = disks.c.logStore.markers!
     const write = markers.write.bind(markers)
@@ -84,7 +85,7 @@ describe('a commit index that blocks an election', () => {
     expect(JSON.parse((await knownCommit())!)).toMatchObject({ toldBy: 'a' })
   })
 
-  test('a cluster in a standstill continues without the missing entries once the marker is deleted', async () => {
+  test('a cluster whose election is blocked by lost committed entries continues without them once the known-commit marker is deleted', async () => {
     const { cluster, disks, start, stop } = await lostWrite({ isKnownToC: true })
     await stop('c')
     await disks.c.logStore.markers!.write('known-commit', null)
@@ -93,7 +94,7 @@ describe('a commit index that blocks an election', () => {
     expect(cluster.machine('c').total).toBe(0)
   })
 
-  test('recoverCluster ends a standstill', async () => {
+  test('recoverCluster deletes the known-commit marker, so that a node whose election was blocked can lead', async () => {
     const { cluster, disks, start, stop } = await lostWrite({ isKnownToC: true })
     await Promise.all([stop('b'), stop('c')])
     await recoverCluster({ ...disks.c, member: { id: 'c', address: 'c:1' } })
@@ -102,7 +103,7 @@ describe('a commit index that blocks an election', () => {
     await cluster.runUntil(() => cluster.node('c').isLeader)
   })
 
-  test('a recovered node leads even if the recovery left its marker behind', async () => {
+  test('a node becomes the leader after recoverCluster even if the known-commit marker was left behind', async () => {
     const { cluster, disks, start, stop, knownCommit } = await lostWrite({ isKnownToC: true })
     await Promise.all([stop('b'), stop('c')])
     await recoverCluster({ ...disks.c, member: { id: 'c', address: 'c:1' } })
@@ -129,7 +130,7 @@ describe('the last copy of an acknowledged write', () => {
     return { ...setup, fail }
   }
 
-  test('a node whose committed entries were contradicted stays off, even when the leader would send a snapshot', async () => {
+  test('a node whose committed entries were contradicted refuses every restart, even when the leader would send it a snapshot', async () => {
     const { cluster, disks, start } = await contradicted()
     await cluster.settled(cluster.leader.takeSnapshot())
     for (let count = 0; count < 3; count++) {
@@ -145,7 +146,7 @@ describe('the last copy of an acknowledged write', () => {
     expect(cluster.machine('a').total).toBe(7)
   })
 
-  test('a node whose store has no markers fails again after each restart instead of dropping committed entries', async () => {
+  test("a node whose log store can't record a history conflict fails again after each restart instead of dropping committed entries", async () => {
     const { cluster, fail } = await contradicted(({ logStore }) => Object.assign(logStore, { markers: undefined }))
     await fail()
     expect(cluster.machine('a').total).toBe(7)

@@ -1,4 +1,4 @@
-// Waits on a long-lived signal: how they settle, and that they leave nothing attached to the signal (H61).
+// Tests how waits on a long-lived AbortSignal settle, and that they leave nothing attached to the signal (H61).
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { unlessAborted, withAnySignal } from '../../../../src/node/platform/abort-watch.js'
@@ -8,14 +8,14 @@ const never = (): Promise<never> => new Promise(() => undefined)
 const listenersOf = ({ signal }: AbortController): number => getEventListeners(signal, 'abort').length
 
 describe('unlessAborted', () => {
-  it('a wait that is not aborted settles like its promise, and removes its listener', async () => {
+  it("unlessAborted settles like its promise if the signal isn't aborted, and removes its listener", async () => {
     const stop = new AbortController()
     expect(await unlessAborted(Promise.resolve(1), stop.signal)).toBe(1)
     await expect(unlessAborted(Promise.reject(new Error('failed')), stop.signal)).rejects.toThrow('failed')
     expect(listenersOf(stop)).toBe(0)
   })
 
-  it('a wait rejects with the reason of a signal that is aborted before or during it', async () => {
+  it("unlessAborted rejects with the signal's reason if the signal is aborted before or during the wait", async () => {
     const stop = new AbortController()
     const during = unlessAborted(never(), stop.signal)
     stop.abort('stopped')
@@ -23,7 +23,7 @@ describe('unlessAborted', () => {
     await expect(unlessAborted(Promise.reject(new Error('too late')), stop.signal)).rejects.toBe('stopped')
   })
 
-  it('a signal that lives on keeps no result of a finished wait alive', async () => {
+  it('unlessAborted lets the result of a finished wait be garbage collected while the signal lives on', async () => {
     const stop = new AbortController()
     const live = new LiveBuffers()
     const wait = async () => void (await unlessAborted(Promise.resolve(live.track(new Uint8Array(100))), stop.signal))
@@ -33,7 +33,7 @@ describe('unlessAborted', () => {
 })
 
 describe('withAnySignal', () => {
-  it('a combined signal takes the reason of the source that is aborted first, also before the work begins', async () => {
+  it('withAnySignal aborts with the reason of the first aborted signal, even if that was aborted before the call', async () => {
     const [one, other] = [new AbortController(), new AbortController()]
     const work = () => withAnySignal([one.signal, undefined, other.signal], (signal) => unlessAborted(never(), signal))
     const during = work()
@@ -42,7 +42,7 @@ describe('withAnySignal', () => {
     await expect(work()).rejects.toBe('other')
   })
 
-  it('a combined signal is detached from its sources when the work succeeds or fails', async () => {
+  it('withAnySignal removes its listeners from the signals when the work succeeds or fails', async () => {
     const stop = new AbortController()
     expect(await withAnySignal([stop.signal], async () => listenersOf(stop))).toBe(1)
     await expect(withAnySignal([stop.signal], () => Promise.reject(new Error('failed')))).rejects.toThrow('failed')

@@ -79,7 +79,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([200, 300])
   })
 
-  test("TickTimer doesn't wake a follower whose deadline each heartbeat moves, and isn't moved by small steps", async () => {
+  test("TickTimer doesn't wake a follower while heartbeats keep postponing its deadline, and isn't rescheduled for small changes", async () => {
     const { clock, timer } = make()
     let wakeUps = 0
     const schedule = clock.schedule.bind(clock)
@@ -108,7 +108,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([1_000])
   })
 
-  test('TickTimer yields after a second pause too, if input moved its deadline after the first (H105)', async () => {
+  test('TickTimer lets pending input run before the tick after a second process pause too, if its deadline moved after the first (H105)', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
     clock.jump(1_000)

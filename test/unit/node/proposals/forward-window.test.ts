@@ -1,4 +1,4 @@
-// A follower's forwards are sent only once, so they must never overflow the queue of its transport.
+// A follower never retransmits forwarded proposals, so they must never overflow its transport's queue.
 import type { Limits } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { MAX_FORWARD_WINDOW_BYTES } from '../../../../src/node/proposals/forward-window.js'
@@ -13,12 +13,15 @@ async function started(limits: Limits) {
   const follower = cluster.followers[0]!
   const { network } = cluster
   const isForward = ({ from, message }: Sent): boolean => from === follower.id && message.type === 'proposeRequest'
-  /** The payload bytes of each forward so far. */
+  /** Returns the payload size of each forwarded message so far. */
   const forwards = (): number[] =>
     network.sent
       .filter(isForward)
       .map(({ message }) => (message.type === 'proposeRequest' ? Buffer.concat(message.commands).length : 0))
-  /** Stalls the follower's forwards, as in a queue that doesn't drain. The result delivers them. */
+  /**
+   * Holds back the follower's forwarded proposals, like a queue that doesn't drain. Returns a function that delivers
+   * them.
+   */
   const stall = (): (() => void) => {
     const queued: Sent[] = []
     network.isLost = (sent) => isForward(sent) && queued.push(sent) > 0
@@ -43,7 +46,7 @@ describe('the window of forwarded proposals', () => {
     { last: 400, sent: [600, 400] },
     { last: 401, sent: [600] },
   ])(
-    'a window of 1,000 bytes with 600 in flight forwards $sent when $last more are proposed',
+    'a follower with a forwarding window of 1,000 bytes and 600 in flight forwards $sent when $last more bytes are proposed',
     async ({ last, sent }) => {
       const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 600 })
       stall()
@@ -53,7 +56,7 @@ describe('the window of forwarded proposals', () => {
     },
   )
 
-  it('a burst on a follower that exceeds the window is applied completely and in call order', async () => {
+  it("a burst of proposals that exceeds a follower's forwarding window is applied completely and in call order", async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 200 })
     const deliver = stall()
     const calls = burst(Array.from({ length: 100 }, () => 100))
@@ -64,7 +67,7 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual(calls.map((_, at) => at + 1))
   })
 
-  it('a command that is larger than the window is forwarded alone, and keeps its position', async () => {
+  it('a command larger than the forwarding window is forwarded alone, and keeps its position in the order', async () => {
     const { cluster, forwards, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 500 })
     await cluster.settled(Promise.all(burst([10, 5_000, 10])), ELECTION_TIMEOUT_MS)
     expect([forwards(), applied()]).toEqual([
@@ -73,7 +76,7 @@ describe('the window of forwarded proposals', () => {
     ])
   })
 
-  it('a follower forwards at most 8 MiB, even if limits.inflightBytes is larger', async () => {
+  it('a follower has at most 8 MiB of forwarded proposals in flight, even if limits.inflightBytes is larger', async () => {
     const { cluster, forwards, stall, burst } = await started({ inflightBytes: 8 * MAX_FORWARD_WINDOW_BYTES })
     stall()
     void burst(Array.from({ length: 10 }, () => MAX_FORWARD_WINDOW_BYTES / 8))
@@ -81,7 +84,7 @@ describe('the window of forwarded proposals', () => {
     expect(forwards()).toHaveLength(8)
   })
 
-  it('a forward whose call has timed out still occupies the window, and a call that timed out behind it is rejected', async () => {
+  it('a forwarded proposal that timed out still occupies the forwarding window, and one that timed out unsent is rejected', async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     const deliver = stall()
     const errors = await cluster.settled(Promise.all(burst([1_000, 1_000], { timeoutMs: 20 }).map(errorOf)))
@@ -94,7 +97,7 @@ describe('the window of forwarded proposals', () => {
     expect([forwards(), applied().length]).toEqual([[1_000, 500], 2])
   })
 
-  it('a window that is full of lost forwards reopens after an election timeout', async () => {
+  it('a forwarding window that is full of lost proposals reopens after an election timeout', async () => {
     const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
     const [, ...later] = burst([1_000, 1_000, 1_000, 1_000])
@@ -104,7 +107,7 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2, 3, 4])
   })
 
-  it('a queue that stays stalled gets one more call after 1, 3, 7 and 15 election timeouts', async () => {
+  it('a follower whose forwarding window stays full sends one more proposal after 1, 3, 7 and 15 election timeouts', async () => {
     const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
     void burst(Array.from({ length: 100 }, () => 100))
@@ -112,7 +115,7 @@ describe('the window of forwarded proposals', () => {
     expect(forwards()).toEqual([1_000, 100, 100, 100, 100])
   })
 
-  it('forwards that were lost with the connection no longer occupy the window', async () => {
+  it('proposals that were lost with the connection to the leader no longer occupy the forwarding window', async () => {
     const { cluster, follower, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
     const [, later] = burst([1_000, 1_000])
@@ -123,7 +126,7 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2])
   })
 
-  it('calls that wait for the window of a learner continue after its connection was reset', async () => {
+  it("a learner's proposals that wait for the forwarding window are sent after its connection to the leader is reset", async () => {
     const { cluster, follower, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     const { leader, network } = cluster
     await cluster.settled(leader.demote(follower.id))
@@ -136,7 +139,7 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2])
   })
 
-  it('forwards to a former leader no longer occupy the window', async () => {
+  it('proposals forwarded to a former leader no longer occupy the forwarding window', async () => {
     const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
     const [, later] = burst([1_000, 1_000])

@@ -12,7 +12,7 @@ const record = (level: string) => (_fields: object, message: string) => void lin
 const logger = { debug: () => undefined, info: record('info'), warn: record('warn'), error: record('error') }
 const listOf = (ids: string) => ids.split('').map((id) => ({ id, address: `${id}:1` }))
 
-/** Creates a node that bootstraps for real, which needs a transport with handshakes. */
+/** Creates a node that runs the real bootstrap protocol, which needs a transport with handshakes. */
 function create(id: string, list?: string): TestNode {
   const bootstrap = list === undefined ? undefined : listOf(list)
   const disk = disks.get(id) ?? memoryStorage()
@@ -50,7 +50,7 @@ afterEach(async () => {
 })
 
 describe.each([undefined, 'shop'])('with clusterId %s', (clusterId) => {
-  test('an unchanged bootstrap list is logged at info level after a member was added', async () => {
+  test('a node restarted with its original bootstrap list after a member was added logs the difference at info level', async () => {
     await bootstrapped(clusterId)
     await add('d')
     expect(await restartWith('abc')).toEqual([
@@ -61,13 +61,13 @@ describe.each([undefined, 'shop'])('with clusterId %s', (clusterId) => {
   test.each([
     ['names a node that is not a member', 'abcd'],
     ['omits an initial member', 'ab'],
-  ])('a bootstrap list that was edited and %s causes a warning', async (_what, ids) => {
+  ])('a node warns at restart if its bootstrap list was edited and %s', async (_what, ids) => {
     await bootstrapped(clusterId)
     expect(await restartWith(ids)).toEqual([expect.stringMatching(/^warn: The bootstrap list .* is ignored/)])
   })
 })
 
-test('an unchanged bootstrap list is logged at info level after an initial member was replaced', async () => {
+test('a node restarted with its original bootstrap list after an initial member was replaced logs the difference at info level', async () => {
   await bootstrapped()
   await add('d')
   await cluster.settled(cluster.leader.removeMember('c'))
@@ -76,7 +76,7 @@ test('an unchanged bootstrap list is logged at info level after an initial membe
   ])
 })
 
-test('the node that creates a cluster logs why one vote won its election, and a later election has no such remark', async () => {
+test('the node that creates a cluster logs that it won the election as the only voter, and later elections omit that remark', async () => {
   await bootstrapped()
   await cluster.settled(cluster.leader.transferLeadership('b'))
   expect(lines.filter((line) => line.includes('Won election'))).toEqual([

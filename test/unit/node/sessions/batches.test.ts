@@ -1,4 +1,4 @@
-// Calls that share a session entry: each keeps its own result, error, deadline and place in the order.
+// Tests session calls that are batched into one log entry: each keeps its own result, error, deadline and order.
 import fc from 'fast-check'
 import { decodeSessionEntry, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -22,14 +22,14 @@ const calls = (count: number) => Array.from({ length: count }, () => call(1))
 const padded = (value: number, length: number) => session.proposeBatched(new Uint8Array(length).fill(value), {})
 const applied = () => cluster.machine(cluster.leader.id).calls.map(({ value }) => value)
 
-/** Returns how many commands each entry had, in order. */
+/** Returns how many commands each applied log entry had, in order. */
 function batchSizes(): number[] {
   const indexes = cluster.machine(cluster.leader.id).calls.map(({ index }) => index)
   return [...new Set(indexes)].map((index) => indexes.filter((each) => each === index).length)
 }
 
 describe('a batch', () => {
-  it('holds the calls of one turn, up to 256, and each gets its own result', async () => {
+  it('a session batches up to 256 calls from one event loop turn into a log entry, and each call gets its own result', async () => {
     await openOnFollower()
     const results = await cluster.settled(Promise.all(calls(600)))
     expect(results).toEqual(Array.from({ length: 600 }, (_, at) => at + 1))
@@ -37,7 +37,7 @@ describe('a batch', () => {
     await cluster.expectTotal(600)
   })
 
-  it('is a plain command if it has one call', async () => {
+  it('a session batch with a single call is logged as a plain session command', async () => {
     await openOnFollower()
     expect(await cluster.settled(call(7))).toBe(7)
     const { data } = cluster.store(follower.id).entries.at(-1)!
@@ -45,7 +45,7 @@ describe('a batch', () => {
     expect(decodeSessionEntry(data)).not.toHaveProperty('batch')
   })
 
-  it('never overtakes another call of the session, and all go in one message', async () => {
+  it('batched and unbatched calls of a session are applied in call order, and are forwarded in one message', async () => {
     await openOnFollower()
     const before = cluster.network.sent.length
     await cluster.settled(Promise.all([call(1), call(2), session.propose(bytes(3)), call(4), call(5)]))
@@ -58,7 +58,7 @@ describe('a batch', () => {
     )
   })
 
-  it('gathers callers that return at different depths of the microtask queue', async () => {
+  it('a session puts concurrent callers into one batch even if they resume at different depths of the microtask queue', async () => {
     await openOnFollower()
     const caller = async (depth: number) => {
       for (let round = 0; round < 3; round++) {
@@ -70,7 +70,7 @@ describe('a batch', () => {
     expect(batchSizes()).toEqual([3, 3, 3])
   })
 
-  it('fills commandBytes exactly, and only a command that exceeds it alone is refused', async () => {
+  it('a session batch can fill commandBytes exactly, and only a command that exceeds the limit by itself is refused', async () => {
     await openOnFollower({ limits: { commandBytes: 1_000 } })
     const room = 1_000 - 27 - session.id.length
     const sizes = [400, room - 408, 400, room - 407, room + 1, room]
@@ -89,7 +89,7 @@ describe('a batch', () => {
     ])
   })
 
-  it('is split in order if the leader has lower limits, and later ones are smaller', async () => {
+  it("a session batch that exceeds the leader's lower size limit is split in order, and later batches are smaller", async () => {
     await openOnFollower()
     cluster.leader.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
     const ends = await cluster.settled(
@@ -108,7 +108,7 @@ describe('a batch', () => {
     ])
   })
 
-  it('costs a burst few refusals if the leader has much lower limits, and is whole again under the next leader', async () => {
+  it("a session adapts its batches to a leader's much lower size limit in few attempts, and returns to full batches under the next leader", async () => {
     await openOnFollower()
     const { leader } = cluster
     leader.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
@@ -122,13 +122,13 @@ describe('a batch', () => {
     expect(batchSizes().at(-1)).toBe(100)
   })
 
-  it("isn't formed if the resultCodec can't encode a list", async () => {
+  it("a session doesn't batch calls if its resultCodec can't encode a list", async () => {
     await openOnFollower({ resultCodec: { encode: (total) => bytes(total), decode: (data) => data[0]! } })
     expect(await cluster.settled(Promise.all(calls(3)))).toEqual([1, 2, 3])
     expect(batchSizes()).toEqual([1, 1, 1])
   })
 
-  it('counts each call toward the limit of waiting calls, and frees them all', async () => {
+  it("each batched call counts toward a session's limit of waiting calls, and is released when it is aborted", async () => {
     await openOnFollower()
     const controller = new AbortController()
     const waiting = Array.from({ length: 65_536 }, () => call(1, { signal: controller.signal }))
@@ -143,7 +143,7 @@ describe('a batch', () => {
     expect(await cluster.settled(call(2))).toBe(2)
   })
 
-  it('yields to the event loop between slow commands, and no read sees a part of it', async () => {
+  it('applying a session batch yields to the event loop between slow commands, but no read sees a partly applied batch', async () => {
     await openOnFollower()
     const machine = cluster.machine(follower.id)
     const seen: number[] = []
@@ -161,7 +161,7 @@ describe('a batch', () => {
     expect(await cluster.settled(Promise.all(reads))).toMatchObject([{ value: 3 }, { value: 3 }, { value: 3 }])
   })
 
-  it('applies no further command once the node has stopped (H109)', async () => {
+  it('a node that stops in the middle of a session batch applies none of the remaining commands (H109)', async () => {
     await openOnFollower()
     const machine = cluster.machine(follower.id)
     machine.onApply = () => cluster.clock.jump(10)
@@ -175,13 +175,13 @@ describe('a batch', () => {
     expect(machine.total).toBe(totalAtStop)
   })
 
-  it('waits for an asynchronous apply', async () => {
+  it("each command of a session batch waits for the previous command's asynchronous apply", async () => {
     await openOnFollower()
     cluster.machine(follower.id).onApply = async () => {}
     expect(await cluster.settled(Promise.all([call(1), call(2), call(3)]))).toEqual([1, 3, 6])
   })
 
-  it('counts as one entry for each call in everyEntries and trailingEntries', async () => {
+  it('each call in a session batch counts as one entry toward everyEntries and trailingEntries', async () => {
     await openOnFollower({ snapshot: { everyEntries: 50, trailingEntries: 25 } })
     const sendBatch = () => cluster.settled(Promise.all(calls(10)))
     for (let count = 0; count < 4; count++) await sendBatch()
@@ -194,7 +194,7 @@ describe('a batch', () => {
 })
 
 describe('a call of a batch that ends early', () => {
-  it('is withdrawn if no leader has seen the batch, and the others are sent without it', async () => {
+  it('a batched call that times out before any leader has seen the batch is rejected, and the other calls are sent without it', async () => {
     await openOnFollower()
     cluster.network.isolate(follower.id)
     await cluster.runUntil(() => follower.leader === null)
@@ -204,7 +204,7 @@ describe('a call of a batch that ends early', () => {
     expect(await cluster.settled(Promise.all([first, last]))).toEqual([1, 4])
   })
 
-  it('has an unknown outcome if a leader may have the batch, and the others still get their own results', async () => {
+  it('a batched call that times out after the batch was sent has an unknown outcome, and the other calls still get their results', async () => {
     await openOnFollower()
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
     const [short, second, third] = [errorOf(call(1, { timeoutMs: 20 })), call(2), call(3)]
@@ -214,7 +214,7 @@ describe('a call of a batch that ends early', () => {
     await cluster.expectTotal(6)
   })
 
-  it('ends with RAFT_STOPPED when the node stops', async () => {
+  it('a batched session call fails with RAFT_STOPPED when the node stops', async () => {
     await openOnFollower()
     cluster.network.isolate(follower.id)
     const errors = Promise.all(calls(2).map(errorOf))
@@ -222,7 +222,7 @@ describe('a call of a batch that ends early', () => {
     expect(await errors).toMatchObject([{ code: 'RAFT_STOPPED' }, { code: 'RAFT_STOPPED' }])
   })
 
-  it("under random faults, no command runs twice or out of order, and one reported as 'rejected' never runs", async () => {
+  it("under random faults, no batched session command runs twice or out of order, and one reported as 'rejected' never runs", async () => {
     const seen = new Set<string>()
     await fc.assert(
       fc.asyncProperty(fc.array(ROUND, { minLength: 10, maxLength: 16 }), async (rounds) => {

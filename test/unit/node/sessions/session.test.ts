@@ -107,7 +107,7 @@ describe('session.propose', () => {
     await expectTotal(5)
   })
 
-  it('a session command that is too large is not told to retry', async () => {
+  it("the error for a session command that is too large doesn't advise a retry", async () => {
     await started()
     const session = await open(cluster.leader)
     const error = await cluster.settled(errorOf(session.propose(new Uint8Array(2 ** 21), { sequence: 1 })))
