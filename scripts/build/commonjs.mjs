@@ -42,4 +42,4 @@ async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
 const bundler = await import('rolldown').catch((error) => {
   console.error(`Jest can't load this build of helios-raft, because its CommonJS can't be made: ${error.message}`)
 })
-if (bundler !== undefined) await build(bundler, await import('./join-library.mjs'))
+if (bundler !== undefined) await build(bundler, await import('./bundle-library.mjs'))

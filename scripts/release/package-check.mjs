@@ -9,7 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { COMMONJS } from '../build/compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
-import { JOINED } from '../build/join-library.mjs'
+import { JOINED } from '../build/bundle-library.mjs'
 import { LINK, packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))

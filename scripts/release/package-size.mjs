@@ -2,7 +2,7 @@
 // one is exceeded, so that growth is deliberate: if it is worth the cost, raise the limit here.
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import { filesOf } from '../build/join-library.mjs'
+import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
 const PACKED_MAX = 4_140_000

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundleLibrary } from '../build/join-library.mjs'
+import { bundleLibrary } from '../build/bundle-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 

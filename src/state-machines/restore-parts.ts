@@ -3,7 +3,7 @@
 // been restored, so that earlier parts can be rolled back.
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
-import { ChunkBuffer } from '../node/platform/peekable-stream.js'
+import { ChunkBuffer } from '../node/platform/chunk-buffer.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'

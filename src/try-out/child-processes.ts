@@ -91,7 +91,7 @@ export class ChildProcesses {
       PORT: String(this.#ports[2 * ids.indexOf(id) + 1]),
       HELIOS_RAFT_TRY: JSON.stringify(place),
     }
-    const preload = new URL('copy-main.js', import.meta.url).href
+    const preload = new URL('child-main.js', import.meta.url).href
     // The IPC channel lets a child process notice when this parent process is killed.
     const stdio = ['ignore', 'pipe', 'pipe', 'ipc'] as const
     const child = spawn(process.execPath, ['--import', preload, program, ...rest], { env, stdio: [...stdio] })

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { FOLDER } from './clone-programs.mjs'
-import { failOnWarning, isPackage } from '../../../scripts/build/join-library.mjs'
+import { failOnWarning, isPackage } from '../../../scripts/build/bundle-library.mjs'
 
 /** The programs in bin. All other files in dist stay as they are, for programs that embed Atlas. */
 export const PROGRAMS = ['main', 'atlasctl', 'raft-example']

@@ -2,7 +2,7 @@
 // key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give equal
 // bytes.
 import { RaftError } from '../../errors.js'
-import { ChunkBuffer } from '../../node/platform/peekable-stream.js'
+import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { equalBytes } from '../../values.js'
 import { decodeSummary, encodeSummary, isIntact, type Summary, SUMMARY_KEY } from './records.js'
 import type { Entry } from './verified-reads.js'

@@ -3,7 +3,7 @@
 // instead of restoring an empty state.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
-import type { ChunkBuffer } from '../platform/peekable-stream.js'
+import type { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { equalBytes } from '../../values.js'
 
 /** The first bytes of a checkpoint: "HRSTSESS" in ASCII, and the version. */

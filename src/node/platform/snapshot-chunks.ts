@@ -1,7 +1,7 @@
 // Converts a snapshot between bytes and chunks, so that the rest of the node handles only streams.
 import type { SnapshotData } from '../../interfaces/state-machine.js'
 import { isBytes } from '../../values.js'
-import { joined } from './peekable-stream.js'
+import { joined } from './chunk-buffer.js'
 
 /** Maximum size of a chunk that is cut from a snapshot given as bytes. */
 export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024

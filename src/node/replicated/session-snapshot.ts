@@ -3,7 +3,7 @@
 // happen to begin like the session header, an empty table is written first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
-import { joined, ChunkBuffer } from '../platform/peekable-stream.js'
+import { joined, ChunkBuffer } from '../platform/chunk-buffer.js'
 import { ignore } from '../platform/promises.js'
 import { encodeSessionId } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'

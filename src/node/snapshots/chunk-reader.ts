@@ -1,7 +1,7 @@
 // Reads a stored snapshot in chunks of a chosen size, from any offset, whatever pieces the store yields. Holds one piece in memory (H61).
 // Keeps its read of the store open until `close`, so that a newer snapshot does not delete the file.
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import { joined } from '../platform/peekable-stream.js'
+import { joined } from '../platform/chunk-buffer.js'
 
 const NOTHING = new Uint8Array(0)
 

@@ -5,7 +5,7 @@ import { rolldown } from 'rolldown'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-const { movedTo } = await import(new URL('../../../scripts/build/join-library.mjs', import.meta.url).href)
+const { movedTo } = await import(new URL('../../../scripts/build/bundle-library.mjs', import.meta.url).href)
 
 it('the bundler plugin adjusts new URL(..., import.meta.url) paths for the output directory, but not the same code quoted in a string', async () => {
   const directory = tempDirectory()
