@@ -25,9 +25,9 @@ export const node = [
     values: ['node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
   }),
-  folder('agreement', { values: ['node/failures'], types: ['core', 'node/options', 'node/runtime'] }),
+  folder('digests', { values: ['node/failures'], types: ['core', 'node/options', 'node/runtime'] }),
   folder('calls', {
-    values: ['core', 'node/platform', 'node/rules', 'node/agreement'],
+    values: ['core', 'node/platform', 'node/rules', 'node/digests'],
     types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('proposals', {
@@ -65,7 +65,7 @@ export const node = [
   }),
   folder('reporting', {
     values: ['core', 'node/platform', 'node/failures', 'node/options', 'node/peers'],
-    types: ['interfaces', 'node/runtime', 'node/log', 'node/agreement', 'node/snapshots'],
+    types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots'],
   }),
   folder('driver', {
     values: [
@@ -73,7 +73,7 @@ export const node = [
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
       ...['node/failures', 'node/reporting'],
     ],
-    types: ['interfaces', 'node/recovery', 'node/agreement'],
+    types: ['interfaces', 'node/recovery', 'node/digests'],
   }),
   folder('diagnosis', { values: STATUS_FORMATTING, types: ['core', 'node/reporting'] }),
   folder('api', {

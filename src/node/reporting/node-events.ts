@@ -3,7 +3,7 @@
 import type { Configuration, LogIndex, Member, Role, Term } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import type { Divergence } from '../agreement/divergence.js'
+import type { Divergence } from '../digests/divergence.js'
 
 /** The events of a RaftNode and their arguments. */
 export interface RaftNodeEvents {

@@ -9,7 +9,7 @@ import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../
 import type { RaftError, RaftErrorCode } from '../../errors.js'
 import { rejoinAdvice } from '../peers/bootstrap.js'
 import { VOTE_RESPONSE_TIMEOUTS } from '../peers/peers.js'
-import type { Divergence } from '../agreement/divergence.js'
+import type { Divergence } from '../digests/divergence.js'
 import { ownAddressOf } from '../platform/relocation.js'
 import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
