@@ -7,7 +7,7 @@ import { RaftError, textOf } from '../../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
-import { HEALING, type Healing } from '../../node/options/healing.js'
+import { SELF_REPAIR, type SelfRepair } from '../../node/options/self-repair.js'
 import { fileFailure } from '../../stores/files/directory.js'
 import { type Folders, systemFolders } from './folders.js'
 
@@ -15,7 +15,7 @@ const MARK = '.damaged-'
 const ABANDONED_MARK = '.abandoned-'
 
 /** The node options that determine how the node joins or bootstraps its cluster. */
-export type MembershipOptions = Partial<RaftNodeOptions> & { readonly [HEALING]?: Partial<Healing> }
+export type MembershipOptions = Partial<RaftNodeOptions> & { readonly [SELF_REPAIR]?: Partial<SelfRepair> }
 
 /** A path for each kind of folder that was set aside; null if there is none. */
 interface SetAside {
@@ -60,15 +60,15 @@ export class Quarantine {
    */
   adjustMembership(membership: MembershipOptions): MembershipOptions {
     const rejoinSteps = `rename '${this.folder}' to '${this.folder}${ABANDONED_MARK}1' and start it again`
-    const healing = {
+    const selfRepair = {
       ...membership,
-      [HEALING]: {
-        ...membership[HEALING],
+      [SELF_REPAIR]: {
+        ...membership[SELF_REPAIR],
         ...{ checksLog: membership.join !== undefined, hasLostData: this.#aside !== null, rejoinSteps },
       },
     }
-    const { bootstrap, ...rest } = healing
-    if ((this.#aside ?? this.#abandoned) === null || bootstrap === undefined) return healing
+    const { bootstrap, ...rest } = selfRepair
+    if ((this.#aside ?? this.#abandoned) === null || bootstrap === undefined) return selfRepair
     const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
     return { ...rest, addresses: { ...listed, ...membership.addresses } }
   }

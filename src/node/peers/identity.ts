@@ -407,7 +407,7 @@ function mayReplace(member: Member | null, { mayVote, isDiskless }: PeerTraits):
 }
 
 function helloOf(
-  { id, transport, healing }: FixedOptions,
+  { id, transport, selfRepair }: FixedOptions,
   identity: StoreIdentity,
   run: Uint8Array,
 ): Uint8Array<ArrayBuffer> {
@@ -419,7 +419,7 @@ function helloOf(
     nodeId: id,
     storeId: identity.storeId,
     bootCount: identity.bootCount,
-    bootstrapDigest: healing.hasLostData && identity.nonce === '' ? LOST_DATA : (identity.bootstrapDigest ?? ''),
+    bootstrapDigest: selfRepair.hasLostData && identity.nonce === '' ? LOST_DATA : (identity.bootstrapDigest ?? ''),
     maxMessageBytes: transport.maxMessageBytes,
     auth: run,
   })

@@ -109,11 +109,11 @@ export function checkNotAbandoned(identity: StoreIdentity | null, options: Fixed
  * Returns the error for an abandoned cluster. Each cluster may have acknowledged writes that the other lacks, so only
  * the operator can choose between them.
  */
-export function abandonedError(cause: string, { healing }: Pick<FixedOptions, 'healing'>): RaftError {
+export function abandonedError(cause: string, { selfRepair }: Pick<FixedOptions, 'selfRepair'>): RaftError {
   return identityError(
     `${cause}. It has stopped serving the second one, whose writes remain in its store, and won't start until you choose. ` +
       'To keep this cluster, stop the nodes of the older one and run recoverCluster on this store. ' +
-      `To join the older one without those writes, ${healing.rejoinSteps}`,
+      `To join the older one without those writes, ${selfRepair.rejoinSteps}`,
   )
 }
 

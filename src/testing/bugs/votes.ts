@@ -2,7 +2,7 @@
 // processes that mishandle their own membership or a damaged disk.
 import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
-import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
+import { SELF_REPAIR, type SelfRepair, selfRepairOf } from '../../node/options/self-repair.js'
 import type { ClusterLayerBug } from './cluster-layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
@@ -41,12 +41,12 @@ function withShrinkOnClose({ tags }: MemberHealth): Partial<MemberHealth> {
  * Returns a seeded bug that overrides a node's disk recovery options: whether to verify the log at startup, and whether
  * corrupt data was quarantined.
  */
-function withFalseHealing(wrong: Partial<Healing>): ClusterLayerBug {
+function withFalseSelfRepair(wrong: Partial<SelfRepair>): ClusterLayerBug {
   const breakDisk: ClusterLayerBug['breakDisk'] = (disk) => {
     const placeFor = disk.adjustMembership.bind(disk)
     disk.adjustMembership = (usual) => {
       const place = placeFor(usual)
-      return { ...place, [HEALING]: { ...healingOf(place), ...wrong } }
+      return { ...place, [SELF_REPAIR]: { ...selfRepairOf(place), ...wrong } }
     }
   }
   return { breakDisk }
@@ -260,7 +260,7 @@ export const VOTE_BUGS: BugTable = {
       'an initial member that quarantined its corrupt folder starts with its bootstrap list, as if it were new',
     layer: {
       breakDisk: (disk) => {
-        disk.adjustMembership = (place) => ({ ...place, [HEALING]: { checksLog: true, hasLostData: false } })
+        disk.adjustMembership = (place) => ({ ...place, [SELF_REPAIR]: { checksLog: true, hasLostData: false } })
       },
     },
   },
@@ -268,13 +268,13 @@ export const VOTE_BUGS: BugTable = {
     ...ofVotes,
     hazard: 'H88, H112',
     description: 'a process that quarantined its corrupt folder appears new to an initial member with an empty disk',
-    layer: withFalseHealing({ hasLostData: false }),
+    layer: withFalseSelfRepair({ hasLostData: false }),
   },
   'older-damage-unseen': {
     ...ofVotes,
     hazard: 'H88',
     description: 'startup checks only the end of the log, so earlier corruption is never quarantined',
-    layer: withFalseHealing({ checksLog: false }),
+    layer: withFalseSelfRepair({ checksLog: false }),
   },
   'damaged-folder-replaced': {
     ...ofVotes,

@@ -1,10 +1,10 @@
 // Internal options that `openCluster` sets on a node that recovers from a lost or corrupt disk by itself (H49, H88). Not
 // part of the public API: a plain `RaftNode` doesn't repair itself.
 
-/** Key of `Healing` in the options of a RaftNode. */
-export const HEALING: unique symbol = Symbol.for('helios-raft/healing')
+/** Key of `SelfRepair` in the options of a RaftNode. */
+export const SELF_REPAIR: unique symbol = Symbol.for('helios-raft/healing')
 
-export interface Healing {
+export interface SelfRepair {
   /**
    * Whether startup reads all entries that the state machine will need. Corruption found only at runtime would stop the
    * node after every restart.
@@ -18,12 +18,12 @@ export interface Healing {
   readonly rejoinSteps: string
 }
 
-const NO_HEALING: Healing = {
+const NO_SELF_REPAIR: SelfRepair = {
   checksLog: false,
   hasLostData: false,
   rejoinSteps: 'move its directory elsewhere, start it with join instead of a bootstrap list, and have it added again',
 }
 
-export function healingOf(options: object): Healing {
-  return { ...NO_HEALING, ...(options as { readonly [HEALING]?: Partial<Healing> })[HEALING] }
+export function selfRepairOf(options: object): SelfRepair {
+  return { ...NO_SELF_REPAIR, ...(options as { readonly [SELF_REPAIR]?: Partial<SelfRepair> })[SELF_REPAIR] }
 }
