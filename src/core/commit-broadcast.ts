@@ -44,7 +44,7 @@ export function announceCommit(core: Core): void {
   const { state } = core
   const mayWait = state.commitIndex - state.burstAfter > EAGER_COMMIT_ENTRIES && state.now < state.newsDeadline
   for (const [peer, progress] of state.progress) {
-    if (!hasUntoldCommit(state, progress)) continue
+    if (!hasUnsentCommit(state, progress)) continue
     const isAwaited = progress.awaitsCommit > progress.toldCommit
     if (!isAwaited && !isQuiet(state, progress)) continue
     if (isAwaited || !mayWait) sendCommitNotice(core, peer, progress)
@@ -55,7 +55,7 @@ export function announceCommit(core: Core): void {
 /** Leader only: sends the commit index to a peer whose forwarded read needs it, if the peer has the entries. */
 export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progress): void {
   const isAwaited = progress.awaitsCommit > progress.toldCommit
-  if (isAwaited && hasUntoldCommit(core.state, progress)) sendCommitNotice(core, peer, progress)
+  if (isAwaited && hasUnsentCommit(core.state, progress)) sendCommitNotice(core, peer, progress)
 }
 
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
@@ -65,7 +65,7 @@ export function announceOverdueCommit(core: Core): void {
   core.state.newsDeadline = Number.POSITIVE_INFINITY
 }
 
-function hasUntoldCommit({ commitIndex }: CoreState, { matchIndex, toldCommit }: Progress): boolean {
+function hasUnsentCommit({ commitIndex }: CoreState, { matchIndex, toldCommit }: Progress): boolean {
   return Math.min(commitIndex, matchIndex) > toldCommit
 }
 

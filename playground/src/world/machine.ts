@@ -64,12 +64,12 @@ export class Machine {
   constructor(
     options: Omit<CoreOptions, 'boot'>,
     disk: Disk,
-    { founding, internals, world }: { founding: Configuration; internals: Internals; world: Environment },
+    { bootstrap, internals, world }: { bootstrap: Configuration; internals: Internals; world: Environment },
   ) {
     this.id = options.id
     this.disk = disk
     this.#options = options
-    this.#bootstrap = founding
+    this.#bootstrap = bootstrap
     this.#internals = internals
     this.#world = world
   }

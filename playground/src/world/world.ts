@@ -63,8 +63,8 @@ export class World {
     const cluster = { voters: nodes.length, options: TIMINGS }
     const header = traceHeader({ ...described, cluster, epochMs: SIMULATION_EPOCH_MS })
     this.#writer = new TraceWriter((line) => observer.line(line, this), header)
-    const founding = bootstrapConfiguration(nodes.map((id) => ({ id, address: id })))
-    const around = { founding, internals: bug?.internals ?? {}, world: this.#environment() }
+    const bootstrap = bootstrapConfiguration(nodes.map((id) => ({ id, address: id })))
+    const around = { bootstrap, internals: bug?.internals ?? {}, world: this.#environment() }
     const limits = { maxClockDriftRatio: 0.1, appendEntries, inflightMessages: 4 }
     this.machines = new Map(
       nodes.map((id, at) => {

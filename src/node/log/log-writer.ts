@@ -25,7 +25,7 @@ type Watch = Pick<StorageWatch, 'began' | 'ended'>
 const MAX_BATCH_BYTES = 1024 * 1024
 
 /** Approximate storage overhead of an entry, in bytes. */
-const ENTRY_COST_BYTES = 256
+const ENTRY_STORAGE_OVERHEAD_BYTES = 256
 
 /** Everything in one write, merged from one or more Outputs. */
 class Batch {
@@ -51,7 +51,7 @@ class Batch {
       for (const entry of append.entries) this.entries.push(entry)
     }
     this.epoch = append.epoch
-    for (const { data } of append.entries) this.#costBytes += data.length + ENTRY_COST_BYTES
+    for (const { data } of append.entries) this.#costBytes += data.length + ENTRY_STORAGE_OVERHEAD_BYTES
   }
 
   get isFull(): boolean {

@@ -9,7 +9,7 @@ import type { Divergence } from '../digests/divergence.js'
 import { ElectionMeter, RoleSpans } from './elections.js'
 import type { NodeLogger } from './node-logger.js'
 import type { RaftNodeEvents } from './node-events.js'
-import { type Standstill, StandstillWatch } from './standstill.js'
+import { type Standstill, BlockedElectionWatch } from './standstill.js'
 import { memberOf } from './status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -25,7 +25,7 @@ export class EventDispatcher {
   readonly #configurations: ConfigurationTracker
   readonly #roleSpans: RoleSpans | null
   readonly #elections: ElectionMeter
-  readonly #standstill: StandstillWatch
+  readonly #standstill: BlockedElectionWatch
   #waiting: (() => void)[] = []
 
   constructor(runtime: NodeRuntime, nodeLogger: NodeLogger, emit: Emit) {
@@ -34,7 +34,7 @@ export class EventDispatcher {
     this.#nodeLogger = nodeLogger
     this.#emit = emit
     this.#elections = new ElectionMeter(options)
-    this.#standstill = new StandstillWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
+    this.#standstill = new BlockedElectionWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
     this.#configurations = new ConfigurationTracker(state.log.configurations.at(-1) ?? null)
     this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
   }

@@ -31,7 +31,7 @@ interface StandstillOptions {
   readonly logStore?: Pick<LogStore, 'markers'>
 }
 
-export class StandstillWatch {
+export class BlockedElectionWatch {
   readonly #options: StandstillOptions
   readonly #onBegin: (standstill: Standstill) => void
   /** When the leader was lost; null while a leader is known. */

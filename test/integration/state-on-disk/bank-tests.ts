@@ -92,12 +92,12 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
 
   it('a follower of the example bank joins through a snapshot, and still has the balances after a restart', async () => {
     const { start, startAll } = clusterOf(create)
-    const founders = await startAll(['a', 'b'])
-    const session = await founders[0]!.node.openSession(PATIENT)
+    const initialMembers = await startAll(['a', 'b'])
+    const session = await initialMembers[0]!.node.openSession(PATIENT)
     // Create more accounts than fit in one snapshot page of either bank.
     const names = Array.from({ length: 5_000 }, (_, at) => `account-${at}`)
     await Promise.all(names.map((name, at) => session.propose(deposit(name, at + 1), PATIENT)))
-    for (const { node, balance } of founders) {
+    for (const { node, balance } of initialMembers) {
       await balance('ann')
       await node.takeSnapshot(PATIENT)
       await node.waitFor(({ firstIndex }) => firstIndex > 1, PATIENT)
@@ -108,7 +108,7 @@ export function testBank(database: 'level' | 'sqlite', create: () => Bank): void
     const restore = newcomer.restore.bind(newcomer)
     newcomer.restore = (chunks, meta) => restore(chunks, meta).then(() => void restored.push(meta.lastIncludedIndex))
     const joining = await start('c', { stateMachine: newcomer })
-    await founders[0]!.node.addMember(memberOf('c'), PATIENT)
+    await initialMembers[0]!.node.addMember(memberOf('c'), PATIENT)
     const { index } = await session.propose({ type: 'transfer', from: 'account-9', to: 'ann', amount: 10 }, PATIENT)
     await joining.node.waitFor(({ lastApplied }) => lastApplied >= index, PATIENT)
     expect(restored).not.toEqual([])

@@ -28,8 +28,8 @@ async function cluster() {
   const { lookup } = dns
   dns.lookup = (host, options, done) => lookup(host.endsWith('.internal') ? '::1' : host, options, done)
   const members = { a: 'a.internal:7001', b: 'b.internal:7002' }
-  const founders = ['a', 'b'].map((id) => openCluster({ id, members, secret, storage: memoryStorage() }))
-  await Promise.all(founders)
+  const initialMembers = ['a', 'b'].map((id) => openCluster({ id, members, secret, storage: memoryStorage() }))
+  await Promise.all(initialMembers)
   const c = await openCluster({ id: 'c', join: '[::1]:7002', listen: '[::1]:7003', secret })
   await c.node.ready()
   return c.node.status().configuration.members.map(({ address }) => address)

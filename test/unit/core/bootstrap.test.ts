@@ -49,15 +49,15 @@ describe('a cluster without a configuration', () => {
 describe('the bootstrap node', () => {
   it('the bootstrap node starts as the only voter, and becomes leader immediately', () => {
     const cluster = empty()
-    const founder = cluster.node('a')
-    const output = founder.found(ALL)
+    const bootstrapper = cluster.node('a')
+    const output = bootstrapper.found(ALL)
     expect(output.isFounded).toBe(false)
-    expect(founder.state.currentTerm).toBe(1)
-    expect(history(founder)).toEqual(['1 a+bc/'])
+    expect(bootstrapper.state.currentTerm).toBe(1)
+    expect(history(bootstrapper)).toEqual(['1 a+bc/'])
     cluster.advance(0)
-    expect(founder.state.role).toBe('leader')
-    expect(founder.committed).toBeGreaterThanOrEqual(2)
-    expect(storesOf(founder)).toBe('a:store-a b:store-b c:store-c')
+    expect(bootstrapper.state.role).toBe('leader')
+    expect(bootstrapper.committed).toBeGreaterThanOrEqual(2)
+    expect(storesOf(bootstrapper)).toBe('a:store-a b:store-b c:store-c')
   })
 
   it('the node that bootstraps a cluster promotes the other initial members to voters in one membership change, and reports completion once', () => {
@@ -127,34 +127,34 @@ describe('during bootstrap', () => {
   it('the leader rejects local and forwarded proposals until bootstrap completes', () => {
     const cluster = begun()
     cluster.drop()
-    const [founder, other] = [cluster.node('a'), cluster.node('b')]
-    const { lastIndex } = founder.state.log
-    const own = founder.propose('x')
-    expect(founder.results.at(-1)).toEqual({ type: 'transferring', id: own })
+    const [bootstrapper, other] = [cluster.node('a'), cluster.node('b')]
+    const { lastIndex } = bootstrapper.state.log
+    const own = bootstrapper.propose('x')
+    expect(bootstrapper.results.at(-1)).toEqual({ type: 'transferring', id: own })
     other.propose('y')
     cluster.settle(ofType('proposeRequest', 'proposeResponse'))
     expect(other.results.at(-1)).toMatchObject({ type: 'refused', refusal: 'transferring' })
-    expect(founder.state.log.lastIndex).toBe(lastIndex)
+    expect(bootstrapper.state.log.lastIndex).toBe(lastIndex)
     cluster.run(500)
-    founder.propose('x')
-    expect(founder.results.at(-1)?.type).toBe('appended')
+    bootstrapper.propose('x')
+    expect(bootstrapper.results.at(-1)?.type).toBe('appended')
   })
 
   it('a membership change requested during cluster bootstrap fails as retryable, and succeeds when retried after bootstrap', () => {
     const cluster = begun()
-    const founder = cluster.node('a')
-    const first = founder.change('remove', ['c'])
-    expect(founder.changes).toEqual([{ type: 'retry', id: first }])
+    const bootstrapper = cluster.node('a')
+    const first = bootstrapper.change('remove', ['c'])
+    expect(bootstrapper.changes).toEqual([{ type: 'retry', id: first }])
     const other = cluster.node('b')
     const passedOn = other.change('demote', ['c'])
     cluster.run(1_000)
     expect(other.changes).toEqual([{ type: 'retry', id: passedOn }])
-    expect(founder.voters).toBe('abc/')
+    expect(bootstrapper.voters).toBe('abc/')
     const again = other.change('demote', ['c'])
     cluster.run(300)
     expect(other.changes.at(-1)).toMatchObject({ type: 'done', id: again })
-    expect(founder.voters).toBe('ab/')
-    expect(history(founder).slice(0, 3)).toEqual(['1 a+bc/', '3 abc+/a', '4 abc+/'])
+    expect(bootstrapper.voters).toBe('ab/')
+    expect(history(bootstrapper).slice(0, 3)).toEqual(['1 a+bc/', '3 abc+/a', '4 abc+/'])
   })
 
   it('bootstrap completes if the bootstrap node crashes and restarts at any step', () => {

@@ -192,8 +192,8 @@ describe('a leader whose only other member is removed', () => {
 describe('H19: a wiped and re-added member', () => {
   /** Starts node a on the log's first configuration, which lists it as the only voter with its old store id. */
   const start = (storeId: string): RaftCore => {
-    const founder = { id: 'a', address: 'a', suffrage: 'voter', storeId: 'old' } as const
-    const configuration = { index: 1, configuration: { members: [founder], votersOutgoing: [] } }
+    const initialMember = { id: 'a', address: 'a', suffrage: 'voter', storeId: 'old' } as const
+    const configuration = { index: 1, configuration: { members: [initialMember], votersOutgoing: [] } }
     const hardState = { currentTerm: 12, votedFor: null }
     const log = { firstIndex: 2, lastIndex: 1, previousTerm: 1, termRuns: [], logTime: 0, configuration }
     const limits = { maxClockDriftRatio: 0.1, appendEntries: 8, inflightMessages: 8 }

@@ -9,9 +9,9 @@ describe('the command line of helios-raft vote', () => {
       options: { id: 'vote', join: ['a:1', 'b:1'], directory: 'data', secret: { file: 's' } },
     })
     const tls = { key: { file: 'k' }, cert: { file: 'c' }, ca: { file: 'ca' } }
-    const founder = '--members a=a:1,v=v:1 --id v --directory d --listen v:2 --zone z --alive-ms 2000 --insecure'
+    const initialMember = '--members a=a:1,v=v:1 --id v --directory d --listen v:2 --zone z --alive-ms 2000 --insecure'
     const place = { id: 'v', members: { a: 'a:1', v: 'v:1' }, listen: 'v:2', zone: 'z' }
-    expect(of(`${founder} --tls-key k --tls-cert c --tls-ca ca`)).toEqual({
+    expect(of(`${initialMember} --tls-key k --tls-cert c --tls-ca ca`)).toEqual({
       options: { ...place, directory: 'd', aliveMs: 2000, insecure: true, tls },
     })
   })

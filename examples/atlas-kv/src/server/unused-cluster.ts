@@ -40,13 +40,13 @@ export async function leaveUnusedCluster(settings: NodeSettings, logger: Logger)
  */
 export async function leaveCluster(settings: NodeSettings, logger: Logger): Promise<boolean> {
   const { nodeId, dataDirectory, raftDirectory } = settings
-  const founders = readBootstrapRecord(dataDirectory)
+  const initialMembers = readBootstrapRecord(dataDirectory)
   // A node that bootstrapped with peers or joined a cluster never leaves it this way.
-  if (founders === null || founders?.some(({ id }) => id !== nodeId) === true) return false
+  if (initialMembers === null || initialMembers?.some(({ id }) => id !== nodeId) === true) return false
   const hasLog = (await logKindIn(raftDirectory).catch(() => 'unreadable')) !== null
   if (hasLog && !(await moveAside(raftDirectory, nodeId, logger))) return false
   // If the directories are the same, the record was moved along with the log.
-  if (founders === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
+  if (initialMembers === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
   // Remove the record last. Left without a log, it would make the node bootstrap a single-node cluster again.
   await rm(pathOf(dataDirectory, BOOTSTRAP_FILE), { force: true })
   await syncDirectory(dataDirectory)

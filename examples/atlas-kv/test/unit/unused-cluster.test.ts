@@ -113,7 +113,7 @@ describe('leaveUnusedCluster', () => {
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
     const shared = { bootstrap, codec: kvCommandCodec, stateMachine: new KvStateMachine() }
-    const founder = new RaftNode({
+    const initialMember = new RaftNode({
       ...shared,
       id: self.id,
       transport: network.transport(self.id),
@@ -131,9 +131,9 @@ describe('leaveUnusedCluster', () => {
       }
     })
     other.on('fatal', () => {})
-    await founder.start()
+    await initialMember.start()
     await isAsked
-    await Promise.all([founder.stop({ transferMs: 0 }), other.stop()])
+    await Promise.all([initialMember.stop({ transferMs: 0 }), other.stop()])
     await leave('--raft-peers=node-2:127.0.0.1:7001')
     expect(left()).toEqual([true, 0, undefined])
   })
@@ -178,10 +178,10 @@ describe('leaveUnusedCluster', () => {
 
   it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', async () => {
     await runStandalone()
-    for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
-      await writeBootstrapRecord(directory, founders)
+    for (const initialMembers of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
+      await writeBootstrapRecord(directory, initialMembers)
       await leave()
-      expect(left()).toEqual([true, 0, founders])
+      expect(left()).toEqual([true, 0, initialMembers])
     }
   })
 
