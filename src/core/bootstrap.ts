@@ -25,10 +25,10 @@ export function onBootstrap(core: Core, members: readonly Member[]): void {
   assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store creates a cluster')
   assert(
     members.some(({ id, suffrage }) => id === options.id && suffrage === 'voter'),
-    'the founder of a cluster votes in it',
+    'the node that bootstraps a cluster is one of its voters',
   )
   state.founding = members
-  becomeFollower(core, state.currentTerm + 1, 'founds the cluster')
+  becomeFollower(core, state.currentTerm + 1, 'bootstraps the cluster')
 }
 
 /**

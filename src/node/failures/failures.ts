@@ -37,7 +37,7 @@ export function invariantError(error: unknown): RaftError {
   const kind = error instanceof InvariantViolation ? 'an invariant of the protocol is broken' : 'the driver failed'
   return new RaftError(
     'RAFT_INVARIANT',
-    `${kind}: ${textOf(error)}; the node stops before it can do harm: start it again, and report this with its log lines`,
+    `${kind}: ${textOf(error)}; the node stops to protect its data: restart it, and report this error with its log output`,
     { cause: error },
   )
 }

@@ -56,7 +56,7 @@ export function resolveJoin(
       const problem = transport.addressProblem?.(address) ?? null
       if (problem !== null) refuse(`join: the address ${show(address)} ${problem}`)
       if (isUnspecified(address))
-        refuse(`join: ${address} names no machine: give an address at which a member is reached`)
+        refuse(`join: ${address} is a wildcard address: give an address at which a member can be reached`)
       return address
     }),
   )

@@ -102,7 +102,9 @@ describe('the bootstrap node', () => {
   })
 
   it('bootstrap fails an assertion if the store is not empty or the node is not listed as a voter', () => {
-    expect(() => empty().node('b').found(listed('a', 'b?'))).toThrow(/the founder of a cluster votes in it/)
+    expect(() => empty().node('b').found(listed('a', 'b?'))).toThrow(
+      /the node that bootstraps a cluster is one of its voters/,
+    )
     const used = empty()
     used.node('a').found(ALL)
     expect(() => used.node('a').found(ALL)).toThrow(/only an empty store creates a cluster/)
