@@ -11,7 +11,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import type { Internals } from '../../src/node/runtime/internals.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
-import { BUGS } from '../../src/testing/bugs/index.js'
+import { BUGS } from '../tools/src/bugs/index.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
 import type { FaultKind } from '../../src/testing/cluster/fault-plan.js'
 import { momentOf } from '../../src/testing/simulate/cluster-moment.js'

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { bugNames } from '../../src/testing/bugs/index.js'
+import { bugNames } from '../tools/src/bugs/index.js'
 import { runSeed, type SeedResult } from '../tools/src/sim/run-seed.js'
 
 /** Runs consecutive seeds until one ends with a violation. */

@@ -1,33 +1,24 @@
-// All seeded bugs in one table.
-import { BUDGET_BUGS } from './budgets.js'
-import { CLUSTER_LAYER_BUGS } from './cluster-layer.js'
+// The seeded bugs that ship with the package, because `modelCheck` and `replay` look up overrides of the core by name.
+// A file of bugs without such an override belongs in `test/tools/src/bugs`, which has the table of all bugs.
 import { DRIVER_BUGS } from './driver.js'
 import { ELECTION_BUGS } from './elections.js'
 import { FORWARD_BUGS } from './forwards.js'
 import { IDENTITY_BUGS } from './identity.js'
 import { LEASE_BUGS } from './leases.js'
-import { LEVEL_BUGS } from './level.js'
-import { LOG_FILE_BUGS } from './log-files.js'
 import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
 import { DISK_ROLLBACK_BUGS } from './disk-rollback.js'
-import { QUEUE_BUGS } from './queues.js'
 import { READ_REQUEST_BUGS } from './read-requests.js'
 import { READ_BUGS } from './reads.js'
 import { REPLICATION_BUGS } from './replication.js'
 import { RESTART_BUGS } from './restarts.js'
-import { SESSION_BUGS } from './sessions.js'
 import { SNAPSHOT_BUGS } from './snapshots.js'
-import { STATE_BUGS } from './states-on-disk.js'
-import { STORAGE_BUGS } from './storage.js'
 import { TRANSFER_BUGS } from './transfers.js'
 import { VERSION_BUGS } from './versions.js'
-import { VOTE_BUGS } from './votes.js'
-import { TRANSPORT_BUGS } from './transports.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** All seeded bugs, keyed by the name used in `npm run sim -- --bug NAME`. */
-export const BUGS: BugTable = Object.freeze({
+/** The seeded bugs of this folder, by name. */
+export const SHIPPED_BUGS: BugTable = Object.freeze({
   ...ELECTION_BUGS,
   ...REPLICATION_BUGS,
   ...LOG_TIME_BUGS,
@@ -35,27 +26,12 @@ export const BUGS: BugTable = Object.freeze({
   ...READ_REQUEST_BUGS,
   ...FORWARD_BUGS,
   ...DRIVER_BUGS,
-  ...STORAGE_BUGS,
-  ...LOG_FILE_BUGS,
   ...TRANSFER_BUGS,
   ...SNAPSHOT_BUGS,
   ...MEMBERSHIP_BUGS,
   ...IDENTITY_BUGS,
   ...DISK_ROLLBACK_BUGS,
-  ...SESSION_BUGS,
-  ...STATE_BUGS,
-  ...LEVEL_BUGS,
   ...LEASE_BUGS,
   ...RESTART_BUGS,
   ...VERSION_BUGS,
-  ...TRANSPORT_BUGS,
-  ...CLUSTER_LAYER_BUGS,
-  ...QUEUE_BUGS,
-  ...BUDGET_BUGS,
-  ...VOTE_BUGS,
 })
-
-/** Returns the names of all seeded bugs, in table order. */
-export function bugNames(): readonly string[] {
-  return Object.keys(BUGS)
-}

@@ -2,7 +2,7 @@
 // seeds it took and which checks found it.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { SearchResult } from './search-plan.js'
-import { BUGS } from '../../../../dist/testing/bugs/index.js'
+import { BUGS } from '../bugs/index.js'
 
 /** The combined results of all hunts for one bug. */
 interface BugRow {

@@ -2,7 +2,7 @@
 import { oneOf } from '../../../../dist/option-checks.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
-import { bugNames } from '../../../../dist/testing/bugs/index.js'
+import { bugNames } from '../bugs/index.js'
 
 export interface BugsArguments {
   readonly bugs: readonly string[]

@@ -2,7 +2,7 @@
 import { parentPort } from 'node:worker_threads'
 import { runSeedGuarded } from '../sim/guarded-run.js'
 import type { Finding } from './search-plan.js'
-import { BUGS } from '../../../../dist/testing/bugs/index.js'
+import { BUGS } from '../bugs/index.js'
 
 export interface SearchRequest {
   readonly bug: string

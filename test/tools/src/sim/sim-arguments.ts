@@ -1,6 +1,6 @@
 // Parses the command line of `npm run sim`, with a one-line error for invalid input.
 import { oneOf } from '../../../../dist/option-checks.js'
-import { BUGS, bugNames } from '../../../../dist/testing/bugs/index.js'
+import { BUGS, bugNames } from '../bugs/index.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { DEFAULT_SHRINK_RUNS } from './script-commands.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'

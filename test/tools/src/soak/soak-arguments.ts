@@ -1,7 +1,7 @@
 // The command line of `npm run soak`.
 import { availableParallelism } from 'node:os'
 import { parseCount, parseOptions, UsageError } from '../base/command-line.js'
-import { bugNames } from '../../../../dist/testing/bugs/index.js'
+import { bugNames } from '../bugs/index.js'
 import { SEEDS_PER_PART } from './part.js'
 
 export interface SoakArguments {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { parseBugsArguments } from '../../../tools/src/bug-search/bugs-arguments.js'
-import { bugNames } from '../../../../src/testing/bugs/index.js'
+import { bugNames } from '../../../tools/src/bugs/index.js'
 import { UsageError } from '../../../tools/src/base/command-line.js'
 
 describe('parseBugsArguments', () => {

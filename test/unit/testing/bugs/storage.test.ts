@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { LogEntry } from '../../../../src/core/types.js'
 import type { LogStore, LogWrite } from '../../../../src/interfaces/log-store.js'
-import { STORAGE_BUGS } from '../../../../src/testing/bugs/storage.js'
+import { STORAGE_BUGS } from '../../../tools/src/bugs/storage.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { runTurns, Timeline } from '../../../../src/testing/world/timeline.js'
