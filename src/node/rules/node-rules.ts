@@ -1,6 +1,8 @@
 // The node's decisions outside the core, as a table of pure functions like `core/rules.ts`: how a call ends, when a
 // query or an entry may run, what may still be sent. Only tests override a rule, to prove that they detect the
 // resulting bug.
+// Add no constant rule (`() => true`, `() => false`): it makes a reader look up a decision that doesn't exist. Seed such
+// a bug through a wrapper (`src/testing/cluster/process-wrappers.ts`), or leave it to `test/mutation`.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'

@@ -1,0 +1,50 @@
+// A rule that always returns the same boolean exists only so that a seeded bug can override it. The tables of rules may
+// lose such rules, but gain none.
+import { expect, it } from 'vitest'
+import { clusterRules } from '../../src/cluster/rules.js'
+import { RULES } from '../../src/core/rules.js'
+import { NODE_RULES } from '../../src/node/rules/node-rules.js'
+import { TCP_RULES } from '../../src/transports/tcp/rules.js'
+
+/** The constant rules that are tolerated. Delete a name together with its rule, and add none. */
+const TOLERATED: readonly string[] = [
+  'awaitsWrites',
+  'checkpointAwaitsCommit',
+  'checksForOriginal',
+  'checksReceiptChain',
+  'ends',
+  'isSessionAnswerKept',
+  'keepsResultsInReceipts',
+  'keepsSessionsInSnapshots',
+  'keepsToEarlierRun',
+  'mayBorrow',
+  'needsFullSnapshot',
+  'stopsAfterFailedCommit',
+  'trustsBystanders',
+]
+
+/** Matches the source of a function whose whole body is `true` or `false`. */
+const CONSTANT = /^[^{]*(=>\s*(true|false)|\{\s*return (true|false);?\s*\})$/
+
+function constantRulesOf(table: object): readonly string[] {
+  return Object.entries(table).flatMap(([name, rule]) => (CONSTANT.test(String(rule)) ? [name] : []))
+}
+
+it('the rules of the core, the node, the cluster layer and the TCP transport include no new constant rule', () => {
+  const constant = [RULES, NODE_RULES, clusterRules, TCP_RULES].flatMap(constantRulesOf)
+  expect(
+    constant.filter((name) => !TOLERATED.includes(name)),
+    'remove this constant rule, and seed its bug through a wrapper (src/testing/cluster/process-wrappers.ts) or test/mutation',
+  ).toEqual([])
+})
+
+it('the check for constant rules finds functions that only return true or false, and no others', () => {
+  const table = {
+    always: () => true,
+    never(_index: number) {
+      return false
+    },
+    depends: (isNew: boolean) => isNew || false,
+  }
+  expect(constantRulesOf(table)).toEqual(['always', 'never'])
+})
