@@ -7,11 +7,17 @@ type Translate = (positionals: readonly string[], env: NodeJS.ProcessEnv) => rea
 
 const LEAST_ROUNDS = 3
 
-/** Passes the scripts' one positional argument as a flag. More of them are left for the parser to refuse. */
+/**
+ * Turns a former script's positional argument into a flag. Extra arguments are passed on, so that the parser refuses
+ * them.
+ */
 const flag = (name: string, [value, ...rest]: readonly (string | undefined)[]): readonly string[] =>
   value === undefined ? [] : [`--${name}`, value, ...rest.map(String)]
 
-/** The scripts accepted fewer rounds than a median needs. */
+/**
+ * Turns a round count into `--rounds`. The former scripts accepted 1 and 2, which are too few for a median and are
+ * raised.
+ */
 const rounds = ([count, ...rest]: readonly (string | undefined)[]): readonly string[] =>
   flag('rounds', [count === '1' || count === '2' ? String(LEAST_ROUNDS) : count, ...rest])
 
@@ -37,7 +43,7 @@ export function translate(script: keyof typeof COMMANDS, args: readonly string[]
   const isValue = (at: number) => /^--(?!help$)[^=]+$/.test(args[at - 1] ?? '')
   const isPositional = (arg: string, at: number) => !arg.startsWith('--') && !isValue(at)
   const command: Translate = COMMANDS[script]
-  // The scripts measured the disk of the temporary folder, and didn't wait for an idle machine.
+  // Keep the defaults of the former scripts: measure the temporary folder's disk, and don't wait for an idle machine.
   const defaults = ['--directory', join(tmpdir(), 'helios-bench'), '--idle', '0']
   return [...command(args.filter(isPositional), env), ...defaults, ...args.filter((arg, at) => !isPositional(arg, at))]
 }

@@ -1,4 +1,4 @@
-// H131: two histories after a rolled-back disk and a second failure, on whole nodes.
+// Simulates whole nodes whose histories conflict after a disk rollback and a second failure (H131).
 import { describe, expect, it } from 'vitest'
 import { requiredBuckets } from '../tools/src/sim/required-coverage.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'

@@ -4,7 +4,7 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEEDS = 300
 const SEEDS_PER_TEST = 25
-/** Where the search for a rare bug starts, so that it ends in a few seconds. */
+/** The seed at which the search for each rare bug starts, so that the search takes only a few seconds. */
 const FIRST_SEEDS: Record<string, bigint> = {
   'closing-voter-always-shrinks': 47n,
   'shrinks-after-pause': 47n,

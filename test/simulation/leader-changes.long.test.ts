@@ -1,4 +1,5 @@
-// Runs in which a leadership transfer, and no disruption, replaces the leader after the faults have ended.
+// Simulation seeds in which a deliberate leadership transfer replaces the leader after the faults have ended. The
+// checks must not mistake that for a disruption.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
@@ -8,14 +9,14 @@ describe('the checks of leader changes', () => {
     [1000036421n, 1000036406n],
     [1000039111n, 1000036406n],
   ])(
-    'accept a delayed TimeoutNow that arrives during a partial partition (seed %s)',
+    'the simulator allows a leader change caused by a delayed TimeoutNow that arrives during a partial partition (seed %s)',
     async (seed, like) => {
       expect((await runSeed(seed, { profile: 'liveness', like })).violation).toBeNull()
     },
     60_000,
   )
 
-  it('accept a transfer before a snapshot by a leader that was paused during its last one', async () => {
+  it('the simulator allows a leader that was paused during its last snapshot to transfer leadership before the next snapshot', async () => {
     expect((await runSeed(1000030079n, { profile: 'snapshots', like: 1000029856n })).violation).toBeNull()
   }, 60_000)
 })

@@ -33,7 +33,7 @@ describe('the level profile', () => {
     ['level-read-without-barrier', 'linearizability'],
     ['level-write-sent-again', 'call-count'],
     ['level-feed-hides-gap', 'watch-complete'],
-  ])('the seeded bug %s fails the check %s', async (bug, check) => {
+  ])('the level profile detects the seeded bug %s with the check %s', async (bug, check) => {
     const found = new Set<string | null>()
     for (let seed = 1n; !found.has(check) && seed <= MAX_SEED; seed++)
       found.add((await runSeed(seed, { profile, bug })).check)

@@ -20,7 +20,10 @@ function call(input: Input, output: Output, invokedMs: number, returnedMs: numbe
   return { client: 0, input, output, outcome: 'ok', invokedMs, returnedMs }
 }
 
-/** Checks concurrent writes, which the log holds in the reverse order of their calls, and a later read. */
+/**
+ * Returns the linearizability verdict for concurrent writes, logged in the reverse order of their calls, followed by a
+ * read of `readValue`.
+ */
 function verdictOf(readValue: string): string {
   const writes = Array.from({ length: WRITE_COUNT }, (_, at): Write => {
     return {
@@ -46,12 +49,15 @@ function verdictOf(readValue: string): string {
 }
 
 describe("the level profile's check of linearizability", () => {
-  it('accepts a read of the last of many concurrent writes, and rejects a stale read', () => {
+  it('the linearizability check of the level profile accepts a read of the last of many concurrent writes, and rejects a stale read', () => {
     expect(verdictOf('0')).toBe('ok')
     expect(verdictOf('1')).toBe('illegal')
   })
 
-  it.each([1000028947n, 1000029137n])('decides seed %s, which has over a dozen concurrent writes', async (seed) => {
-    expect((await runSeed(seed, { profile: 'level' })).violation).toBeNull()
-  })
+  it.each([1000028947n, 1000029137n])(
+    'the linearizability check of the level profile accepts over a dozen concurrent writes within its time limit (seed %s)',
+    async (seed) => {
+      expect((await runSeed(seed, { profile: 'level' })).violation).toBeNull()
+    },
+  )
 })

@@ -3,19 +3,19 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('recovery after the faults', () => {
-  it('has its full time limit after the last delayed response reaches a leader that can no longer receive', async () => {
+  it('the liveness check starts its time limit only after the last delayed response reaches a leader that can no longer receive', async () => {
     expect((await runSeed(1000043332n, { profile: 'divergence' })).violation).toBeNull()
   })
 
-  it('has its full time limit after the last delayed message of an isolated leader reaches its followers', async () => {
+  it('the liveness check starts its time limit only after the last delayed message of an isolated leader reaches its followers', async () => {
     expect((await runSeed(1000015612n, { profile: 'divergence' })).violation).toBeNull()
   })
 
-  it('elects a node whose log was truncated after it had caught up from a disk rollback', async () => {
+  it('a simulated cluster recovers by electing a node whose log was truncated after it had caught up from a disk rollback', async () => {
     expect((await runSeed(1000001671n, { profile: 'tcp', like: 1000001598n })).violation).toBeNull()
   })
 
-  it('bootstraps although the reset of an old connection is reported after the new one is up', async () => {
+  it('a simulated cluster bootstraps although the reset of an old connection is reported after the new connection is up', async () => {
     expect((await runSeed(1000044161n, { like: 1000034460n })).violation).toBeNull()
   })
 })

@@ -13,11 +13,11 @@ describe('the sessions profile', () => {
     },
   )
 
-  it('the rejection of an attempt says nothing about a retry that overlaps it', async () => {
+  it('the session checker allows a command to be applied after one attempt was rejected, if a retry was already in flight', async () => {
     expect(await runSeed(1000010206n, { profile: 'sessions' })).toMatchObject({ violation: null })
   })
 
-  it('a replica count may include a voter that was added during the call', async () => {
+  it('the session checker allows the count from node.replicas() to include a voter that was added during the call', async () => {
     expect(await runSeed(1000010340n, { profile: 'disk' })).toMatchObject({ violation: null })
   })
 })

@@ -5,7 +5,7 @@ import { createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 
-/** Its snapshot is its live state. */
+/** A state machine whose `snapshot` returns its live state as bytes, without copying them. */
 class Sum {
   bytes = new Uint8Array(1)
   readonly apply = (by: number): number => (this.bytes[0] = (this.bytes[0]! + by) % 256)
@@ -42,12 +42,15 @@ const simulated = (Machine: typeof Sum) =>
   simulate({ stateMachine: () => new Machine(), workload, faults: { faults }, cluster, seed: 1, shrink: false })
 
 describe('a snapshot given as bytes', () => {
-  it.each([Sum, AsyncSum])('passes testStateMachine and simulate without a warning: %o', async (Machine) => {
-    await testStateMachine(() => new Machine(), options)
-    expect((await simulated(Machine)).warnings).toEqual([])
-  })
+  it.each([Sum, AsyncSum])(
+    'a state machine whose snapshot returns bytes passes testStateMachine and simulate without a warning: %o',
+    async (Machine) => {
+      await testStateMachine(() => new Machine(), options)
+      expect((await simulated(Machine)).warnings).toEqual([])
+    },
+  )
 
-  it('fails both if it leaves out the state', async () => {
+  it('testStateMachine and simulate both fail a state machine whose snapshot bytes omit its state', async () => {
     await expect(testStateMachine(() => new ForgetfulSum(), options)).rejects.toThrow(/restore/)
     await expect(simulated(ForgetfulSum)).rejects.toMatchObject({ name: 'SimulationFailure' })
   })

@@ -6,15 +6,15 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('states on disk in the simulator', () => {
   it.each([
-    [33n, 'a start reports a snapshot whose header is damaged as corruption'],
-    [63n, 'a start reports a part that is found damaged during a restore as corruption'],
-    [114n, 'a start reports a damaged snapshot as corruption although the state on disk already holds it'],
-    [357n, 'a damaged state is marked before the node reports it, although a commit hangs'],
+    [33n, 'a starting node reports a damaged snapshot header as corruption'],
+    [63n, 'a starting node reports corruption if a part of its state machine is found damaged during a restore'],
+    [114n, 'a starting node reports a damaged snapshot as corruption although the state on disk already holds it'],
+    [357n, 'a node writes the marker for a damaged state before it reports the damage, even while a commit hangs'],
   ])('seed %i of the disk profile: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
   })
 
-  it('a run with states on disk repeats exactly, and its script still has them', async () => {
+  it('a simulation with states on disk is deterministic, and replaying its fault script also uses states on disk', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(1n, { profile: 'disk', recorder })
     expect(await runSeed(1n, { profile: 'disk' })).toMatchObject({ violation: null, traceHash })
@@ -23,7 +23,7 @@ describe('states on disk in the simulator', () => {
     expect(coverage['point.statesOnDisk']).toBe(1)
   })
 
-  it('the default profile draws states on disk for some seeds above 1,000', async () => {
+  it('the default simulation profile uses states on disk for some seeds above 1,000', async () => {
     const { violation, coverage } = await runSeed(1002n)
     expect(violation).toBeNull()
     expect(coverage['point.statesOnDisk']).toBe(1)

@@ -1,5 +1,5 @@
-// An application of the benchmark that kills queues. It appends each event of a job to a ledger that all processes
-// share, unbuffered, so that a kill loses no lines.
+// The application process of the `queue-kills` benchmark. It appends each event of a job to a ledger file that all
+// processes share, unbuffered, so that a kill loses no lines.
 import { appendFileSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Cluster } from 'helios-raft/cluster'
@@ -8,7 +8,7 @@ import { type JobEvent, ledgerLine } from './ledger.js'
 import { type JobQueue, openQueue } from './queues.js'
 import type { Connection } from './systems.js'
 
-/** Request and reply of each call. */
+/** The request and reply types of each IPC call to a `queue-kills` process. */
 export interface KillCalls {
   readonly open: [request: Connection & { readonly works: boolean }, reply: null]
   readonly startAdding: [request: object, reply: null]
@@ -16,7 +16,9 @@ export interface KillCalls {
   /** Resolves when this process begins a job. */
   readonly nextJob: [request: object, reply: null]
   readonly unfinished: [request: object, reply: number]
-  /** Replies whether that member leads. If this one does instead, it transfers the leadership. */
+  /**
+   * Replies whether member `id` is the leader. If this process leads instead, it first transfers leadership to `id`.
+   */
   readonly letLead: [request: { readonly id: string }, reply: boolean]
 }
 
@@ -48,7 +50,7 @@ async function keepAdding(): Promise<void> {
 
 const calls: { readonly [C in keyof KillCalls]: (request: KillCalls[C][0]) => Promise<unknown> } = {
   async open(request) {
-    // Connection errors are expected here. Their impact shows up in the ledger.
+    // Ignore connection errors, which the kills cause. The ledger shows their effect on the jobs.
     ;({ queue, cluster } = await openQueue(request, () => {}))
     await queue.unfinished()
     if (!request.works) return
@@ -71,7 +73,7 @@ const calls: { readonly [C in keyof KillCalls]: (request: KillCalls[C][0]) => Pr
   unfinished: () => queue.unfinished(),
   async letLead({ id }) {
     const node = cluster?.node
-    // The parent asks until that member leads, which retries a failed transfer.
+    // A failed transfer can be ignored, because the parent repeats this call until member `id` leads.
     if (node?.isLeader === true && node.id !== id) await node.transferLeadership(id).catch(() => {})
     return node?.leader?.id === id
   },

@@ -1,9 +1,10 @@
-// The ledger of the benchmark that kills queues: a line for each event of a job, and the figures that follow from them.
+// The ledger of the `queue-kills` benchmark, a file with one line for each event of a job, and the figures computed
+// from those lines.
 import { machineMs, median } from '../measure/samples.js'
 
 export type JobEvent = 'added' | 'rejected' | 'began' | 'ended'
 
-/** The time from a kill until the next one is prepared. `downMs` is null if the process was not restarted. */
+/** The period from one kill until the next kill is prepared. `downMs` is null if the process was not restarted. */
 export interface Outage {
   readonly fromMs: number
   readonly toMs: number

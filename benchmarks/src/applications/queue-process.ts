@@ -1,5 +1,5 @@
-// The application of the queue benchmark: it adds and runs jobs of 200 bytes. The other members of a cluster run this
-// program too, but are only opened.
+// The application process of the queue benchmark: it adds and runs jobs of 200 bytes. The other members of the cluster
+// run this program too, but neither add nor run jobs.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Cluster } from 'helios-raft/cluster'
 import { openMember, reachSteadyState } from '../cluster/member.js'
@@ -9,19 +9,19 @@ import { Latencies, type Measured } from '../measure/samples.js'
 import { type JobQueue, openQueue } from './queues.js'
 import type { Connection } from './systems.js'
 
-/** Request and reply of each call. */
+/** The request and reply types of each IPC call to a process of the queue benchmark. */
 export interface QueueCalls {
   /** Opens the queue. In a cluster of three this process is a follower, which is the common case. */
   readonly open: [request: Connection, reply: null]
-  /** Only opens a member of the cluster. */
+  /** Opens a member of the cluster that neither adds nor runs jobs. */
   readonly join: [request: Connection, reply: null]
   readonly reachSteadyState: [request: Connection, reply: null]
   readonly add: [request: { readonly callers: number; readonly count: number }, reply: Measured]
-  /** Runs all `count` jobs that wait, and replies with their number per second. */
+  /** Runs the `count` waiting jobs, and replies with the throughput in jobs per second. */
   readonly drain: [request: { readonly count: number }, reply: number]
-  /** Adds one job after another, and measures the time from `add` to its start. */
+  /** Adds jobs one at a time, and measures the time from each `add` until that job starts. */
   readonly addAndRun: [request: { readonly count: number; readonly pauseMs: number }, reply: Measured]
-  /** Adds jobs in bulk, then collects the garbage. */
+  /** Adds jobs in bulk, then forces a garbage collection. */
   readonly fill: [request: { readonly count: number }, reply: null]
   /** Starts a worker that is never stopped. */
   readonly work: [request: object, reply: null]
@@ -34,7 +34,7 @@ const DATA = { text: 'x'.repeat(190) }
 let queue: JobQueue
 let cluster: Cluster | undefined
 
-/** Called before each load, because a busy machine may have caused an election. */
+/** Makes this process a follower. Called before each load, because a busy machine may have caused an election. */
 async function follow(): Promise<void> {
   if (cluster?.node.isLeader === true && cluster.node.status().peers.length > 0) await cluster.node.transferLeadership()
 }
@@ -44,7 +44,7 @@ async function drain({ count }: QueueCalls['drain'][0]): Promise<number> {
   let stop = async (): Promise<void> => {}
   await new Promise<void>((resolve) => {
     stop = queue.work(async () => {
-      // Timing begins with the first job, so that the worker's connecting doesn't count.
+      // Timing begins with the first job, so that the time the worker takes to connect isn't counted.
       if (started === 0) beganMs = performance.now()
       started += 1
       if (started === count) resolve()

@@ -19,7 +19,7 @@ export interface JobQueue {
   unfinished(): Promise<number>
 }
 
-/** Opens a queue: one of BullMQ if the connection has packages, otherwise a `cluster.queue`. */
+/** Opens a BullMQ queue if the connection has third-party packages, and otherwise a `cluster.queue`. */
 export async function openQueue(
   connection: Connection,
   onError: (error: Error) => void,
@@ -55,7 +55,7 @@ function bullmqQueue(
     add: (data) => queue.add('job', data),
     addMany: (all) => queue.addBulk(all.map((data) => ({ name: 'job', data }))),
     work(run, concurrency) {
-      // By default, a job that stalls twice fails, and it would be counted as lost.
+      // Raise `maxStalledCount`: by default BullMQ fails a job that stalls twice, which would be counted as lost.
       const worker = new Worker('jobs', run, { connection, concurrency, maxStalledCount: 100 }).on('error', onError)
       return () => worker.close()
     },

@@ -10,7 +10,7 @@ import { familyOf, unlessEnded } from '../measure/process-family.js'
 const HOST = '127.0.0.1'
 const NOBODY = 65_534
 
-/** `redis` has `appendfsync always`, and `everysec` is Redis with that setting. */
+/** `redis` is Redis with `appendfsync always`, and `everysec` is Redis with `appendfsync everysec`. */
 export type ServerName = 'redis' | 'everysec' | 'postgres'
 
 /** The connection options for a server's clients. */
@@ -75,7 +75,7 @@ function serve(sandbox: Sandbox, command: string, flags: readonly string[], user
   const server = sandbox.add({
     pid: child.pid,
     kill() {
-      // Stop it first, so that it can't fork while its children are being killed.
+      // Suspend the server first, so that it can't fork while its children are being killed.
       if (child.pid !== undefined && child.kill('SIGSTOP'))
         for (const pid of familyOf([child.pid])) unlessEnded(() => process.kill(pid, 'SIGKILL'), true)
       return exited

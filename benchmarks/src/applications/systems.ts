@@ -16,7 +16,7 @@ const IMPORTER = 'helios-import.mjs'
 
 interface Definition {
   readonly title: string
-  /** The size of a cluster of this library, or the name of a server. */
+  /** What the system runs on: a helios-raft cluster of this many members, or the named server. */
   readonly runsOn: number | ServerName
   readonly needsPackages: boolean
 }
@@ -54,8 +54,9 @@ interface Selection {
 }
 
 /**
- * Returns the named systems, those of this library once for each checkout, and notes that describe them. Installs
- * `wanted` if a system needs packages. @throws UsageError if a checkout or a server is missing
+ * Returns the named systems and notes that describe them. Each helios-raft system appears once per checkout. Installs
+ * the packages in `wanted` if a system needs third-party packages.
+ * @throws UsageError if a checkout or a server is missing
  */
 export function selectSystems(
   { names, wanted }: { readonly names: readonly SystemName[]; readonly wanted: readonly string[] },
@@ -77,7 +78,10 @@ export function selectSystems(
   return { systems, notes: [`${[...legend, ...versions, ...installed].join('; ')}.`] }
 }
 
-/** Returns the ratios of the other systems to each baseline that was measured, and of this checkout to the others. */
+/**
+ * Returns the pairs of systems to compare: each system against each baseline, and this checkout against the other
+ * checkouts.
+ */
 export function ratiosOf(systems: readonly System[], baselines: readonly SystemName[]): readonly Ratio[] {
   const compared = systems.filter(({ kind }) => !baselines.includes(kind))
   const toBaselines = systems
@@ -99,13 +103,13 @@ export async function connectionsTo(system: System, sandbox: Sandbox, clients: n
   return Array.from({ length: clients }, () => ({ checkout, packages, store }))
 }
 
-/** Imports a package from the folder of a `Connection`. */
+/** Imports a third-party package from the folder in which it was installed for the benchmark. */
 export async function importPackage(folder: string | undefined, name: string) {
   // eslint-disable-next-line helios/layers -- these packages are installed for a run, outside the project
   return (await import(pathToFileURL(join(String(folder), IMPORTER)).href)).default(name)
 }
 
-/** Installs the packages unless the folder has them all, and returns the versions that it has. */
+/** Installs the packages into `folder` unless all are there already, and returns the installed versions. */
 function install(folder: string, packages: readonly string[], progress: Progress): readonly string[] {
   const names = packages.map((each) => each.slice(0, each.lastIndexOf('@')))
   const manifestOf = (name: string) => join(folder, 'node_modules', name, 'package.json')
@@ -116,7 +120,7 @@ function install(folder: string, packages: readonly string[], progress: Progress
     const flags = ['--no-audit', '--no-fund', '--silent', '--save-exact']
     execFileSync('npm', ['install', ...flags, ...packages], { cwd: folder, stdio: 'inherit' })
   }
-  // Only a module in that folder can resolve its packages.
+  // Node resolves packages relative to the importing module, so put an importer into the install folder.
   writeFileSync(join(folder, IMPORTER), 'export default (name) => import(name)\n')
   return names.map((name) => `${name} ${JSON.parse(readFileSync(manifestOf(name), 'utf8')).version}`)
 }

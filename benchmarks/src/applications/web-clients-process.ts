@@ -1,4 +1,5 @@
-// Runs the clients of the web benchmark. Each system gets a new process, so that none inherits warm clients.
+// Runs the clients of the web benchmark. Each measured system gets a new client process, so that no system benefits
+// from clients that are already warm.
 import { serveCalls } from '../cluster/serve-calls.js'
 import { countedLoop } from '../measure/load.js'
 import type { Measured } from '../measure/samples.js'

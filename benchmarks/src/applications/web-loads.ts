@@ -1,5 +1,6 @@
-// The clients of the web benchmark. Each waits for its response, then moves to the next process. A wrong response, a
-// failed request or a lost broadcast rejects, so that the results count only completed work.
+// The clients of the web benchmark. Each client waits for its response, then sends its next request to the next server
+// process. A wrong response, a failed request or a lost broadcast fails the load, so that the results count only
+// completed work.
 import { Agent, type IncomingHttpHeaders, type RequestOptions, request } from 'node:http'
 import { io } from 'socket.io-client'
 
@@ -18,7 +19,10 @@ interface Answer {
   readonly body: string
 }
 
-/** Returns one step of each load. Sessions, limits and connections last from one measurement to the next. */
+/**
+ * Returns, for each load, a function that makes one request. Sessions, rate limits and connections persist from one
+ * measurement to the next.
+ */
 export function webLoads(ports: readonly number[]): Readonly<Record<WebLoad, Step>> {
   const ask = createRequester(ports)
   const visit = createVisitor(ask)
@@ -70,7 +74,7 @@ function createVisitor(ask: Ask): (visit: { caller: number; turn: number; saves:
   }
 }
 
-/** Opens a WebSocket to each process. A broadcast is complete when all of them have received it. */
+/** Opens a WebSocket to each server process. A broadcast is complete when every socket has received it. */
 async function createBroadcaster(ports: readonly number[]): Promise<Step> {
   const sockets = ports.map((port) => io(`http://127.0.0.1:${port}`, { transports: ['websocket'], forceNew: true }))
   await Promise.all(sockets.map((socket) => new Promise<void>((resolve) => socket.once('connect', resolve))))

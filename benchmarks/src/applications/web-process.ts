@@ -14,7 +14,7 @@ import { serveCalls } from '../cluster/serve-calls.js'
 import { type Connection, importPackage } from './systems.js'
 import { FLOOD_LIMIT } from './web-loads.js'
 
-/** Request and reply of each call. */
+/** The request and reply types of each IPC call to a server process of the web benchmark. */
 export interface WebCalls {
   readonly listen: [request: Connection, port: number]
   readonly reachSteadyState: [request: Connection, reply: null]
@@ -26,7 +26,7 @@ interface Stores {
   readonly adapter: ServerOptions['adapter']
 }
 
-/** Longer than a run, so that no limit is reset during it. */
+/** The rate-limit window. It is longer than a run, so that no counter is reset during a measurement. */
 const WINDOW_MS = 3_600_000
 
 let cluster: Cluster | undefined
@@ -44,7 +44,7 @@ async function storesOf({ checkout, packages, store }: Connection): Promise<Stor
   }
 }
 
-/** These packages are installed only for a run, so they have no types here. */
+/** Creates the Redis-backed stores. Their packages are installed only for a run, so they have no types here. */
 async function redisStores(socket: object, packages: string | undefined): Promise<Stores> {
   const names = ['redis', 'connect-redis', 'rate-limit-redis', '@socket.io/redis-adapter']
   const [redis, ofSessions, ofLimits, ofSockets] = await Promise.all(names.map((name) => importPackage(packages, name)))

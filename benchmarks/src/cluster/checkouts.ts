@@ -1,5 +1,5 @@
-// Loads the library from this checkout or from another built one, so that two versions can take turns in one run with
-// the same load.
+// Loads the library from this checkout or from another built checkout, so that one run can measure two versions in turn
+// under the same load.
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -7,7 +7,7 @@ import { UsageError } from '../base/command-line.js'
 
 export const THIS_CHECKOUT: string = resolve(fileURLToPath(new URL('../../..', import.meta.url)))
 
-/** One of this library's systems, as built in one checkout. */
+/** A benchmarked system that uses helios-raft as built in one checkout. */
 export interface Build {
   /** The system's name, followed by `@FOLDER` for another checkout. */
   readonly name: string
@@ -21,7 +21,10 @@ interface Entries {
   readonly './tcp': typeof import('helios-raft/tcp')
 }
 
-/** Returns the system in this checkout, then in each of the others. @throws UsageError if one of them isn't built */
+/**
+ * Returns the system's build in this checkout, followed by its builds in the other checkouts.
+ * @throws UsageError if one of the other checkouts isn't built
+ */
 export function buildsOf(system: string, others: readonly string[]): readonly Build[] {
   const folders = [...new Set(others.map((other) => resolve(other)))].filter((folder) => folder !== THIS_CHECKOUT)
   const areDistinct = new Set(folders.map((folder) => basename(folder))).size === folders.length

@@ -4,7 +4,7 @@ import type { StateMachine } from 'helios-raft'
 
 const CHUNK_BYTES = 64 * 1024
 
-/** A command sets the size of the state, in bytes. */
+/** A state machine whose only state is the size of its snapshot in bytes, which each command sets. */
 export class GeneratedState implements StateMachine<number, void> {
   sizeBytes = 0
 

@@ -1,5 +1,5 @@
 // The IPC calls of a process with a large state in LevelDB, and the shape of its data. Records are numbered from 0, and
-// the number determines key and value.
+// a record's number determines its key and value.
 import type { RaftStatus } from 'helios-raft'
 
 /** Whether the state machine has a `disk`. */
@@ -26,7 +26,7 @@ interface LargeStateStatus
   readonly receivedSnapshots: number
 }
 
-/** Maps each call to its request and reply types. */
+/** The request and reply types of each IPC call to a `large-state` process. */
 export interface LargeStateCalls {
   readonly start: [null, null]
   readonly ready: [null, null]
@@ -35,11 +35,11 @@ export interface LargeStateCalls {
   /** Writes records from `first` on at a fixed rate, until `stopWriting`. Replies with the number of records. */
   readonly keepWriting: [{ readonly first: number; readonly bytesPerSecond: number }, number]
   readonly stopWriting: [null, null]
-  /** Reads `samples` records up to and including `last`, evenly spread and linearizably. Fails if one is wrong. */
+  /** Reads `samples` evenly spread records up to and including `last`, linearizably. Fails if a record is wrong. */
   readonly verify: [{ readonly last: number; readonly samples: number }, null]
   readonly takeSnapshot: [null, null]
   readonly addLearner: [{ readonly id: string; readonly address: string }, null]
   readonly status: [null, LargeStateStatus]
-  /** Replies with the most bytes that the V8 heap has held since the previous such call. */
+  /** Replies with the peak size of the V8 heap since the previous `peakHeap` call, in bytes. */
   readonly peakHeap: [null, number]
 }

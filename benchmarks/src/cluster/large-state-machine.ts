@@ -5,7 +5,7 @@ import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 
 export type Puts = readonly (readonly [key: string, value: Uint8Array])[]
 
-/** The amount of changes at which the node would commit a state with a `disk`. */
+/** The size of the buffered changes at which a node would commit a state with a `disk`, in bytes. */
 const FLUSH_BYTES = 4 * 1024 * 1024
 const DATABASE = 'records'
 const ENCODINGS = { valueEncoding: 'view' }
@@ -22,8 +22,8 @@ export class Records extends LevelState<Puts, void> {
 }
 
 /**
- * Without a `disk`, a state machine must begin empty, so this clears `folder`. It flushes the state's buffer itself, and
- * like the node it keeps applying during one flush.
+ * Wraps `state` in a state machine without a `disk`. Such a state machine must begin empty, so `folder` is cleared. The
+ * wrapper flushes the write buffer itself and, like a node, keeps applying while one flush is in progress.
  */
 export async function withoutDisk(state: Records, folder: string): Promise<StateMachine<Puts, void>> {
   rmSync(folder, { recursive: true, force: true })
@@ -40,7 +40,7 @@ export async function withoutDisk(state: Records, folder: string): Promise<State
   }
   return {
     apply(puts, context) {
-      // Synchronous, because the command reads nothing.
+      // `state.apply` completes synchronously, because the command reads nothing.
       void state.apply(puts, context)
       for (const [, value] of puts) bufferedBytes += value.length
       return bufferedBytes < FLUSH_BYTES ? undefined : beginFlush()

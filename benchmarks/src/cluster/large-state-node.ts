@@ -1,5 +1,5 @@
-// One node of the `large-state` benchmark, with the callers that write to it. The parent calls it over IPC, and it exits
-// when the parent does.
+// One node of the `large-state` benchmark, with the callers that write to it. The parent controls this process over
+// IPC, and the process exits when the parent does.
 import { createCipheriv, createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -58,7 +58,7 @@ function serveLargeState(state: Records): void {
   serveCalls(handlers)
 }
 
-/** Returns a function that returns the peak since its previous call. */
+/** Samples the V8 heap. The returned function gives the peak heap size since its previous call. */
 function watchHeap(): () => number {
   let peak = 0
   const sample = (): void => void (peak = Math.max(peak, getHeapStatistics().used_heap_size))
@@ -100,7 +100,9 @@ async function write(node: Node, { first, last }: LargeStateCalls['write'][0]): 
   await Promise.all(Array.from({ length: WRITERS }, writer))
 }
 
-/** After a slow write it continues without pauses until it is on schedule again, so the average rate holds. */
+/**
+ * Writes records at a fixed average rate. After a slow write, pauses are skipped until the writer is on schedule again.
+ */
 async function writeAtRate(
   node: Node,
   { first, bytesPerSecond }: LargeStateCalls['keepWriting'][0],
@@ -132,7 +134,10 @@ function commandFrom(first: number): Puts {
   return Array.from({ length: RECORDS_PER_COMMAND }, (_, offset) => recordOf(first + offset))
 }
 
-/** The key is a hash of the number. The value is a cipher's key stream, which doesn't compress and is cheap to repeat. */
+/**
+ * Returns a record. Its key is a hash of its number, and its value is a cipher's key stream, which doesn't compress and
+ * is cheap to regenerate.
+ */
 function recordOf(number: number): readonly [key: string, value: Buffer] {
   const hash = createHash('sha256').update(String(number)).digest()
   const cipher = createCipheriv('aes-128-ctr', hash.subarray(0, 16), hash.subarray(16))

@@ -9,7 +9,7 @@ import type { LargeStateCalls, LargeStateSetup } from './large-state-calls.js'
 import { running } from './running.js'
 
 const PROGRAM = new URL('./large-state-node.js', import.meta.url)
-/** The value of `--max-old-space-size`. */
+/** The heap limit of each node's process, passed as `--max-old-space-size`. */
 export const HEAP_LIMIT_MB = 256
 
 type CommonSetup = Pick<LargeStateSetup, 'variant' | 'keepsTrailingEntries'>
@@ -45,7 +45,7 @@ export class LargeStateRun implements AsyncDisposable {
   }
 }
 
-/** The highest values in a period, in bytes. They may be from different moments. */
+/** A process's peak memory use in a period, in bytes. The two peaks may be from different moments. */
 export interface MemoryPeak {
   readonly anonymous: number
   readonly heap: number
@@ -65,12 +65,12 @@ export class LargeStateProcess extends Child<LargeStateCalls> {
     return (readUsage([this.pid ?? 0]).cpuUs ?? Number.NaN) / 1e6
   }
 
-  /** The disk space of log, snapshots and database. */
+  /** The disk space used by the node's log, snapshots and database. */
   get folderBytes(): number {
     return allocatedBytes(this.#directory)
   }
 
-  /** Returns the peak since the previous call, or since the process began. */
+  /** Returns the peak memory use since the previous call, or since the process started. */
   async takePeak(): Promise<MemoryPeak> {
     return { anonymous: this.#memory.take(), heap: await this.request('peakHeap', null) }
   }

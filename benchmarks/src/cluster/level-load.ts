@@ -6,10 +6,13 @@ import { closedLoop, type Load } from '../measure/load.js'
 
 export const VALUE_BYTES = 256
 export const RANGE_ENTRIES = 100
-/** Values are slices of a pool of this size. It is a prime, so each key below it gets another slice. */
+/**
+ * Values are slices of a pool of this many bytes. The size is prime, so that each key number below it gets a different
+ * slice.
+ */
 const POOL_BYTES = 1_048_573
 export const MAX_KEYS = 1_000_000
-/** A prime. Multiplying by it permutes the numbers below any smaller modulus. */
+/** A prime that scatters the order of keys: multiplying by it permutes the numbers below any smaller modulus. */
 const SCATTER = 2_654_435_761
 const FILL_ENTRIES = 1_000
 
@@ -20,7 +23,7 @@ export interface LevelLoad {
   readonly isSeparate: boolean
 }
 
-/** What the load needs of a database. */
+/** The database methods that the load calls. */
 export interface Database {
   put(key: string, value: Buffer, options: { readonly sync: true }): Promise<void>
   get(key: string): Promise<Buffer | undefined>
@@ -28,7 +31,7 @@ export interface Database {
   iterator(range: { gte: string; lt: string }): { all(): Promise<[string, Buffer][]> }
 }
 
-/** A replicated database always syncs, and ignores this. */
+/** Makes classic-level sync each write. A replicated database always syncs, and ignores this option. */
 const SYNC = { sync: true } as const
 const pool = createHash('shake256', { outputLength: POOL_BYTES + VALUE_BYTES }).digest()
 

@@ -1,5 +1,5 @@
-// A process of `bench:peers --level`: a member with a ReplicatedLevel, or plain classic-level, both with their defaults.
-// It answers each line of JSON on stdin with one on stdout, and exits when stdin ends or a request fails.
+// A process of `bench:peers --level`: a cluster member with a ReplicatedLevel, or plain classic-level, both with their
+// defaults. It answers each line of JSON on stdin with a line on stdout, and exits when stdin ends or a request fails.
 import { createInterface } from 'node:readline'
 import { consoleLogger } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
@@ -7,7 +7,7 @@ import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { Level } from 'level'
 import { type Database, fill, type LevelLoad, runLoad } from './level-load.js'
 
-/** The process's argument. Without `member`, the database is classic-level. */
+/** The command-line argument of a Level benchmark process. Without `member`, the database is classic-level. */
 export interface LevelProcessOptions {
   readonly directory: string
   readonly keys: number

@@ -9,7 +9,10 @@ export const emptyStateMachine = (): StateMachine<string, number> => ({
   async restore() {},
 })
 
-/** Starts the nodes, calls `use` with their leader, and stops them. Stores are in memory unless `optionsOf` has others. */
+/**
+ * Starts the nodes, calls `use` with their leader, and stops them. Stores are in memory unless `optionsOf` returns
+ * other stores.
+ */
 export async function withLocalNodes<T>(
   ids: readonly string[],
   optionsOf: (id: string) => Partial<RaftNodeOptions<string, number>>,

@@ -6,7 +6,10 @@ import { freePorts } from './free-ports.js'
 
 const OPEN_MS = 60_000
 const BURST = 64
-/** Twice as many concurrent calls as make a cluster request shared log entries. */
+/**
+ * Twice the number of concurrent calls after which a cluster requests the upgrade that batches calls into one log
+ * entry.
+ */
 const CALLS = 20_000
 
 /** Returns loopback addresses for up to three members, named `a`, `b` and `c`. */
@@ -15,7 +18,7 @@ export async function memberAddresses(count: number): Promise<Record<string, str
   return Object.fromEntries(ports.map((port, at) => ['abc'.charAt(at), `127.0.0.1:${port}`]))
 }
 
-/** Resolves when the member has caught up. */
+/** Opens a cluster member, and resolves when it has caught up. */
 export async function openMember(checkout: string, options: ClusterOptions): Promise<Cluster> {
   const { consoleLogger } = await importFrom(checkout, '.')
   const { openCluster } = await importFrom(checkout, './cluster')
@@ -25,9 +28,10 @@ export async function openMember(checkout: string, options: ClusterOptions): Pro
 }
 
 /**
- * Makes enough concurrent writes for them to share log entries. A cluster switches to that by itself, at a moment that
- * would otherwise fall into some measurement, or after the last one. Every checkout makes all of them, to be equally warm.
- * @throws Error if this checkout doesn't switch. Another one may be too old for it.
+ * Makes enough concurrent writes for the cluster to start batching them into shared log entries. Otherwise the cluster
+ * would switch during some measurement, or after the last one. Every checkout makes the same number of writes, so that
+ * all are equally warm.
+ * @throws Error if this checkout doesn't start batching. Other checkouts may be too old to batch.
  */
 export async function reachSteadyState(cluster: Cluster, checkout: string): Promise<void> {
   const map = cluster.map('steady-state')

@@ -20,7 +20,7 @@ export async function inSandbox<T>(parent: string, use: (sandbox: Sandbox) => Pr
   mkdirSync(parent, { recursive: true })
   const directory = mkdtempSync(join(resolve(parent), 'run-'))
   const processes: Killable[] = []
-  // Clients go before their server, or they would log connection errors.
+  // Kill the clients before their server, or they would log connection errors.
   const killAll = () => Promise.all(processes.toReversed().map((each) => each.kill()))
   const remove = () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 })
   const interruptible = {

@@ -7,7 +7,7 @@ interface IpcRequest<Name> {
   readonly request: never
 }
 
-/** A failed call ends the process, which rejects the call in the parent. */
+/** Answers the parent's IPC calls. A failed call ends this process, which rejects the call in the parent. */
 export function serveCalls<Name extends string>(calls: Record<Name, (request: never) => Promise<unknown>>): void {
   process.on('message', ({ number, call, request }: IpcRequest<Name>) => {
     calls[call](request).then(

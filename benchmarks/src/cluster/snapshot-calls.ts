@@ -9,7 +9,7 @@ export interface SnapshotSetup {
   readonly directory: string
 }
 
-/** Maps each call to its request and reply types. */
+/** The request and reply types of each IPC call to a `snapshot-memory` process. */
 export interface SnapshotCalls {
   /** Starts the node. Replies with the size of the state that it restored, in bytes. */
   readonly start: [{ readonly bootstraps: boolean }, number]
@@ -20,7 +20,7 @@ export interface SnapshotCalls {
   readonly backUp: [{ readonly file: string }, null]
   readonly restoreBackup: [{ readonly file: string }, null]
   readonly recoverCluster: [null, null]
-  /** Replies with the peak since the previous such call. */
+  /** Replies with the peak memory use since the previous `peak` call. */
   readonly peak: [null, Peak]
   readonly stop: [null, null]
 }

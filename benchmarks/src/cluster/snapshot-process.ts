@@ -1,5 +1,5 @@
-// One node with a generated state, which samples its own memory. The parent calls it over IPC, and it exits when the
-// parent does.
+// One node with a generated state, in a process that samples its own memory. The parent controls the process over IPC,
+// and the process exits when the parent does.
 import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { RaftNode, recoverCluster, restoreBackup } from 'helios-raft'

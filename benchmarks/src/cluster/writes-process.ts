@@ -1,5 +1,5 @@
-// A process of the benchmark of map writes: a member of `helios-raft/cluster`, or a bare `RaftNode`, with its log in
-// memory. The isolated writes that measure lag are numbered from 1, and all others write 0.
+// A process of the `map-writes` benchmark: a member of `helios-raft/cluster`, or a bare `RaftNode`, with its log in
+// memory. The isolated writes that measure follower lag carry the values 1, 2, 3 and so on; all other writes carry 0.
 import { setTimeout as wait } from 'node:timers/promises'
 import { closedLoop, countedLoop, type Load } from '../measure/load.js'
 import { machineMs } from '../measure/samples.js'
@@ -14,7 +14,7 @@ interface Setup {
   readonly members: Record<string, string>
 }
 
-/** Request and reply of each call. */
+/** The request and reply types of each IPC call to a `map-writes` process. */
 export interface WriteCalls {
   readonly open: [request: Setup & { readonly isBare: boolean }, reply: null]
   readonly lead: [request: object, reply: null]
@@ -22,7 +22,7 @@ export interface WriteCalls {
   readonly warmUp: [request: { readonly callers: number; readonly count: number }, reply: unknown]
   readonly reachSteadyState: [request: object, reply: null]
   readonly load: [request: { readonly callers: number; readonly seconds: number }, reply: Load]
-  /** Makes isolated writes, and replies with the times of their answers. */
+  /** Makes isolated writes, and replies with the time at which each write resolved. */
   readonly isolated: [request: { readonly count: number }, reply: readonly number[]]
   /** Replies with the times at which this process applied the isolated writes. */
   readonly appliedAt: [request: object, reply: readonly number[]]

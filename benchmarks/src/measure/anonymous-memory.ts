@@ -14,7 +14,7 @@ export class AnonymousMemory implements Disposable {
     this.#file = `/proc/${pid}/status`
   }
 
-  /** Returns the peak since the previous call, in bytes, and begins a new period. */
+  /** Returns the peak anonymous memory since the previous call, in bytes, and begins a new period. */
   take(): number {
     this.#sample()
     const peak = this.#peakBytes
@@ -31,7 +31,7 @@ export class AnonymousMemory implements Disposable {
       const kibibytes = /^RssAnon:\s*(\d+) kB$/m.exec(readFileSync(this.#file, 'utf8'))?.[1] ?? 0
       this.#peakBytes = Math.max(this.#peakBytes, Number(kibibytes) * 1024)
     } catch {
-      // The process has ended, which the calls to it report.
+      // The sampled process has exited. The IPC calls to that process report the failure.
     }
   }
 }

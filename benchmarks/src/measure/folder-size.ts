@@ -4,7 +4,10 @@ import { join } from 'node:path'
 
 const BLOCK_BYTES = 512
 
-/** Returns the allocated bytes of a file, or of a folder with its contents. What disappears meanwhile counts as 0. */
+/**
+ * Returns the allocated bytes of a file, or of a folder with its contents. A file that is deleted meanwhile counts as
+ * 0.
+ */
 export function allocatedBytes(path: string): number {
   try {
     const stats = statSync(path)

@@ -61,8 +61,8 @@ export async function closedLoop(options: {
 const STALL_MS = 30_000
 
 /**
- * Makes exactly `count` calls. V8 optimizes a function after a number of calls, so only a load of equal count leaves a
- * slow and a fast system equally warm. Rejects if a call does.
+ * Runs a load of exactly `count` calls, and rejects if any call rejects. V8 optimizes a function after a number of
+ * calls, so only loads with equal counts leave a slow and a fast system equally warm.
  */
 export async function countedLoop(options: {
   readonly callers: number

@@ -3,7 +3,7 @@
 
 export const SAMPLE_MS = 5
 
-/** The highest values in a period, in bytes. The two may be from different moments. */
+/** The peak memory use in a period, in bytes. The two peaks may be from different moments. */
 export interface Peak {
   /** The used V8 heap plus external memory, which includes all buffers. */
   readonly heapAndExternal: number
@@ -17,7 +17,7 @@ export class PeakMemory {
     setInterval(() => this.#sample(), SAMPLE_MS).unref()
   }
 
-  /** Returns the peak since the previous call, and begins a new period. */
+  /** Returns the peak memory use since the previous call, and begins a new period. */
   take(): Peak {
     this.#sample()
     const peak = this.#peak

@@ -1,9 +1,9 @@
 // Reads the CPU time and memory of processes together with their children, because PostgreSQL forks for each connection
-// and Redis to rewrite its log. Linux only. A process that exits while being read counts as zero.
+// and Redis forks to rewrite its log. Linux only. A process that exits while being read counts as zero.
 import { readdirSync, readFileSync } from 'node:fs'
 import { TICK_US } from './processes.js'
 
-/** Returns these processes and their children. */
+/** Returns the ids of the processes in `roots` and of their children. */
 export function familyOf(roots: readonly number[]): readonly number[] {
   return readdirSync('/proc')
     .map(Number)
@@ -25,7 +25,10 @@ export async function withCpuTime<T>(
   return { result, cpuUs: sum(familyOf(roots).map(cpuUsOf)) - before }
 }
 
-/** The ticks of `stat` are too coarse for an idle process, so they are used only for children that have exited. */
+/**
+ * Returns a process's CPU time in µs. The clock ticks in /proc/PID/stat are too coarse for an idle process, so they are
+ * used only for children that have exited.
+ */
 function cpuUsOf(pid: number): number {
   const threads = unlessEnded(() => readdirSync(`/proc/${pid}/task`), [])
   const ownNs = sum(threads.map((thread) => numberIn(`${pid}/task/${thread}/schedstat`, /(\d+)/)))

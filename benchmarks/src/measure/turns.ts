@@ -6,10 +6,10 @@ import { orderForRound, type Progress, spreadCells } from './rounds.js'
 /** The figures of one system in one round, by the label of their row. */
 export type Rows = Record<string, number>
 
-/** The rows of every round, by the name of the system. */
+/** The figures of every round, by the name of the measured system. */
 export type Turns = ReadonlyMap<string, readonly Rows[]>
 
-/** The names of two systems: the first is divided by the second. */
+/** The names of two systems to compare: the first system's figures are divided by the second's. */
 export type Ratio = readonly [dividend: string, divisor: string]
 
 export async function inTurns<System extends { readonly name: string }>(
@@ -27,7 +27,10 @@ export async function inTurns<System extends { readonly name: string }>(
   return turns
 }
 
-/** Returns a table with a column for each system and, if there are ratios, a table with a column for each of them. */
+/**
+ * Returns a table with a column for each system and, if `ratios` isn't empty, a second table with a column for each
+ * ratio.
+ */
 export function turnTables(title: string, turns: Turns, ratios: readonly Ratio[]): readonly Table[] {
   const labels = [...new Set([...turns.values()].flat().flatMap((rows) => Object.keys(rows)))]
   const valuesOf = (name: string, label: string) => (turns.get(name) ?? []).map((rows) => rows[label] ?? Number.NaN)

@@ -17,7 +17,7 @@ export function startEtcd(place: SystemOptions): Promise<System> {
   })
 }
 
-/** Starts the members and their client, and resolves with the client. */
+/** Starts the etcd members and their load client, and resolves with the client. */
 export async function startEtcdPrograms(group: ProgramGroup, clientArgs: readonly string[]): Promise<Program> {
   const urls = (await freePorts(2 * NODES)).map((port) => `http://127.0.0.1:${port}`)
   const [peers, clients] = [urls.slice(0, NODES), urls.slice(NODES)]

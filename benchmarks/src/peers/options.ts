@@ -27,7 +27,7 @@ export interface PeersOptions {
   readonly idleSeconds: number
   /** The systems selected with --only; empty means all. */
   readonly only: readonly SystemName[]
-  /** Size of the key set of --level; undefined without it. */
+  /** The number of keys that `--level` uses; undefined without `--level`. */
   readonly keys?: number | undefined
   readonly directory: string
   readonly json: string

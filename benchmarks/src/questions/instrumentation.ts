@@ -22,7 +22,7 @@ const IDS = ['a', 'b', 'c']
 const STABLE = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 500 }
 const OBSERVATIONS = 500_000
 const WARM_UP_ROUNDS = 3
-/** Loads that aren't repeated in pairs are up to this many times as long. */
+/** Loads that aren't repeated in pairs make up to this many times the usual number of proposals. */
 const LONG = 25
 const COLUMNS = ['callers', 'with', 'processor µs a proposal', 'µs of the instrumentation', 'percent']
 
@@ -42,7 +42,10 @@ async function cpuUsPerProposal(leader: Leader, load: { callers: number; count: 
   return (ownCpuUs() - before) / load.count
 }
 
-/** The cost of metrics is below the noise between two runs, so this counts their calls and times one in isolation. */
+/**
+ * The cost of metrics is below the noise between two runs, so this counts the metric calls and times one call in
+ * isolation.
+ */
 function metrics({ proposals }: Options): Promise<readonly Table[]> {
   const real = prometheusInstrumentation({ register: new Registry() })
   const timeOneCall = (): number => {
@@ -82,7 +85,10 @@ function metrics({ proposals }: Options): Promise<readonly Table[]> {
   )
 }
 
-/** One cluster switches its instrumentation, because two identical clusters differ by more than it costs. */
+/**
+ * Measures tracing by switching the instrumentation of one cluster, because two identical clusters differ by more than
+ * tracing costs.
+ */
 function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]> {
   const tracing = (share: number) => {
     const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share) })

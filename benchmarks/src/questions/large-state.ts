@@ -14,19 +14,24 @@ import type { OptionsOf } from './options.js'
 
 const MIB = 1024 * 1024
 const RECORDS_PER_MIB = MIB / VALUE_BYTES
-/** The log that a restart replays. It is too short to trigger a snapshot under the default policy. */
+/**
+ * The amount of log that a restart replays, in MiB. It is too little to trigger a snapshot under the default policy.
+ */
 const REPLAY_MIB = 16
-/** The default log could hold all of a smaller state, and the follower would need no snapshot. */
+/**
+ * Below this state size the log keeps no trailing entries. Otherwise it could hold the whole state, and the follower
+ * would need no snapshot.
+ */
 const SMALL_STATE_MIB = 256
-/** Disk space for the databases, snapshots and logs of both nodes, in multiples of the state. */
+/** Disk space needed for the databases, snapshots and logs of both nodes, as a multiple of the state's size. */
 const COPIES: { readonly [V in Variant]: number } = { disk: 5, 'no-disk': 7 }
 const SPARE_MIB = 512
-/** Loading reports its progress after each step. */
+/** The state is loaded in steps of this size, and progress is reported after each step. */
 const LOAD_STEP_MIB = 256
 const VERIFIED_RECORDS = 1_000
 const POLL_MS = 250
 const PROGRESS_MS = 15_000
-/** A follower that has needed this many snapshots is taken to be in a loop. */
+/** A follower that has received this many snapshots is assumed never to catch up. */
 const MAX_SNAPSHOTS = 4
 
 const MEMORY = ['anonymous MB', 'heap MB']
@@ -128,7 +133,7 @@ async function measureVariant(context: Context, { variant, sizes, restarts: roun
   for (const sizeMiB of sizes) {
     await load(context, leader, { fromMiB: loadedMiB, toMiB: sizeMiB })
     loadedMiB = sizeMiB
-    // Without a `disk`, a restart of a large state takes minutes, which one round shows well enough.
+    // Without a `disk`, restarting a large state takes minutes, so one restart is measured instead of several.
     const kills = variant === 'disk' || smallest === undefined ? rounds : 1
     const restarts: Restart[] = []
     while (restarts.length < kills) {
@@ -166,8 +171,8 @@ async function load(
 }
 
 /**
- * Leaves the same amount of log after the last snapshot at every size of the state. It overwrites records, so that the
- * state doesn't grow. Returns the size of that log in MiB, as the node counts it.
+ * Takes a snapshot, writes `mebibytes` of log and kills the leader, so that a restart replays the same amount at every
+ * state size. The writes overwrite records, so the state doesn't grow. Returns the size of the log to replay, in MiB.
  */
 async function writeAndKill(leader: LargeStateProcess, mebibytes: number): Promise<number> {
   await leader.request('takeSnapshot', null)
@@ -228,7 +233,10 @@ interface Pair {
   readonly follower: LargeStateProcess
 }
 
-/** Waits until the follower has applied what was committed one poll earlier. Returns the largest size of each folder. */
+/**
+ * Waits until the follower has applied what was committed one poll earlier. Returns the peak size of each node's
+ * folder.
+ */
 async function awaitCatchUp({ leader, follower }: Pair, report: Progress): Promise<Record<keyof Pair, number>> {
   const largest = { leader: 0, follower: 0 }
   const began = performance.now()
@@ -242,7 +250,7 @@ async function awaitCatchUp({ leader, follower }: Pair, report: Progress): Promi
     if (behind.lastApplied >= ahead.commitIndex) return largest
     if (behind.receivedSnapshots >= MAX_SNAPSHOTS)
       throw new Error(`the follower hasn't caught up after ${MAX_SNAPSHOTS} snapshots: try a lower --rate`)
-    // Checkpoints are tiny and frequent, and not worth a line.
+    // Don't report the progress of checkpoints, which are tiny and frequent.
     const snapshot = [behind, ahead]
       .map((status) => status.snapshotProgress)
       .find((each) => (each?.doneBytes ?? 0) >= MIB)

@@ -18,7 +18,7 @@ type Options = OptionsOf<'learners'>
 type Process = Child<MapCalls>
 type Measurement = Written & { readonly callers: number }
 
-/** The cluster of one checkout, and what was measured on it. */
+/** The cluster of one checkout, and its measurements. */
 interface Subject {
   readonly name: string
   readonly leader: Process
@@ -58,7 +58,7 @@ export function learnersBenchmark(options: Options, progress: Progress): Promise
   })
 }
 
-/** Starts a cluster and warms up all its processes. It has no learners afterwards. */
+/** Starts a cluster and warms up all its processes. The returned cluster has no learners. */
 async function startWarm({ name, checkout }: Build, sandbox: Sandbox, options: Options): Promise<Subject> {
   const { loneCalls, warmUpSeconds: seconds, learners: counts, proposers, commandBytes } = options
   const start = (): Process => sandbox.add(new Child({ checkout }, PROGRAM))

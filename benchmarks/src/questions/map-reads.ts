@@ -14,7 +14,7 @@ import { inTurns, turnTables } from '../measure/turns.js'
 import type { Cell } from '../report/report.js'
 import type { OptionsOf } from './options.js'
 
-/** Number of watchers of each kind. */
+/** The number of watchers of each kind: quick, slow, and never reading. */
 const WATCHERS = 20
 const SLOW_MS = 500
 const CHANGES = 4
@@ -78,7 +78,10 @@ function readNs(source: { get(key: string): Setting | undefined }, keys: readonl
   return ((ownCpuUs() - before) * 1_000) / (times * keys.length)
 }
 
-/** Resolves with a note on what the watchers got. @throws Error if one misses a change without a reset */
+/**
+ * Runs `write` while the map is watched, and resolves with a note on what the watchers received.
+ * @throws Error if a watcher misses a change without a reset
+ */
 async function underWatchers(map: ReplicatedMap<Setting>, write: () => Promise<void>): Promise<string> {
   const ending = new AbortController()
   let [changes, resets] = [0, 0]

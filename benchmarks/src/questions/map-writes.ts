@@ -1,5 +1,6 @@
-// Measures what a write on the leader costs all processes, and how soon the followers of an idle cluster apply it. All
-// logs are in memory. `alone` is one process with a map, `map` is three of them, and `node` is three bare nodes.
+// Measures the CPU time that a write on the leader costs all processes, and how soon the followers of an idle cluster
+// apply the write. All logs are in memory. `alone` is one process with a map, `map` is three such processes, and `node`
+// is three bare nodes.
 import { setTimeout as wait } from 'node:timers/promises'
 import { buildsOf } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
@@ -15,7 +16,7 @@ import type { OptionsOf } from './options.js'
 const PROGRAM = new URL('../cluster/writes-process.js', import.meta.url)
 /** Time for the followers to apply the last isolated write. */
 const APPLY_MS = 300
-/** Concurrent writes of the warm-up, for each write of the single caller. */
+/** The warm-up makes this many times as many concurrent writes as writes from a single caller. */
 const WARM_UP_FACTOR = 16
 
 type Options = OptionsOf<'map-writes'>

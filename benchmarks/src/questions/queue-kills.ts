@@ -1,5 +1,6 @@
 // Measures the effect of `kill -9` on a queue: jobs lost, jobs run twice, and recovery time. Process a adds and runs
-// jobs and is never killed, b only runs them, and c only stores them, as the leader, Redis or PostgreSQL.
+// jobs and is never killed. Process b only runs jobs. Process c only stores jobs: it is the Raft leader, Redis or
+// PostgreSQL.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -19,7 +20,7 @@ import type { OptionsOf } from './options.js'
 const PROGRAM = new URL('../applications/kills-process.js', import.meta.url)
 /** Uptime of a process before it is killed again. */
 const UP_MS = 3_000
-/** Timeout for each wait. BullMQ can take up to a minute to detect a stalled job. */
+/** The timeout of each wait in the benchmark. BullMQ can take up to a minute to detect a stalled job. */
 const TIMEOUT_MS = 120_000
 const ROWS = {
   worker: { title: 'a worker, restarted at once', victim: 'b', restarts: true },
@@ -63,7 +64,7 @@ async function measure(system: System, row: Row, sandbox: Sandbox): Promise<Retu
   await wait(UP_MS)
   while (outages.length < row.kills) {
     if (startServer === undefined) await until('c to lead', cLeads)
-    // Kill at a random point in the heartbeat interval, but while b is running a job.
+    // Kill at a random point in the heartbeat interval, but while process b is running a job.
     await wait(200 + Math.random() * 200)
     await running.b.request('nextJob', {})
     const fromMs = machineMs()

@@ -13,11 +13,11 @@ import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../applications/queue-process.js', import.meta.url)
 const CALLERS = 64
-/** The sizes of the other loads, in that of `--lone` or `--jobs`. */
+/** The number of jobs in each secondary load, as a multiple of `--lone` or `--jobs`. */
 const SHARES = { cold: 1 / 5, warmLone: 1 / 3, starts: 1 / 6, memory: 5 }
 const START_PAUSE_MS = 4
 const SETTLE_MS = 1_500
-/** An idle BullMQ worker polls Redis every 5 s. */
+/** How long an idle system is measured. An idle BullMQ worker polls Redis every 5 s. */
 const IDLE_MS = 5_000
 
 type Options = OptionsOf<'queue'>
@@ -25,7 +25,7 @@ type Options = OptionsOf<'queue'>
 interface Running {
   readonly application: Child<QueueCalls>
   readonly connection: Connection
-  /** The application, and its server or the other members. */
+  /** The process ids of the application, and of its server or the other cluster members. */
   readonly pids: readonly number[]
 }
 
@@ -34,7 +34,7 @@ export async function queueBenchmark(options: Options, progress: Progress): Prom
   const { systems, notes } = selectSystems({ names, wanted: QUEUE_PACKAGES }, options, progress)
   const turns = await inTurns(systems, { rounds, progress }, async (system) => ({
     ...(rows.some((row) => row !== 'memory') ? await withSystem(system, options, measureSpeed) : {}),
-    // New processes, because the free space in a used heap would hide part of the growth.
+    // Measure memory in new processes, because the free space in a used heap would hide part of the growth.
     ...(rows.includes('memory') ? await withSystem(system, options, measureMemory) : {}),
   }))
   const method = `${rounds} rounds. Warm is after ${loneCalls} jobs one at a time and ${jobs} from ${CALLERS} callers. Processor time and memory are those of all processes, servers included.`
@@ -80,7 +80,10 @@ interface Pass {
   readonly concurrent: number
 }
 
-/** Adds jobs and runs them. Rows that aren't wanted run too, so that a row's figure doesn't depend on the selection. */
+/**
+ * Adds jobs and runs them. The loads of unselected rows run too, so that a row's figure doesn't depend on the
+ * selection.
+ */
 async function measurePass({ application, pids }: Running, { name, wanted, lone, concurrent }: Pass): Promise<Rows> {
   const rows: Rows = {}
   for (const load of [

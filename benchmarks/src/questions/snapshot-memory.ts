@@ -14,7 +14,7 @@ import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../cluster/snapshot-process.js', import.meta.url)
 const MIB = 1024 * 1024
-/** The slow follower alternately is frozen and runs for these times, in ms. */
+/** The slow follower alternates between being frozen and running, for these times in ms. */
 const SLOW = { frozenMs: 100, runningMs: 100 }
 
 type Process = Child<SnapshotCalls>
@@ -114,7 +114,7 @@ class Run implements AsyncDisposable {
     return process
   }
 
-  /** Runs a step, and adds a row with the peak of each process. The keys are the labels of the rows. */
+  /** Runs a step, and adds a row with the peak memory of each process. The keys of `processes` label the rows. */
   async measure(processes: Readonly<Record<string, Process>>, step: () => Promise<unknown>): Promise<void> {
     this.#progress(`${this.#store}: ${Object.keys(processes).join('; ')}`)
     for (const process of Object.values(processes)) await process.request('peak', null)

@@ -15,7 +15,7 @@ const APPLICATION = new URL('../applications/web-process.js', import.meta.url)
 const CLIENTS = new URL('../applications/web-clients-process.js', import.meta.url)
 const PACKAGES = ['redis@6.4.0', 'connect-redis@11.0.0', 'rate-limit-redis@6.0.1', '@socket.io/redis-adapter@8.3.0']
 const MANY = 48
-/** The sizes of the cold and the warm measurement, in that of the warm-up. */
+/** The number of requests in the cold and the warm measurement, as a fraction of those in the warm-up. */
 const SHARES = { cold: 1 / 10, warm: 1 / 5 }
 
 type Options = OptionsOf<'web'>
@@ -26,7 +26,10 @@ interface Row {
   readonly callers: number
 }
 
-/** The first row of a group is its warm-up, and is also measured cold. The others use the same code. */
+/**
+ * The report's rows, in groups that exercise the same code. The first row of a group is its warm-up, and is also
+ * measured cold.
+ */
 const GROUPS: Readonly<Record<Options['webRows'][number], readonly [Row, ...Row[]]>> = {
   sessions: [
     { label: 'session', load: 'session', callers: MANY },
@@ -71,7 +74,7 @@ async function measure(system: System, sandbox: Sandbox, { webRows, requests }: 
     rows[`${pass} ${label}: p99 ms`] = result.p99Us / 1_000
     rows[`${pass} ${label}: processor µs a request`] = cpuUs / count
   }
-  // An empty load waits for the clients' process, so that the servers' idle time meanwhile isn't counted.
+  // Run an empty load to wait for the client process to start, so that the servers' idle time until then isn't counted.
   await clients.request('run', { load: 'session', callers: 1, count: 0 })
   for (const [at, name] of [...new Set(webRows)].entries()) {
     const [first] = GROUPS[name]

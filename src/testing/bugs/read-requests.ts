@@ -1,6 +1,6 @@
-// Seeded bugs in the rule that a follower's ReadIndex request counts toward the leader's quorum. Each removes one of
-// its guards. The simulator and the model checker inject the same functions. Only the model checker reaches a request
-// from another store.
+// Seeded bugs in the rule that a follower's ReadIndex request counts toward the leader's quorum. Each bug removes one
+// guard of that rule. The simulator and the model checker inject the same functions, but only the model checker
+// produces a request from a member's replaced store.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import type { CoreEvent } from '../../core/event.js'
@@ -15,7 +15,7 @@ import { received, tampered, withFields } from './tampered-core.js'
 /** Alters the state and the Output after a step of the core. */
 type AfterStep = (state: CoreState, output: Output, event: CoreEvent) => void
 
-/** The conditions under which a request of the leader's term confirms its read. */
+/** The conditions that a ReadIndex request of the leader's term must meet to confirm its own read. */
 type Guard = 'quorum' | 'ownEntry' | 'store'
 
 export const READ_REQUEST_BUGS: BugTable = {
@@ -49,7 +49,10 @@ export const READ_REQUEST_BUGS: BugTable = {
   },
 }
 
-/** Returns a bug that serves a forwarded read without a round if `removed` is the only guard that it fails. */
+/**
+ * Returns a bug that serves a forwarded read without a heartbeat round if `removed` is the only guard that the request
+ * fails.
+ */
 export function confirmsWithout(removed: Guard): AfterStep {
   return (state, output, event) => {
     const from = requesterOf(state, event)
@@ -58,7 +61,7 @@ export function confirmsWithout(removed: Guard): AfterStep {
   }
 }
 
-/** Serves all pending reads when a request has confirmed its own. */
+/** A bug that serves all pending reads as soon as one ReadIndex request has confirmed its own read. */
 export function confirmOtherReads(state: CoreState, output: Output, event: CoreEvent): void {
   const from = requesterOf(state, event)
   if (from === null || failedGuards(state, from).length > 0) return
@@ -69,7 +72,7 @@ function afterEachStep(alter: AfterStep): Internals {
   return tampered(({ state }) => ({ after: (output, event) => alter(state, output, event) }))
 }
 
-/** Returns the sender if the event is a request, without a lease, that this leader accepts; otherwise null. */
+/** Returns the sender if the event is a ReadIndex request without a lease that this leader accepts; otherwise null. */
 function requesterOf({ role, currentTerm }: CoreState, event: CoreEvent): NodeId | null {
   const request = received(event, 'readIndexRequest')
   const isAccepted = role === 'leader' && request?.term === currentTerm && !request.byLease

@@ -21,7 +21,10 @@ export type Check =
   | 'legal-configuration'
   /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
-  /** An upgrade waited for a stopped member that had announced support for it, or passed over one that had not. */
+  /**
+   * An upgrade waited for a stopped member that had announced support for the version, or ignored a member that had
+   * not.
+   */
   | 'announced-version'
   /**
    * A leader acted on a stale response: one from an earlier term, or one sent before the peer was re-added or lost
@@ -39,7 +42,7 @@ export type Check =
   | 'repaired-is-old'
   /** Two nodes with conflicting histories both served, or both kept running after they had met (H131). */
   | 'one-history'
-  /** The only node that had a confirmed write replaced it with another history (H131). */
+  /** The only node that held a confirmed write replaced its log with a conflicting history (H131). */
   | 'last-copy-is-kept'
   | 'log-time'
   /**
@@ -86,17 +89,17 @@ export type Check =
   // Checks on states that are kept on disk
   /** A commit's index is not the position of its state. */
   | 'commit-place'
-  /** A checkpoint was stored before a state that it omits was durable at its index. */
+  /** A checkpoint was stored before the states on disk that it omits were durable at its index. */
   | 'state-is-durable'
-  /** A state was called in an order that `StateDisk` rules out. */
+  /** The methods of a state on disk were called in an order that `StateDisk` forbids. */
   | 'state-contract'
   /** A node started on a state that is damaged or doesn't belong to its log, or marked the wrong state as damaged. */
   | 'state-matches-log'
-  /** A state gathered more uncommitted changes than allowed. */
+  /** A state on disk accumulated more uncommitted changes than allowed. */
   | 'changes-are-bounded'
-  /** A checkpoint left its node, in a transfer or a backup. */
+  /** A checkpoint was sent to a peer or into a backup, where a full snapshot is needed. */
   | 'checkpoint-stays'
-  /** A full snapshot was kept next to the states on disk after it had served. */
+  /** A full snapshot was kept next to the states on disk after it was no longer needed. */
   | 'copy-is-replaced'
   /** A LevelState keeps a view or a replaced database open that no reader uses. */
   | 'views-closed'
@@ -152,9 +155,9 @@ export type Check =
   | 'rate-limit-held'
   /** A flood of other keys ended the window of a key that had reached its rate limit. */
   | 'blocked-stays-blocked'
-  /** A kind of data grew beyond its budget. */
+  /** One kind of data, such as sessions or jobs, grew beyond its budget. */
   | 'budget-held'
-  /** An application's write was refused, although its own data left capacity for it. */
+  /** An application's write was refused, although the application's own data left enough capacity. */
   | 'no-starvation'
   // Checks on cluster membership while processes keep starting and stopping
   /** A majority of the voters is down, although the failures were within the cluster's reported fault tolerance. */
@@ -165,11 +168,11 @@ export type Check =
   | 'change-keeps-zones'
   /** The cluster went below three voters, although the operator didn't ask for that. */
   | 'shrink-is-due'
-  /** A confirmed write is not on a majority of as many disks as the operator asked for. */
+  /** A confirmed write is on fewer disks than a majority of the cluster size that the operator asked for. */
   | 'copies-as-asked'
-  /** A process that can't store or apply stayed registered or kept its vote, or `health()` didn't name it. */
+  /** A process that can't store or apply entries stayed registered or kept its vote, or `health()` didn't report it. */
   | 'stalled-is-replaced'
-  /** A process was ready without the vote that it was due. */
+  /** A process that was due to become a voter reported ready before it had its vote. */
   | 'ready-has-vote'
   /** An excluded process was registered, had a vote or stayed a member. */
   | 'excluded-stays-out'

@@ -7,16 +7,16 @@ import type { LogIndex } from '../../core/types.js'
 import type { RaftError } from '../../errors.js'
 
 interface CheckedDisk {
-  /** A new object after each wipe or rollback. */
+  /** Identifies the disk's contents: a new object after each wipe or rollback. */
   readonly held: object
   readonly rottenIndex: LogIndex | null
 }
 
 export class EvidenceChecker {
   readonly #disk: CheckedDisk
-  /** The commit index that keeps the leaderless node from being elected, and since when. */
+  /** The known commit index that keeps this leaderless node from being elected, and the time at which that began. */
   #blocking: { readonly index: LogIndex; readonly since: number } | null = null
-  /** The commit index that this disk must have kept. */
+  /** The known commit index that must survive a restart on this disk. */
   #owed: { readonly index: LogIndex; readonly held: object } | null = null
   #lastApplied: LogIndex = 0
 
@@ -33,7 +33,7 @@ export class EvidenceChecker {
     return `it lacked entries that it knew to be committed up to ${owed.index}, and knows of only ${knownCommitIndex} after a restart`
   }
 
-  /** Called after each step of the core. */
+  /** Tracks whether a known commit index blocks the node's election. Called after each step of the core. */
   onStep(state: CoreView, electionTimeoutMs: number): void {
     const { now, leaderId, knownCommitIndex: index } = state
     this.#lastApplied = state.lastApplied
@@ -44,7 +44,10 @@ export class EvidenceChecker {
     else if (now - this.#blocking.since >= electionTimeoutMs) this.#owed = { index, held: this.#disk.held }
   }
 
-  /** Returns why a running node should have survived this error, or null. One with a cause is a failed repair. */
+  /**
+   * Returns why a running node should have survived this error, or null. An error with a cause is a failed repair,
+   * which may stop the node.
+   */
   fatalProblem({ code, cause }: RaftError): string | null {
     const { rottenIndex } = this.#disk
     if (code !== 'RAFT_CORRUPTION' || cause !== undefined || rottenIndex === null) return null

@@ -40,9 +40,9 @@ export class Invariants {
   readonly transfers: TransferHistory = new TransferHistory()
   /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
-  /** Whether the run lowers the limit of the log kept for peers so far that a leader may reach it. */
+  /** Whether the run lowers the limit on the log kept for lagging peers so far that a leader may reach that limit. */
   limitsLogForPeers = false
-  /** The nodes' `limits.inflightBytes`. Set only by a run that never reconfigures it. */
+  /** The nodes' `limits.inflightBytes`. Set only by a run that never reconfigures that limit. */
   inflightBytes: number = Number.POSITIVE_INFINITY
   /** Called when the first violation is detected. */
   onViolation: ((violation: Violation) => void) | null = null
@@ -78,7 +78,7 @@ export class Invariants {
     return this.#leaderChanges
   }
 
-  /** Returns how many terms from this one on have had a leader. */
+  /** Returns how many terms from `term` on have had a leader. */
   leadersFrom(term: Term): number {
     return [...this.#leaders.keys()].filter((each) => each >= term).length
   }

@@ -1,6 +1,6 @@
 // Checks that a leader doesn't count a ReadIndex request from an earlier term, or from a peer that lacks the member's
-// store (H19), and serves it without a round only if the two are a quorum. The read would almost always be correct
-// anyway, so no other check would detect such a bug.
+// store (H19), and that it skips the heartbeat round only if it forms a quorum with the requester. The read would
+// almost always be correct anyway, so no other check would detect such a bug.
 import { findMember } from '../../core/configuration.js'
 import type { CoreEvent, CoreView, Output } from '../../core/index.js'
 import { hasQuorum, isSoleVoter } from '../../core/quorum.js'
@@ -14,7 +14,7 @@ export class ReadRequestChecker {
   /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null, output: Output | null): string | null {
     const earlier = output === this.#output ? this.#messageCount : 0
-    // A step may serve the read, and then append a configuration.
+    // Accept the quorum from before the step too, because one step may serve the read and then append a configuration.
     const quorums = [this.#quorum ?? state.quorum, state.quorum]
     this.#quorum = state.quorum
     this.#output = output

@@ -17,7 +17,7 @@ type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 /** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
   readonly #context: CheckerContext
-  /** Digests of the first snapshot at each index, by the states on disk that it omits. */
+  /** Digests of the first snapshot at each index, grouped by which states on disk the snapshot omits. */
   readonly #contents = new Map<string, Contents>()
   /** Digests of the state machine's part of the first snapshot at each index. */
   readonly #states: Contents = new Map()

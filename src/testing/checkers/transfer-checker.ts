@@ -54,7 +54,10 @@ export class TransferChecker {
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
   }
 
-  /** A TimeoutNow is an offer unless it follows another within an election timeout, which makes it an order. */
+  /**
+   * Returns whether the node campaigned on an offered TimeoutNow despite its backlog. A TimeoutNow is an offer, which
+   * may be declined, unless it follows another TimeoutNow within an election timeout.
+   */
   #acceptsOfferWhileBehind(state: CoreView, event: CoreEvent | null): boolean {
     const hasCampaigned = state.role === 'candidate' && state.currentTerm > this.#term
     this.#term = state.currentTerm

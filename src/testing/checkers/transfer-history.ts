@@ -5,7 +5,10 @@ import type { Transfer } from '../../core/state.js'
 import type { NodeId, Term } from '../../core/types.js'
 
 export class TransferHistory {
-  /** Term → its leader, if that sent TimeoutNow for a requested transfer: by its user, or before a blocking snapshot. */
+  /**
+   * The leader of each term in which TimeoutNow was sent for a transfer that was requested, by the user or before a
+   * blocking snapshot.
+   */
   readonly #requested = new Map<Term, NodeId>()
   readonly #automaticCounts = new Map<Term, number>()
   readonly #accepted = new Set<Term>()
@@ -28,7 +31,9 @@ export class TransferHistory {
     return this.#automaticCounts.get(term) ?? 0
   }
 
-  /** Returns how many different nodes started an election, for this term or a later one, by a requested transfer. */
+  /**
+   * Returns how many different leaders made a requested transfer that started an election for `term` or a later term.
+   */
   requestersFrom(term: Term): number {
     const accepted = [...this.#requested].filter(([each]) => each + 1 >= term && this.wasAccepted(each))
     return new Set(accepted.map(([, id]) => id)).size

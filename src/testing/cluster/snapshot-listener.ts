@@ -33,7 +33,7 @@ export function snapshotListener(
       trace.record(timeline.nowMs, id, 'forget', { index })
       coverage.count(isReset ? 'point.logReset' : 'point.compaction')
       if (isReset && process.state === 'starting') coverage.count('point.logResetAtStart')
-      // A reset replaces the whole log, and a repair discards damaged entries, so neither keeps trailing ones.
+      // A reset replaces the whole log, and a repair discards damaged entries, so neither keeps trailing entries.
       const trailingEntries = isReset || process.disk.isDamageRead ? 0 : kept
       invariants.snapshots.checkCompaction(id, index, {
         snapshotIndex: process.disk.snapshots.latestIndex,

@@ -9,7 +9,7 @@ export interface DiskCopy {
   readonly held: DurableStore
   readonly medium: LogMedium | null
   readonly snapshot: StoredSnapshot | null
-  /** The states on disk; undefined without any. */
+  /** A copy of the states on disk; undefined if the run has none. */
   readonly states?: unknown
 }
 
@@ -35,8 +35,8 @@ export class DiskHistory {
   }
 
   /**
-   * Called before each write takes effect. A disk that has caught up stays so, even if a leader then replaces its
-   * uncommitted entries with a shorter log or one of an earlier term.
+   * Called before each write takes effect. A disk that has caught up after a rollback still counts as caught up if a
+   * leader later replaces its uncommitted entries with a shorter log, or with entries of an earlier term.
    */
   beforeWrite(): void {
     this.#hasCaughtUp = this.forgotten === null

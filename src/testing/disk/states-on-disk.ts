@@ -1,32 +1,32 @@
-// How a simulated disk drives the states that a state machine keeps on it, and how it tells a checkpoint from a full
-// snapshot. Only `npm run sim` has such states.
+// The interface through which a simulated disk controls the states that a state machine keeps on it, and the test that
+// distinguishes a checkpoint from a full snapshot. Only `npm run sim` has such states.
 import type { RaftError } from '../../errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 
-/** A snapshot that is being written to a simulated disk, or has been. */
+/** Describes a snapshot on a simulated disk, complete or still being written. */
 export interface SnapshotOrigin {
   readonly meta: SnapshotMeta
-  /** Whether it comes from the leader. */
+  /** Whether the snapshot was received from the leader. */
   readonly isReceived: boolean
   hasChunks: boolean
-  /** The states that it omits, known from its first chunk on; none for a full snapshot. */
+  /** The states on disk that the snapshot omits, known once its first chunk is written; empty for a full snapshot. */
   omitted: readonly string[]
 }
 
 export interface StatesOnDisk {
-  /** Whether a start must fail until an operator has stepped in. */
+  /** Whether the node must fail to start until an operator has repaired its states. */
   readonly isUnusable: boolean
   readonly isCommitting: boolean
-  /** Holds the marker of a damaged state. */
+  /** The store for the marker that records a damaged state. */
   readonly markers: Pick<LogMarkers, 'read' | 'write'>
   /** Whether an injected fault of the states explains why the node failed. */
   explains(error: RaftError): boolean
   onSnapshot(step: 'begun' | 'stored' | 'aborted', origin: SnapshotOrigin): void
   crash(): void
   calm(): void
-  /** Returns the durable contents, for `replaceBy`. */
+  /** Returns a copy of the states' durable contents, which `replaceBy` can restore. */
   copy(): unknown
   /** Called after the log was rolled back or wiped. `copy` is undefined for a wipe. */
   replaceBy(copy: unknown): void
@@ -35,12 +35,15 @@ export interface StatesOnDisk {
 /** The origin of each snapshot on a simulated disk. */
 export const ORIGINS: WeakMap<StoredSnapshot, SnapshotOrigin> = new WeakMap()
 
-/** Spelled out here, so that a change of the stored format is noticed. */
+/**
+ * The first bytes of a checkpoint. They are duplicated from the library, so that a change of the stored format is
+ * noticed.
+ */
 const CHECKPOINT_MAGIC = 'HRSTSESS\x02'
-/** The magic and the length of the names. */
+/** The offset of the state names in a checkpoint, which follow the magic bytes and the names' length. */
 const NAMES_OFFSET = 13
 
-/** Returns the states that a snapshot with this first chunk omits; none unless it is a checkpoint. */
+/** Returns the states on disk that a snapshot omits, given its first chunk. Only a checkpoint omits any. */
 export function omittedBy(chunk: Uint8Array): readonly string[] {
   if (String.fromCharCode(...chunk.subarray(0, CHECKPOINT_MAGIC.length)) !== CHECKPOINT_MAGIC) return []
   const end = NAMES_OFFSET + (chunk[NAMES_OFFSET - 1] ?? 0)

@@ -83,7 +83,7 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   const calls = (): (CallerAction<Command, SM> | null)[] => {
     return Array.from({ length: 2 * pace.callsPerNode }, (_, at) => (at % 2 === 0 ? write() : read))
   }
-  // Votes that the faults held back may still elect a leader for a term that is over already.
+  // Count leaders only from the highest current term on: delayed votes may still elect a leader for an earlier term.
   const term = Math.max(0, ...cluster.processes.map(({ current }) => current?.observer.state?.currentTerm ?? 0))
   const [leadersBefore, configurationsBefore] = [invariants.leadersFrom(term), invariants.configurations.version]
   await everyNodeServes(options, { what: 'its writes and linearizable reads', boundMs, actions: calls() })
@@ -91,8 +91,8 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   const changes = invariants.leadersFrom(term) - leadersBefore
   // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
-  // A node that took a fault for a blocking snapshot transfers leadership before its next one. That snapshot shows it
-  // that none blocks, so each node is allowed one such transfer.
+  // A node that mistook a fault for a blocking snapshot transfers leadership before its next snapshot. It then learns
+  // that its snapshots don't block, so each node is allowed one such transfer.
   const requested = invariants.transfers.requestersFrom(term + leadersBefore)
   if (changes > pace.maxLeaderChanges + reconfigured + requested)
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)

@@ -15,10 +15,13 @@ export type HeldConfiguration = LogTrail['configurations'][number]
 /** Maps a node id to its name in a text representation. */
 export type NameOf = (id: NodeId) => string
 
-/** The boot number of the first incarnation on a wiped disk, in models with reads. No other incarnation reaches it. */
+/**
+ * The boot number of the first incarnation on a wiped disk, in models with reads. Boot numbers on the original disk
+ * stay below this value.
+ */
 export const WIPED_BOOT = 100
 
-/** Returns the id of the store on which an incarnation runs. Only ReadIndex requests are checked against it. */
+/** Returns the id of the store on which an incarnation runs. Only ReadIndex requests are checked against this id. */
 export function storeOfBoot(boot: number): string {
   return boot < WIPED_BOOT ? 'first' : 'replacement'
 }

@@ -331,7 +331,7 @@ function normalizeState(state: CoreState, model: Model): void {
   state.preVoteRound = 0
   // Clear `knownCommitFrom`, which only names a leader in diagnostics and doesn't affect behaviour.
   state.knownCommitFrom = null
-  // `matchedTerm` only ever delays a read, so treating the logs as matched allows more.
+  // `matchedTerm` only ever delays a read, so treating the logs as matched lets the search explore more behaviours.
   state.matchedTerm = state.currentTerm
   if (model.oldDisks.length === 0) {
     // The commit position learned from leaders only ever stops a node from voting or campaigning, and it is lost on

@@ -120,7 +120,10 @@ function checkAction(name: string, value: unknown, hasQuery: boolean): void {
   if (!hasQuery) refuse(`${name} is a read, but there is no option query to answer it: give query(stateMachine, query)`)
 }
 
-/** Real I/O would run outside virtual time, and a simulated crash could not interrupt it. */
+/**
+ * Refuses a state machine with a `disk`: its real I/O would run outside virtual time, and a simulated crash could not
+ * interrupt it.
+ */
 function refuseDisks(stateMachine: AnyStateMachine): void {
   const names = [...findDisks(stateMachine).states.keys()]
   if (names.length === 0) return

@@ -40,10 +40,12 @@ export interface MachineUnderTest {
   readonly questions?: ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown>
 }
 
-/** What `findFault` takes: the factory may be asynchronous, and its instances may hold resources. */
+/**
+ * The state machine that `findFault` examines. Its factory may be asynchronous, and its instances may hold resources.
+ */
 export interface TriedMachine extends Omit<MachineUnderTest, 'create'> {
   readonly create: () => AnyStateMachine | Promise<AnyStateMachine>
-  /** Releases an instance early, so that few are in use at a time. The caller releases those that remain. */
+  /** Releases an instance early, so that few are in use at a time. The caller releases the remaining instances. */
   readonly release?: (stateMachine: AnyStateMachine) => Promise<void>
 }
 

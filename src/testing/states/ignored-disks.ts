@@ -1,16 +1,16 @@
-// Finds `disk` members that implement only part of the contract. A node ignores most of them, because older programs
-// may use that name for something else.
+// Finds `disk` members of a state machine that implement only part of `StateDisk`. A node ignores most such members,
+// because older programs may use the name `disk` for something else.
 
 const METHODS = ['open', 'commit', 'close'] as const
 
 export interface IgnoredDisk {
-  /** Names the missing methods and the way out. */
+  /** A message that names the missing methods and the fix. */
   readonly text: string
-  /** False if the member may be something else, such as a database with `open` and `close`. */
+  /** False if the `disk` member may not be meant as a `StateDisk`, such as a database with `open` and `close`. */
   readonly isMistake: boolean
 }
 
-/** Checks a state machine and, if it is a combined one, its parts. */
+/** Returns the incomplete `disk` members of a state machine and, if it was made by `combine`, of its parts. */
 export function findIgnoredDisks(machine: object, path: readonly string[] = []): readonly IgnoredDisk[] {
   const { disk, parts, through } = machine as { disk?: unknown; parts?: Record<string, object>; through?: unknown }
   if (typeof through === 'function' && parts !== undefined)

@@ -1,5 +1,5 @@
-// Conformance cases for `stateFolders`. The member is optional, and the cases pass if a LogStore omits it. Source:
-// interfaces/log-store.ts.
+// Conformance cases for `LogStore.stateFolders`. That member is optional, and the cases pass if a store omits it.
+// Source: interfaces/log-store.ts.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'

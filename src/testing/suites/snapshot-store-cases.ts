@@ -134,7 +134,8 @@ const choosing: readonly Case[] = [
     name: 'of two snapshots with the same index, latest is the one that was committed later',
     body: async (fixture) => {
       const store = await fixture.open()
-      // A full snapshot and a checkpoint replace each other. The first comes back, so no order of sizes or digests passes.
+      // Alternate between a full snapshot and a checkpoint, so that a store that picks the latest by size or digest
+      // fails.
       const [full, checkpoint] = [contentOf(3000, 1), contentOf(100, 2)]
       const received = await store.create(metaAt(10), { digest: sha256(full), sizeBytes: full.byteLength })
       await writeAll(received, full)

@@ -99,7 +99,10 @@ const applying: readonly StateMachineCase[] = [
   }),
 ]
 
-/** All StateMachine conformance cases. A case comes before those that its mistake would fail with a vaguer message. */
+/**
+ * All StateMachine conformance cases. If one mistake fails several cases, the case with the clearest message comes
+ * first.
+ */
 export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [
   ...RESTART_CASES,
   ...applying,

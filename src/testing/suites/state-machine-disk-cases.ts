@@ -1,6 +1,6 @@
-// Conformance cases for the contract in interfaces/state-disk.ts. They pass if the state machine has no `disk`. A crash
-// is imitated by `close`, so they can't detect a missing sync or a commit that isn't atomic. Every restart also checks
-// the receipts, in state-machine-disks.ts.
+// Conformance cases for the contract in interfaces/state-disk.ts. They pass if the state machine has no `disk`. They
+// imitate a crash by calling `close`, so they can't detect a missing sync or a commit that isn't atomic.
+// state-machine-disks.ts also checks the receipts at every restart.
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
 import { DISK_GUIDE } from './state-machine-disks.js'
@@ -19,7 +19,7 @@ const ONLY_COMMIT = 'nothing that apply or restore does survives a crash before 
 const UP_TO_THE_CALL = 'commit stores the changes up to its call; apply continues meanwhile, for the next commit'
 const STAGED = 'build the restored state next to the old one, starting from nothing, and switch to it in `commit`'
 
-/** `keepAfter` advances in steps of this many commits, as it does with each of a node's snapshots. */
+/** `keepAfter` advances once per this many commits, as it advances once per snapshot on a real node. */
 const COMMITS_PER_STEP = 8
 
 export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
@@ -100,7 +100,7 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
       }
       await replica.reopen()
       for (const { owner, expiredCount, keptCount } of replica.instance.disks.expiredReceipts) {
-        // Deleting may lag behind by a step.
+        // A state may delete expired receipts one `keepAfter` step late.
         if (expiredCount < 2 * COMMITS_PER_STEP || keptCount <= expiredCount / 2) continue
         const found = `disk.open${owner} returned ${keptCount} of the ${expiredCount} receipts that were no longer needed`
         throw new Error(`${found}, so they would pile up: in \`commit\`, delete all receipts up to \`keepAfter\``)
@@ -193,9 +193,9 @@ function reopening(isSameObject: boolean): string {
 }
 
 interface Restore {
-  /** The committed commands before the restore. */
+  /** The commands that are committed to disk before the restore. */
   readonly old: Log
-  /** The uncommitted commands before the restore. */
+  /** The commands that are applied but not committed to disk before the restore. */
   readonly lost: Log
   /** The commands in the snapshot. */
   readonly log: Log
@@ -213,7 +213,10 @@ async function committed(fixture: Fixture, log: Log, options: typeof MANUAL = MA
   return replica
 }
 
-/** The first command is applied in the turn in which the commit begins. */
+/**
+ * Applies commands while a commit is in progress. The first is applied in the event loop turn in which the commit
+ * begins.
+ */
 async function applyDuringCommit(replica: Replica, commands: Log): Promise<unknown[]> {
   const commit = replica.commit()
   const results = await replica.applyAll(commands)
@@ -226,7 +229,10 @@ async function install(fixture: Fixture, replica: Replica, log: Log): Promise<vo
   await replica.restore(streamOf(chunks), index)
 }
 
-/** Closes after a restore, and checks that neither the next commit nor the next restore picks up what it left. */
+/**
+ * Restarts a replica after an uncommitted restore, and checks that the abandoned data reaches neither the next commit
+ * nor the next restore.
+ */
 async function abandonRestore(
   fixture: Fixture,
   { old, lost, log, next, isSameObject }: Restore,
@@ -261,7 +267,7 @@ async function abandonRestore(
 interface ExpectedState {
   /** The commands whose effects the replica must hold. */
   readonly log: Log
-  /** Commands that are then applied to it. */
+  /** Further commands to apply to the replica, whose results are compared too. */
   readonly next?: Log
   readonly isLagging?: boolean
   readonly when: string
@@ -269,8 +275,8 @@ interface ExpectedState {
 }
 
 /**
- * Compares a replica with one that only applied the commands. Results come first, because inspecting a state may commit
- * it, and a faulty commit would then affect both.
+ * Compares a replica with a reference replica that only applied the commands. Results are compared before states,
+ * because inspecting a state may commit it, and a faulty commit would then affect both replicas.
  */
 async function expectState(fixture: Fixture, replica: Replica, expected: ExpectedState): Promise<void> {
   const { log, next = [], isLagging = false, when, advice } = expected

@@ -11,23 +11,26 @@ import { ignore } from '../../node/platform/promises.js'
 import { DISK_RULES, type DiskRules } from '../../node/rules/disk-rules.js'
 import { causesOf } from '../../node/failures/failures.js'
 
-/** Where failure messages send the user. */
+/** The guide to which failure messages refer the user. */
 export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'
 
-/** The result that receipts carry. It has every byte value, so a receipt that is stored as text doesn't survive. */
+/**
+ * The command result that is stored in receipts. It contains every byte value, so storing a receipt as text corrupts
+ * it.
+ */
 const RESULT = Uint8Array.from({ length: 256 }, (_, byte) => byte)
 
-/** A `disk` has violated its contract. The message names the way out. */
+/** Thrown when a state machine's `disk` violates its contract. The message names the fix. */
 export class DiskViolation extends Error {}
 
-/** What one state has been told to commit. */
+/** The commits that were requested from one state on disk. */
 interface History {
   readonly indexes: LogIndex[]
-  /** The highest `keepAfter` so far. */
+  /** The highest `keepAfter` that any commit has been given. */
   keepAfter: LogIndex
 }
 
-/** Of the receipts that a state was allowed to delete, how many it still had when it was last opened. */
+/** How many receipts a state was allowed to delete, and how many of those it still had when it was last opened. */
 export interface ExpiredReceipts {
   readonly owner: string
   readonly expiredCount: number
@@ -35,10 +38,10 @@ export interface ExpiredReceipts {
 }
 
 export class DiskDriver implements DiskOwner {
-  /** The states of the current object. Replace them only while they are closed. */
+  /** The states on disk of the current state machine object. Replace them only while they are closed. */
   states: NamedDiskStates = new Map()
   expiredReceipts: readonly ExpiredReceipts[] = []
-  /** Index of the last command that a state was spared because it already held it. */
+  /** Index of the last command that was skipped because a state on disk already held it. */
   skippedIndex: LogIndex = 0
   readonly rules: DiskRules = {
     ...DISK_RULES,
@@ -50,7 +53,7 @@ export class DiskDriver implements DiskOwner {
   }
   readonly #root: () => string
   readonly #histories = new Map<string, History>()
-  /** The commits in progress. Never rejects. */
+  /** Resolves when the commits in progress have ended. Never rejects. */
   #committing: Promise<unknown> = Promise.resolve()
   #corruption: Error | null = null
   #isRestoring = false
@@ -61,7 +64,8 @@ export class DiskDriver implements DiskOwner {
   }
 
   omitsFrom(): boolean {
-    // During a restore, `combine` copies its parts in order to roll back. A state on disk does so by not committing.
+    // During a restore, `combine` copies its parts so that it can roll back. A state on disk needs no copy, because it
+    // rolls back by not committing.
     return this.#isRestoring
   }
 
@@ -92,7 +96,7 @@ export class DiskDriver implements DiskOwner {
     this.skippedIndex = 0
   }
 
-  /** Makes each `open` fail by giving it a file in place of its folder, and then calls `close`, as a node does. */
+  /** Makes each state's `open` fail by passing a file instead of a folder, and then calls `close`, as a node does. */
   async failToOpen(): Promise<void> {
     const file = join(this.#root(), 'not-a-folder')
     writeFileSync(file, '')
@@ -104,17 +108,17 @@ export class DiskDriver implements DiskOwner {
       const advice = 'a node calls it after a failed `open` too, so close only what is open'
       await this.#close(name, state, hasFailed ? advice : undefined)
     }
-    // A state may rightly have reported the file as damage.
+    // Ignore any reported corruption: a state may rightly treat a file in place of its folder as damage.
     this.#corruption = null
   }
 
-  /** Adds a result for the command that was just applied to the next receipt, as for a session's command. */
+  /** Adds a result for the command at `index` to the next receipt, as a node does for a session command. */
   keepResult(index: LogIndex): void {
     if (this.skippedIndex === index) return
     for (const state of this.states.values()) state.keep({ index, type: 'value', data: RESULT })
   }
 
-  /** Commits the states that have changed. Calls their disks synchronously. */
+  /** Commits the states that have changed. Each `disk.commit` is called before this method returns. */
   commit({ index, keepAfter }: { readonly index: LogIndex; readonly keepAfter: LogIndex }): Promise<void> {
     const due = [...this.states].filter(([, state]) => state.isDirty)
     const commits = due.map(async ([name, state]) => {
@@ -130,7 +134,7 @@ export class DiskDriver implements DiskOwner {
     })
     this.#committing = Promise.allSettled(commits)
     const all = Promise.all(commits).then(ignore)
-    // The caller may apply commands before it awaits the commit.
+    // Avoid an unhandled rejection, because the caller may apply commands before it awaits the commit.
     all.catch(ignore)
     return all
   }
@@ -171,7 +175,9 @@ export class DiskDriver implements DiskOwner {
     return history
   }
 
-  /** Names a part, in words that follow the name of a method. */
+  /**
+   * Returns the words that name a state in a failure message, after a method's name. Empty unless the state is a part.
+   */
   #ownerOf(name: string): string {
     return this.states.size === 1 && name === 'main' ? '' : ` of the part '${name}'`
   }
@@ -185,7 +191,10 @@ function openProblemOf(error: unknown): string {
   return `threw '${reason}': it must open a new folder, and one that was closed before, so release everything in \`close\``
 }
 
-/** The receipts have passed their checksums, so only their indexes remain to be checked. */
+/**
+ * Returns what is wrong with a state's receipts, or null. Their checksums are verified already, so only their indexes
+ * are checked.
+ */
 function receiptProblemOf(receipts: readonly Receipt[], { indexes, keepAfter }: History): string | null {
   const found = receipts.map(({ index }) => index)
   const foreign = found.find((index) => !indexes.includes(index))
@@ -199,7 +208,7 @@ function receiptProblemOf(receipts: readonly Receipt[], { indexes, keepAfter }: 
   return `${lack}, although \`keepAfter\` was at most ${keepAfter}: store each receipt under its own index, delete only those up to \`keepAfter\` (compare indexes as numbers), and return all others`
 }
 
-/** Returns the state machine's own words, without the advice for operators that the node's wrapper adds. */
+/** Returns the state machine's own error text, without the advice for operators that the node's wrapper adds. */
 function reasonOf(error: unknown): string {
   const { cause = error } = error as { readonly cause?: unknown }
   return causesOf(cause).map(textOf).join(': ') || textOf(cause)

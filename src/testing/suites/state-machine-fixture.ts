@@ -18,15 +18,16 @@ import {
 } from './state-machine-instances.js'
 import { contextOf, Replica } from './state-machine-replica.js'
 
-/** Default of `numRuns`. */
+/** The default number of inputs for each case (`numRuns`). */
 const DEFAULT_RUNS = 100
 
 /** Default of `numRuns` for a state machine that uses files, where each run opens several databases. */
 const DEFAULT_RUNS_WITH_FILES = 20
 
 /**
- * The index before the first command of a replica with a disk. A lagging one starts at 0, because a node restores only
- * a snapshot that is ahead of its state. Logs cross 100, where indexes that are compared as text change their order.
+ * The log index before the first command of a replica with a disk. A lagging replica starts at 0 instead, because a
+ * node restores only a snapshot that is ahead of its state. Logs then cross index 100, which exposes code that compares
+ * indexes as text.
  */
 const DISK_BASE_INDEX = 96
 
@@ -51,15 +52,17 @@ export interface FixtureOptions extends InstanceOptions {
   readonly digest: ((stateMachine: Machine) => unknown) | null
   readonly codec: Codec<unknown> | null
   readonly seed: number
-  /** Null for the default. */
+  /** The number of inputs for each case; null for the default. */
   readonly numRuns: number | null
 }
 
-/** These options affect only a state machine with a disk. */
+/** Options for creating a replica. They affect only a state machine with a disk. */
 interface CreateOptions {
-  /** Whether the replica's indexes stay below those of the others, so that it can restore their snapshots. */
+  /**
+   * Whether the replica's log indexes stay below those of the other replicas, so that it can restore their snapshots.
+   */
   readonly isLagging?: boolean
-  /** The replica commits after each index that is a multiple of this. */
+  /** The replica commits its states on disk after each index that is a multiple of this number. */
   readonly commitEvery?: number
 }
 
@@ -120,7 +123,7 @@ export class StateMachineFixture {
     return replica
   }
 
-  /** Like `create`, but doesn't open the disks. */
+  /** Returns a new replica whose disks aren't open yet. It is released at the end of the run. */
   async createClosed({ isLagging = false, commitEvery = COMMIT_EVERY }: CreateOptions = {}): Promise<Replica> {
     const { hasDisk, readsFolder } = await this.traits()
     const replica = new Replica(new Instance(this.#options, readsFolder), {

@@ -18,10 +18,10 @@ export interface InstanceOptions {
   readonly cleanup: ((stateMachine: Machine) => unknown) | null
 }
 
-/** What the first instance revealed about the state machine. */
+/** The properties of the state machine under test, found by creating a first instance. */
 export interface Traits {
   readonly hasDisk: boolean
-  /** Whether it has parts on disk, and so may have others in memory. */
+  /** Whether the state machine combines parts of which some are on disk. Its other parts may be in memory. */
   readonly hasDiskParts: boolean
   /** Whether the factory reads the folder that it is given. */
   readonly readsFolder: boolean
@@ -46,14 +46,14 @@ class TemporaryFolder {
   }
 }
 
-/** What a node keeps across restarts: a folder, and the state machine that currently runs on it. */
+/** What one replica keeps across restarts: a folder, and the state machine that currently runs on that folder. */
 export class Instance {
   readonly disks: DiskDriver
   readonly #folder = new TemporaryFolder()
   readonly #options: InstanceOptions
   readonly #passesFolder: boolean
   #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
-  /** The object that hasn't been cleaned up yet. It is set even if its `disk` is refused. */
+  /** The state machine object that still needs cleanup. It is set even if the object's `disk` is refused. */
   #unreleased: Machine | null = null
 
   constructor(options: InstanceOptions, passesFolder: boolean) {
@@ -66,12 +66,12 @@ export class Instance {
     return this.#folder.isUsed
   }
 
-  /** The object that the factory returned. */
+  /** The state machine object that the user's factory returned. */
   get stateMachine(): Machine {
     return this.#require().given
   }
 
-  /** What a node calls in its place. */
+  /** The state machine as a node calls it, which may be a wrapper around the user's object. */
   get machine(): Machine {
     return this.#require().machine
   }
@@ -84,11 +84,11 @@ export class Instance {
     return this.hasDisk && this.machine === this.stateMachine
   }
 
-  /** Calls the factory. The disks remain closed. */
+  /** Creates a state machine with the user's factory, without opening its disks. */
   async construct(): Promise<void> {
     const { create } = this.#options
     const folder = this.#folder
-    // Not enumerable, so that a factory with optional options of its own sees none.
+    // `folder` is not enumerable, so that a factory whose parameter is its own options object sees no options.
     const context = Object.defineProperty({}, 'folder', { get: () => folder.path }) as { readonly folder: string }
     const given: unknown = await (this.#passesFolder ? create(context) : create())
     if (typeof (given as Partial<Machine> | null | undefined)?.apply !== 'function')
@@ -131,8 +131,8 @@ export class Instance {
 }
 
 /**
- * Creates and releases one instance. A factory may have an optional parameter of its own, so it is given the folder
- * later only if it reads it now.
+ * Creates and releases one instance to find the state machine's traits. A factory may have an optional parameter of its
+ * own, so later calls pass the folder only if this first call reads it.
  */
 export async function findTraits(options: InstanceOptions): Promise<Traits> {
   const first = new Instance(options, true)

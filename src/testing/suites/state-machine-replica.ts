@@ -12,13 +12,13 @@ import type { Instance, Machine } from './state-machine-instances.js'
 /** Timestamp of the first entry of each log, in ms since the Unix epoch. */
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
-/** A commit allows the receipts to be deleted that are at least this many entries old. */
+/** Each commit allows a state to delete the receipts that are at least this many entries old. */
 const KEPT_ENTRIES = 4
 
 export interface ReplicaOptions {
-  /** The index before the first command. */
+  /** The log index before the replica's first command. */
   readonly baseIndex: LogIndex
-  /** A state on disk is committed after each index that is a multiple of this. */
+  /** A state on disk is committed after each index that is a multiple of this number. */
   readonly commitEvery: number
   /** Returns a copy of the command, as if decoded from the log. */
   readonly decode: (command: unknown) => unknown
@@ -38,13 +38,13 @@ export class Replica {
   readonly impurities: Set<string> = new Set()
   readonly #options: ReplicaOptions
   #lastApplied: LogIndex
-  /** Index of the last commit. */
+  /** The log index at which the states on disk were last committed. */
   #committedIndex: LogIndex
   /** The snapshot from which a restart rebuilds the parts in memory. Only a machine with parts on disk keeps one. */
   #base: { readonly index: LogIndex; readonly chunks: readonly Uint8Array[] }
-  /** The commands after `#base`. */
+  /** The commands applied since the snapshot in `#base`, which a restart replays. */
   #log: unknown[] = []
-  /** The iterator of the last snapshot that hasn't been read to its end, if the instance has files. */
+  /** The iterator of the last snapshot that hasn't been read to its end. Tracked only if the instance uses files. */
   #unfinished: AsyncIterator<Uint8Array> | null = null
 
   constructor(instance: Instance, options: ReplicaOptions) {
@@ -90,7 +90,7 @@ export class Replica {
     return results
   }
 
-  /** Commits the states on disk, if there are any. Calls their disks synchronously. */
+  /** Commits the states on disk, if there are any. Each `disk.commit` is called before this method returns. */
   commit(keepAfter: LogIndex = this.#lastApplied - KEPT_ENTRIES): Promise<void> {
     this.#committedIndex = this.#lastApplied
     return this.instance.disks.commit({ index: this.#lastApplied, keepAfter })
@@ -139,7 +139,10 @@ export class Replica {
     await this.#rebase()
   }
 
-  /** Only a commit, `reopen` or `restart` may follow, also if this rejects. */
+  /**
+   * Restores a snapshot without committing it. Only `commit`, `reopen` or `restart` may follow, even if the restore
+   * fails.
+   */
   async restoreUncommitted(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
     const meta: SnapshotMeta = {
       lastIncludedIndex,
@@ -159,8 +162,9 @@ export class Replica {
   }
 
   /**
-   * Restarts at the last commit. The states on disk have that index already, and the log is replayed for the rest.
-   * @returns the results of the replayed commands by index, except for those that a state on disk was spared
+   * Restarts the replica at its last commit. The states on disk are at that index already, and the log is replayed for
+   * the parts in memory.
+   * @returns the results of the replayed commands by index, except for commands that a state on disk already held
    */
   async restart({ isSameObject }: { readonly isSameObject: boolean }): Promise<ReadonlyMap<LogIndex, unknown>> {
     const { instance } = this
@@ -172,7 +176,7 @@ export class Replica {
     await instance.disks.open()
     const { index, chunks } = this.#base
     const committedIndex = this.#committedIndex
-    // A node that has no snapshot restores none. Only a used object needs its parts in memory reset.
+    // A node without a snapshot calls no `restore`. Only a reused state machine object needs its parts in memory reset.
     if (instance.hasDiskParts && (isSameObject || index > this.#options.baseIndex)) {
       await this.restoreUncommitted(streamOf(chunks), index)
       await this.commit()
@@ -194,15 +198,18 @@ export class Replica {
     return digest === null ? concat(await this.snapshot()) : await digest(this.instance.stateMachine)
   }
 
-  /** Ends a snapshot that a failed case left open, because it could keep its database from closing. */
+  /**
+   * Releases the replica. First ends any snapshot that a failed case left open, because that could keep the database
+   * from closing.
+   */
   async release(): Promise<void> {
     await this.#unfinished?.return?.().catch(ignore)
     await this.instance.release()
   }
 
   /**
-   * Returns this replica as a state machine without fields, for `findFault`. Those of a state on disk hold buffers and
-   * handles, which rightly differ between replicas.
+   * Returns this replica as a state machine without fields, for `findFault`. The fields of a state on disk hold buffers
+   * and handles, which may differ between correct replicas.
    */
   withoutFields(): Machine {
     return {

@@ -38,7 +38,7 @@ async function findReplayProblem(fixture: StateMachineFixture, log: readonly unk
   const [replica, twin] = [await fixture.create(), await fixture.create()]
   const firstIndex = replica.lastApplied + 1
   const [results, state] = [await replica.applyAll(log), await replica.digest()]
-  // Leave a state machine that isn't deterministic to the cases that can name the reason.
+  // Skip a state machine that isn't deterministic: other cases report that with a more precise message.
   if (!isDeepStrictEqual([results, state], [await twin.applyAll(log), await twin.digest()])) return null
   await replica.commit()
   let replayed: ReadonlyMap<number, unknown>

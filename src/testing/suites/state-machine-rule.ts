@@ -12,7 +12,10 @@ export interface Rule<Input> {
   readonly name: string
   /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
   readonly contract: string
-  /** The case passes without a run if this returns false. Cases are registered before any instance exists. */
+  /**
+   * Whether the case applies to the state machine; if not, it passes without running. A function, because cases are
+   * registered before any instance exists.
+   */
   readonly appliesTo?: (traits: Traits) => boolean
   /** Limits `numRuns` for a case whose outcome hardly depends on its input. */
   readonly maxRuns?: number

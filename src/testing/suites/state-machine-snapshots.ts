@@ -212,7 +212,7 @@ export async function snapshotWhileApplying(
   const { iterator, first } = await replica.beginSnapshot()
   const chunks: Uint8Array[] = []
   for (let pull = first; ; pull = iterator.next()) {
-    // A rejection is handled below, after the command.
+    // Avoid an unhandled rejection: the pending chunk is awaited only after the next command is applied.
     Promise.resolve(pull).catch(() => {})
     await applyNext()
     const pulled = await pull
@@ -260,7 +260,10 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   return chunks
 }
 
-/** Returns whether `restore` rejects. A node then closes the disks before any command, so they are committed first. */
+/**
+ * Returns whether `restore` rejects a broken stream. The disks are committed first, because a node closes them after a
+ * failed restore.
+ */
 async function rejectsRestore(replica: Replica, stream: BrokenStream, index: LogIndex): Promise<boolean> {
   await replica.commit()
   try {

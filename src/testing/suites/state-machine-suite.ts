@@ -84,7 +84,7 @@ export async function testStateMachine<
   await runCases({
     title: 'StateMachine',
     cases: STATE_MACHINE_CASES,
-    // Each run releases its own replicas.
+    // `finish` has nothing to do, because each run releases its own replicas.
     prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,
   })

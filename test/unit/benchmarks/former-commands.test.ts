@@ -1,4 +1,4 @@
-// The arguments of the former benchmark scripts, as `npm run bench` parses them. Nothing is measured.
+// Checks how the arguments of the former benchmark scripts are translated for `npm run bench`. No benchmark runs.
 import { expect, it } from 'vitest'
 import { translate } from '../../../benchmarks/src/former-commands.js'
 import { parseCommandLine } from '../../../benchmarks/src/questions/options.js'
@@ -25,11 +25,11 @@ it.each([
   expect(parse(script, args)).toMatchObject({ benchmark, options })
 })
 
-it('the benchmark script map-writes.mjs passes on its checkouts and environment variables', () => {
+it('the benchmark script map-writes.mjs turns its checkout arguments and environment variables into options of npm run bench', () => {
   const { options } = parse('map-writes', 'one two', { ROUNDS: '4', LONE_WRITES: '9', LOAD_SECONDS: '0.5' })
   expect(options).toMatchObject({ checkouts: ['one', 'two'], rounds: 4, isolatedWrites: 9, seconds: 0.5 })
 })
 
-it('a former benchmark script refuses a second number', () => {
+it('the benchmark script queue.mjs rejects a second positional argument', () => {
   expect(() => parse('queue', '3 4')).toThrow("unexpected argument '4'")
 })

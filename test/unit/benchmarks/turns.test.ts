@@ -1,16 +1,17 @@
-// Loads by count, systems in turns, and the figures made from them. No process is started.
+// Tests the benchmark helpers that run a fixed number of calls, alternate between systems and compute the figures. No
+// process is started.
 import { expect, it } from 'vitest'
 import { ledgerFigures } from '../../../benchmarks/src/applications/ledger.js'
 import { countedLoop } from '../../../benchmarks/src/measure/load.js'
 import { inTurns, turnTables } from '../../../benchmarks/src/measure/turns.js'
 
-it('a counted benchmark load makes exactly its count of calls, spread over its callers', async () => {
+it('a benchmark load with a fixed count makes exactly that many calls, spread over its callers', async () => {
   const callers: number[] = []
   await countedLoop({ callers: 3, count: 7, call: async ({ caller }) => callers.push(caller) })
   expect(callers).toEqual([0, 1, 2, 0, 1, 2, 0])
 })
 
-it('a counted benchmark load rejects when a call does, instead of counting it', async () => {
+it('a benchmark load with a fixed count fails when a call rejects, instead of counting that call', async () => {
   const call = () => Promise.reject(new Error('a stale session'))
   await expect(countedLoop({ callers: 2, count: 4, call })).rejects.toThrow('a stale session')
 })
@@ -30,7 +31,7 @@ it('benchmarked systems take turns in alternating order, and their ratios are ta
   ])
 })
 
-it('the benchmark that kills queues finds lost and repeated jobs, and the longest pause, in its ledger', () => {
+it('the queue-kills benchmark computes lost jobs, repeated jobs and the longest pause from its ledger of job events', () => {
   const lines = ['added 1 0', 'added 2 0', 'rejected 3 0', 'began 1 100', 'began 1 2600', 'ended 1 2650', '']
   expect(ledgerFigures(lines.join('\n'), [{ fromMs: 200, toMs: 3_000, downMs: 500 }])).toEqual({
     'kills; jobs added': '1; 2',

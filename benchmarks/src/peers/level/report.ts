@@ -58,7 +58,10 @@ function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] 
   return [here.perSecond / there.perSecond, spread, ...others, here.cpuUs / (there.cpuUs + there.clientCpuUs)]
 }
 
-/** Judges the harder of the two loads on the leader, and counts only etcd's servers. */
+/**
+ * Evaluates the targets against etcd. They cover only separate puts and gets on the leader, the harder load, and
+ * exclude etcd's client from its CPU time.
+ */
 function targetsOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly TargetResult[] {
   if (!workload.isSeparate || workload.isOnFollower || workload.operation === 'range') return []
   const [here, there] = [summaryOf(rounds), summaryOf(etcd.rounds)]

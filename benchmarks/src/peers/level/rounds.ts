@@ -1,5 +1,5 @@
-// The rounds of `bench:peers --level`. As in the other comparison, one system runs at a time, and every other round is
-// in reverse order.
+// The rounds of `bench:peers --level`. One system runs at a time, and every other round runs the systems in reverse
+// order.
 import { setTimeout as wait } from 'node:timers/promises'
 import { readUsage, usagePerOperation } from '../../measure/processes.js'
 import { orderForRound, type Progress } from '../../measure/rounds.js'
@@ -26,10 +26,12 @@ export interface LevelResults {
 }
 
 const MAX_ATTEMPTS = 5
-/** Longer than the interval at which a state commits. */
+/** How often the servers are polled for idleness. It is longer than the interval at which a state on disk commits. */
 const POLL_MS = 200
 const MAX_POLLS = 25
-/** Servers are idle if they use no more than this between two polls, which leaves room for their heartbeats. */
+/**
+ * Servers count as idle if they use at most this much CPU time between two polls, which allows for their heartbeats.
+ */
 const IDLE_US = 30_000
 
 /** @throws Error if a system fails, or returns a wrong value */
@@ -55,7 +57,7 @@ export async function runLevelRounds(
     for (const name of orderForRound(names, round))
       await systems.resume(name, async (system) => {
         const all = orderForRound(takenOf(name), round)
-        // With reads, which leave no work behind for the first measurement.
+        // Warm up with reads, because writes would leave background work for the first measurement.
         await settle(system, { ...(all[0] as LevelResults).workload, operation: 'get' })
         for (const each of all) each.rounds.push(await measure(system, each.workload, { seconds, progress }))
       })
@@ -63,7 +65,7 @@ export async function runLevelRounds(
   return taken
 }
 
-/** Repeats a measurement in which a call failed or the leader changed. */
+/** Measures one workload, and repeats the measurement if a call failed or the leader changed. */
 async function measure(
   system: LevelSystem,
   workload: LevelWorkload,

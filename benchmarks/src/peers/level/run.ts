@@ -10,7 +10,7 @@ import { missingTools } from '../registry.js'
 import { levelTables } from './report.js'
 import { runLevelRounds } from './rounds.js'
 
-/** Resolves with the exit code. */
+/** Runs `bench:peers --level`, and resolves with the exit code. */
 export async function runLevel(options: PeersOptions & { readonly keys: number }): Promise<number> {
   const hasGo = missingTools(['etcd']).length === 0
   const skipped = 'skipped: etcd: there is no go on the PATH (https://go.dev/dl)'

@@ -1,4 +1,5 @@
-// The systems of `bench:peers --level`, each started with all keys loaded, and the loads that each gets.
+// The systems that `bench:peers --level` compares, each started with all keys loaded, and the workloads for each
+// system.
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../cluster/free-ports.js'
 import { type LevelLoad, VALUE_BYTES } from '../../cluster/level-load.js'
@@ -19,7 +20,7 @@ export interface LevelWorkload extends LevelLoad {
 }
 
 export interface LevelMeasurement extends Measurement {
-  /** Processor time per operation of a client that is a process of its own. */
+  /** Processor time per operation of the client, if the client runs in a separate process. */
   readonly clientCpuUs?: number | null
 }
 
@@ -28,7 +29,7 @@ type Place = SystemOptions & { readonly keys: number }
 
 const PROCESS = fileURLToPath(new URL('../../cluster/level-process.js', import.meta.url))
 
-/** In the order of the report. */
+/** The workloads of `bench:peers --level`, in the order of the report. */
 export const LEVEL_WORKLOADS: readonly LevelWorkload[] = (['put', 'get', 'range'] as const).flatMap((operation) =>
   [1, 64].flatMap((callers): LevelWorkload[] => {
     const plain = { operation, callers, isSeparate: false, isOnFollower: false }

@@ -101,7 +101,7 @@ function isAccepted(codec: Codec<unknown>, value: unknown): boolean {
   return !hasUndefinedField(value)
 }
 
-/** The codecs omit such fields. */
+/** Returns whether a value contains an `undefined` field, which the codecs omit. */
 function hasUndefinedField(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value === undefined
   return Object.values(value).some(hasUndefinedField)

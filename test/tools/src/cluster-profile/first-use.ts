@@ -12,7 +12,7 @@ import type { LayerCluster } from './recovery.js'
 /** Time allowed for the first job, in election timeouts and on top of `aliveMs`. */
 const FIRST_JOB_TIMEOUTS = 30
 
-/** The program that processes start with. */
+/** The release that simulated processes run when they start. */
 export interface Program {
   /** The newest state version of an older release, which announces nothing; undefined for this release. */
   version: number | undefined
@@ -74,7 +74,7 @@ async function restart(
   await application.expectService(running, `${ids.join()} restarted`)
 }
 
-/** Returns why the job wasn't accepted, or null if it was. */
+/** Adds the cluster's first job, and returns why the job wasn't accepted, or null if it was. */
 async function addFirstJob(options: FirstUseOptions, id: NodeId): Promise<string | null> {
   const { cluster, apis, aliveMs, electionTimeoutMs } = options
   const timeoutMs = aliveMs + FIRST_JOB_TIMEOUTS * electionTimeoutMs

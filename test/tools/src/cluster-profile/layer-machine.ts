@@ -7,7 +7,7 @@ import type { ApplyContext, SnapshotMeta, StateMachine } from '../../../../dist/
 /** A command that a node has applied, and the state after it. */
 export interface AppliedEntry {
   readonly index: number
-  /** The index, plus a fraction for the command's place in its batch. */
+  /** The entry's log index, plus a fraction for the command's position in its batch. */
   readonly position: number
   readonly command: ClusterCommand
   readonly answer: ClusterAnswer

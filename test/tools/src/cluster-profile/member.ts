@@ -32,7 +32,7 @@ export interface MemberWorld {
   readonly map: MapChecker
   /** Null in runs without a queue. */
   readonly queue: QueueChecker | null
-  /** Null in runs whose processes await each call. */
+  /** The checker of call order; null in runs whose processes await each call. */
   readonly order: OrderChecker | null
   /** Kills a process and restarts it shortly afterwards. Null if something else controls when processes exit. */
   readonly replace: ((id: string) => void) | null

@@ -17,7 +17,7 @@ export class OrderChecker {
     this.#invariants = invariants
   }
 
-  /** Called once for each entry, in log order. */
+  /** Checks that no key's value has fallen. Called once for each entry, in log order. */
   applied({ state }: AppliedEntry): void {
     for (const { key, value } of state.parts.maps.table(ORDER_MAP)?.entries.values() ?? []) {
       const [before, step] = [this.#steps.get(key) ?? 0, value as number]
@@ -37,8 +37,8 @@ interface StepWriterParts {
 }
 
 /**
- * Writes the next steps periodically during the fault phase. Also writes one whenever a registration may have ended, as
- * after the final heal, because the calls in flight are then retried.
+ * Writes rising numbers periodically during the fault phase. Also writes a number whenever the process's registration
+ * may have ended, as after the final heal, because the calls in flight are then retried.
  */
 export function writeSteps({ engine, map, key, random, isOver }: StepWriterParts): void {
   const { clock, state, aliveMs } = engine
@@ -46,7 +46,7 @@ export function writeSteps({ engine, map, key, random, isOver }: StepWriterParts
   const write = (): void => {
     const step = ++last
     map.set(key, step).catch(ignore)
-    // Updates get a key of their own, because a pending one would hold back all the sets above.
+    // `update` calls use a separate key, because a pending update would hold back all `set` calls of the main key.
     if (!random.chance(0.3)) return
     map.update(`${key}.updated`, () => 2 * step).catch(ignore)
     map.set(`${key}.updated`, 2 * step + 1).catch(ignore)

@@ -1,4 +1,4 @@
-// A state machine that lists every command, so that two states show exactly where their histories part.
+// A state machine that lists every command, so that two states show exactly where their histories diverge.
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
 export class ListMachine implements StateMachine<string, readonly string[]> {
@@ -8,7 +8,7 @@ export class ListMachine implements StateMachine<string, readonly string[]> {
     return this.#commands
   }
 
-  /** Returns the whole list, so that a result names the history that it is from. */
+  /** Appends the command and returns the whole list, so that a result shows which history it comes from. */
   apply(command: string): readonly string[] {
     this.#commands = [...this.#commands, command]
     return this.#commands
@@ -25,7 +25,7 @@ export class ListMachine implements StateMachine<string, readonly string[]> {
   }
 }
 
-/** Whether one list begins with the other. */
+/** Returns whether one list of commands is a prefix of the other. */
 export function isSameHistory(one: readonly string[], other: readonly string[]): boolean {
   return one.every((command, at) => at >= other.length || other[at] === command)
 }

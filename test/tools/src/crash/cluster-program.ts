@@ -1,5 +1,5 @@
-// Runs rounds on three real nodes. They are implemented by programs in test/integration, which share its handling of
-// child processes.
+// Runs fault rounds on three real nodes. The rounds are programs in test/integration, so that they can share that
+// folder's handling of child processes.
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { json } from 'node:stream/consumers'
@@ -9,7 +9,7 @@ export interface RoundOptions {
   readonly store: string
   readonly rounds: number
   readonly seed: bigint
-  /** An existing directory, in which the run creates a temporary one. */
+  /** An existing directory, in which the run creates its temporary directory. */
   readonly directory: string
   readonly onProgress: (line: string) => void
 }

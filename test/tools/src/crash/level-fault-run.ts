@@ -3,15 +3,18 @@ import { type RoundOptions, runClusterProgram } from './cluster-program.js'
 
 interface LevelFaultTotals {
   readonly rounds: number
-  /** Answered operations by kind, failed ones by outcome, faults by kind, and installed snapshots. */
+  /** Counts of completed operations by kind, failed operations by outcome, faults by kind, and installed snapshots. */
   readonly counts: Readonly<Record<string, number>>
-  /** Of the linearizability checker. */
+  /** The verdict of the linearizability checker. */
   readonly verdict: 'ok' | 'illegal' | 'undecided'
-  /** One each for an early end, a verdict other than `ok`, and missing coverage. They were reported to `onProgress`. */
+  /**
+   * The number of violations: one each for an early end, a verdict other than `ok`, and missing coverage. `onProgress`
+   * receives the details.
+   */
   readonly violations: number
 }
 
-/** Runs the rounds, and then checks the history. */
+/** Runs the fault rounds on a ReplicatedLevel, and then checks that the history is linearizable. */
 export async function runLevelFaults(options: RoundOptions): Promise<LevelFaultTotals> {
   return (await runClusterProgram('level-faults/main.mjs', options)) as LevelFaultTotals
 }

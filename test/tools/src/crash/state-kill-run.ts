@@ -3,11 +3,11 @@ import { type RoundOptions, runClusterProgram } from './cluster-program.js'
 
 interface PointCounts {
   readonly point: string
-  /** Rounds in which a node died there. */
+  /** The number of rounds in which a node was killed at this kill point. */
   readonly kills: number
-  /** Those in which the other nodes were killed too. */
+  /** The number of rounds at this kill point in which the other nodes were killed too. */
   readonly ofAll: number
-  /** Those in which the node died there again, during its next start. */
+  /** The number of rounds in which the node was killed at this kill point again during its next start. */
   readonly atStart: number
 }
 
@@ -15,20 +15,20 @@ interface StateKillTotals {
   readonly rounds: number
   readonly points: readonly PointCounts[]
   readonly acknowledged: number
-  /** Repeated commands that got their first answer. */
+  /** The number of retried commands that returned the result of their first attempt. */
   readonly retries: number
-  /** Those of them that the node's state had skipped in a replay, so that the answer came from a receipt. */
+  /** The number of retried commands whose result came from a receipt, because the replay had skipped them. */
   readonly skipped: number
   /** 1 if the run ended early or missed a kill point, and otherwise 0. The reason was reported to `onProgress`. */
   readonly violations: number
 }
 
-/** Runs the rounds, and stops at the first violation. */
+/** Runs the kill rounds on nodes with states on disk, and stops at the first violation. */
 export async function runStateKills(options: RoundOptions): Promise<StateKillTotals> {
   return (await runClusterProgram('state-kills/main.mjs', options)) as StateKillTotals
 }
 
-/** Formats the counts as a Markdown table. */
+/** Formats the counts of each kill point as a Markdown table. */
 export function killPointTable(points: readonly PointCounts[]): string {
   const rows = points.map(({ point, kills, ofAll, atStart }) => `| ${point} | ${kills} | ${ofAll} | ${atStart} |`)
   return ['| kill point | rounds | with all nodes | again at the start |', '|---|---:|---:|---:|', ...rows].join('\n')

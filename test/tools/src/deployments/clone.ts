@@ -120,7 +120,7 @@ export class Clone implements Transport {
 
   #knowsOriginal({ id, reached }: VirtualTransport): boolean {
     const { cluster } = this.#fleet
-    // A process that was removed has no vote to protect, and no address at which to look for it.
+    // A removed process has no vote to protect, and no address at which a peer could probe for it.
     const configuration = cluster.process(id)?.current?.observer.configuration?.configuration ?? null
     if (findMember(configuration, this.#options.id) === null) return false
     return reached.has(this.#options.id) && cluster.network.areConnected(id, this.#options.id)

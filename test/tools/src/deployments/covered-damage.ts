@@ -1,5 +1,5 @@
-// The final phase of some runs: an old entry goes bad on the leader's disk, and a new process needs it. The leader's
-// snapshot covers that entry, so it must repair its log instead of stopping (H81).
+// The final phase of some runs: an old entry is corrupted on the leader's disk, and a new process needs that entry. The
+// leader's snapshot covers the entry, so the leader must repair its log instead of stopping (H81).
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 
@@ -15,7 +15,7 @@ export async function damageCoveredEntry(fleet: Fleet, random: SimulationRandom)
   fleet.recordEvent('world', 'coveredDamage')
   cluster.inject({ type: 'snapshot', node: pod.id })
   await fleet.run(STEP, () => disk.snapshots.latestIndex > 0)
-  // Restart it, so that it has to read old entries from its disk.
+  // Restart the process, so that it has to read old entries from its disk.
   fleet.kill(pod)
   await fleet.start(pod)
   await fleet.run(STEP, () => pod.heardAtMs !== null)

@@ -1,27 +1,35 @@
-// Checks durability against the size that the operator asked for. The current configuration is no measure of that: a
-// cluster that wrongly shrank to one voter has every write on a majority of its voters.
+// Checks durability against the cluster size that the operator asked for. The current configuration can't serve as that
+// size: a cluster that wrongly shrank to one voter still has every write on a majority of its voters.
 import type { Configuration, LogIndex } from '../../../../dist/core/types.js'
 import type { Fleet } from './fleet.js'
 import { hasResigned, type Pod } from './pod.js'
 
 export class DurabilityChecker {
   readonly #fleet: Fleet
-  /** The number of voters that the operator relies on. It grows with the cluster, and falls only at the operator's word. */
+  /**
+   * The number of voters that the operator relies on. It grows with the cluster, and falls only when the operator
+   * allows a shrink.
+   */
   #size = 1
-  /** The configuration at the previous check. A voter may lose its disk and be removed before the next one. */
+  /**
+   * The configuration at the previous check, kept because a voter may lose its disk and be removed between two checks.
+   */
   #previous: Configuration | null = null
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet
   }
 
-  /** Call it when an entry is first applied, which is the earliest that a write in it is confirmed. */
+  /**
+   * Checks that enough disks hold the entry. Called when the entry is first applied, the earliest time that its write
+   * is confirmed.
+   */
   check(index: LogIndex): void {
     const { cluster, pods } = this.#fleet
     const { invariants } = cluster
     this.#updateSize()
     const term = invariants.committed.at(index)?.entry.term
-    // A disk that was lost after it stored the entry counts: the operator expects to survive that loss.
+    // A disk that was lost after it stored the entry still counts as a copy: the operator expects to survive that loss.
     const holds = ({ id, tags }: Pod): boolean =>
       tags.votes !== 'diskless' &&
       cluster.process(id)?.disk.past.stores.some((store) => invariants.durableTerm(store, index) === term) === true
@@ -34,7 +42,7 @@ export class DurabilityChecker {
   #updateSize(): void {
     const fleet = this.#fleet
     const voters = [...fleet.pods.values()].filter((pod) => fleet.votes(pod))
-    // A lost disk has to be removed before it is replaced, but that never excuses a single copy.
+    // A voter with a lost disk must be removed before it is replaced, but that never justifies keeping only one copy.
     const isReleased = (pod: Pod): boolean =>
       pod.leaves || hasResigned(pod, fleet.settings) || (this.#size > 3 && !fleet.hasStore(pod))
     const kept = voters.filter((pod) => !isReleased(pod)).length

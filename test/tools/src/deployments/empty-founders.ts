@@ -13,7 +13,10 @@ const HIDDEN_MS = 3_000
 /** Time allowed for the initial members to rejoin, as a multiple of `aliveMs`. */
 const REJOINED = 30
 
-/** Does nothing if no process with a disk would survive. A cluster that began with one process first grows to three. */
+/**
+ * Restarts all initial members with empty disks, unless no process with a disk would survive. A cluster that began with
+ * one process first grows to three.
+ */
 export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {
   fleet.onEvent = () => {}
   if (fleet.settings.shape.voters === 1) await growToThree(fleet)
@@ -41,7 +44,10 @@ async function growToThree(fleet: Fleet): Promise<void> {
   await fleet.poll(REJOINED, () => unsettled(fleet) === null && fleet.running.every(isReady))
 }
 
-/** The initial members know no other address, so they depend on being dialled by the leader. */
+/**
+ * Restarts the initial members without `join`. They then know no other address, and depend on being dialled by the
+ * leader.
+ */
 async function restartWithoutJoin(fleet: Fleet, founders: readonly Pod[]): Promise<void> {
   const { cluster } = fleet
   await fleet.poll(REJOINED, () => cluster.leader !== null)

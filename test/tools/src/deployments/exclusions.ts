@@ -6,7 +6,10 @@ import type { Fleet } from './fleet.js'
 
 /** Time allowed for each call, and for a restarted process to learn of its exclusion, as a multiple of `aliveMs`. */
 const STEP = 10
-/** A join request whose response was lost is repeated, and may add the process once more after it has left. */
+/**
+ * How often an excluded process may join: a join request whose response was lost is retried, and may add the process
+ * again after it has left.
+ */
 const MAX_JOINS = 2
 
 export async function excludeAndReadmit(fleet: Fleet, budget: FaultBudget, random: SimulationRandom): Promise<void> {
@@ -32,7 +35,7 @@ export async function excludeAndReadmit(fleet: Fleet, budget: FaultBudget, rando
   await fleet.start(pod)
   const isMember = (): boolean => fleet.configuration.members.some(({ id }) => id === pod.id)
   const isInside = (): boolean => fleet.votes(pod) || fleet.isRegistered(pod)
-  // It becomes a member for a moment, to find out whether it is still excluded.
+  // An excluded process briefly becomes a member after a restart, to find out whether it is still excluded.
   await fleet.run(STEP, () => isInside() || isMember())
   for (let joins = 1; isMember(); joins++) {
     if (joins > MAX_JOINS) return fail('is excluded, and keeps joining')

@@ -1,4 +1,5 @@
-// Holds back a process's log writes or applies while it has a hang, and lets them continue afterwards.
+// Simulates a hung disk or state machine: holds back a process's log writes or applies, and resumes them when the hang
+// ends.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { LogStore } from '../../../../dist/interfaces/log-store.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
@@ -14,7 +15,7 @@ export class Hangs {
     this.#hindranceOf = hindranceOf
   }
 
-  /** Returns these wrappers with the hangs added. */
+  /** Returns wrappers that add hanging log writes and applies to `inner`. */
   wrap(inner: ProcessWrappers): ProcessWrappers {
     return {
       ...inner,
@@ -34,14 +35,14 @@ export class Hangs {
     }
   }
 
-  /** Lets the process's held calls continue. */
+  /** Resumes the process's log writes and applies that were held back. */
   release(id: NodeId): void {
     const held = this.#held.get(id) ?? []
     this.#held.delete(id)
     for (const resume of held) resume()
   }
 
-  /** Drops the held calls of a process that was killed. */
+  /** Drops the held-back log writes and applies of a process that was killed. */
   discard(id: NodeId): void {
     this.#held.delete(id)
   }

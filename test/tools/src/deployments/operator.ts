@@ -103,8 +103,8 @@ export class Operator {
   }
 
   /**
-   * Shuts down all processes one by one and restarts all but one. The cluster must recover without that machine,
-   * unless `shrinkOnClose` made the shutdown a scale-down to it. The `shrink-is-due` check verifies that.
+   * Shuts down all processes one by one and restarts all but one. The cluster must recover without the missing process,
+   * unless `shrinkOnClose` left that process as the only voter. The `shrink-is-due` check verifies that exception.
    */
   async outage(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
@@ -138,7 +138,7 @@ export class Operator {
     if (rebooted === undefined || wiped === undefined || voters.length < fleet.running.filter(mayVote).length) return
     const absent = others.slice(0, Math.floor((voters.length - 1) / 2))
     this.#checker.isExcused = true
-    // With `shrinkOnClose`, closing them would be the operator's word that one disk is enough.
+    // With `shrinkOnClose`, the voters are killed instead, because closing them would declare that one disk is enough.
     const areClosed = !fleet.settings.shrinkOnClose && random.fork('maintenance').chance(0.4)
     for (const pod of absent) {
       if (areClosed) fleet.close(pod)
@@ -211,7 +211,7 @@ export class Operator {
     for (const pod of pods) fleet.close(pod)
     if (!(await this.closed(pods))) return false
     if (voting().length <= mayKeep) return true
-    // A cluster that was still growing has used every spare, and has none left for the last vote.
+    // A cluster that was still growing has promoted every spare, so no spare is left to take over the last vote.
     if (countVoters() - votersBefore >= spares) return true
     const kept = voting().map(({ id }) => id)
     fleet.cluster.invariants.fail(

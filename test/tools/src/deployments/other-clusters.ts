@@ -1,10 +1,10 @@
-// Meetings of a new cluster with another one of the same id (H49).
+// Scenarios in which a new cluster meets another cluster with the same cluster id (H49).
 import { decodeHello, encodeHello } from '../../../../dist/codec/hello.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import { CREATOR, dial, greet, LoneNode } from './lone-node.js'
 
-/** Has a node of an earlier cluster greet a process, if that process is running. Returns whether it was running. */
+/** Delivers a hello from a node of an earlier cluster to a process. Returns false if that process isn't running. */
 export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean {
   const local = cluster.network.listenerAt(id)?.local ?? null
   if (local === null) return false
@@ -14,8 +14,8 @@ export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean
 }
 
 /**
- * Lets the two clusters meet, if the run began with one process and has grown. The cluster of the run must keep serving.
- * The second one, created by its first process on an empty disk, must stop and stay stopped.
+ * Makes the run's cluster meet a second cluster, if the run began with one process and has grown. The run's cluster
+ * must keep serving. The second cluster, which the first process creates on an empty disk, must stop and stay stopped.
  */
 export async function meetSecondCluster(fleet: Fleet, random: SimulationRandom): Promise<void> {
   const { cluster, settings } = fleet
@@ -39,7 +39,7 @@ export async function meetSecondCluster(fleet: Fleet, random: SimulationRandom):
   )
 }
 
-/** Lets two new clusters of one meet. Exactly one of them must give way. */
+/** Makes two new single-node clusters meet. Exactly one of the two must stop. */
 async function meetNewClusters(fleet: Fleet, clusterId: string, random: SimulationRandom): Promise<void> {
   const [one, other] = [new LoneNode(fleet, clusterId, random), new LoneNode(fleet, clusterId, random)]
   for (const each of [one, other]) await each.write()

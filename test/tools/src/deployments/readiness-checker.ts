@@ -1,18 +1,19 @@
-// Checks that a process that joins two voters isn't ready before it has its vote. Beside one, it stays a spare.
+// Checks that a process that joins two voters doesn't report ready before it has its vote. A process that joins a
+// single voter stays a spare.
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote } from './pod.js'
 
 export class ReadinessChecker {
   readonly #fleet: Fleet
-  /** The started processes that have been a voter or a spare. They rightly stay ready when the voters change. */
+  /** The started processes that have been a voter or a spare. Such a process may stay ready when the voters change. */
   readonly #entitled = new WeakSet<Cluster>()
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet
   }
 
-  /** Call it after each event. */
+  /** Checks that no process is ready before it has its vote. Called after each event. */
   check(): void {
     const fleet = this.#fleet
     for (const pod of fleet.pods.values()) {

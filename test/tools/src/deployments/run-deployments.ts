@@ -37,11 +37,14 @@ const AT_REST = 0.25
 const LONG_REST_RATIO = 0.1
 /** Fraction of runs that end with the loss of all initial members' disks. */
 const TOTAL_LOSS_RATIO = 0.15
-/** Fraction of the other runs that end with empty initial members beside processes that joined later. */
+/**
+ * Fraction of the runs without a total loss that end with wiped initial members, while processes that joined later
+ * survive.
+ */
 const EMPTY_FOUNDERS_RATIO = 0.25
-/** Fraction of the remaining runs that end with a damaged old entry on the leader. */
+/** Fraction of the runs without an earlier final fault that end with a damaged old entry on the leader. */
 const COVERED_DAMAGE_RATIO = 0.15
-/** Fraction of the rest that end with old members that return to a new cluster. */
+/** Fraction of the runs without an earlier final fault that end with old members returning to a new cluster. */
 const OLD_MEMBERS_RATIO = 0.2
 /** Fraction of runs in which a node of an earlier cluster greets an initial member during the bootstrap. */
 const BYSTANDER_RATIO = 0.1
@@ -102,7 +105,7 @@ async function injectFinalFault(fleet: Fleet, random: SimulationRandom): Promise
 
 async function bootstrapFleet(fleet: Fleet, random: SimulationRandom): Promise<void> {
   while (fleet.pods.size < fleet.settings.shape.voters) await fleet.add('may')
-  // Spare the first member: if it hears of an earlier cluster, it rightly creates none.
+  // Never greet the first member: if it hears of an earlier cluster, it correctly refuses to create a cluster.
   if (fleet.pods.size > 1 && random.chance(BYSTANDER_RATIO)) {
     await fleet.run(1, () => greetFromEarlierCluster(fleet, `n${fleet.pods.size}`))
     fleet.cluster.coverage.count('deployments.bystander')

@@ -104,9 +104,9 @@ const PATIENT_RATIO = 0.25
 const VERY_PATIENT_RATIO = 0.01
 /** Fraction of the runs with one or two initial members that stay at three processes or fewer. */
 const SMALL_RATIO = 0.5
-/** Fractions of the small runs, and of the others, that set `shrinkOnClose`. */
+/** Fraction of runs that set `shrinkOnClose`, for small clusters and for all other clusters. */
 const SHRINKING_RATIOS = { small: 0.5, other: 0.15 }
-/** Fraction of runs that end with a fault that shows whether the cluster changed its size unasked. */
+/** Fraction of runs that end with a fault that reveals whether the cluster changed its size without being asked. */
 const SIZE_FAULT_RATIO = 0.15
 /** Fraction of runs in which one process gets a wrong `voters` option for a while. */
 const MISTAKE_RATIO = 0.08
@@ -124,7 +124,7 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const joiners = random.pick(
     isSmall ? [0, Math.max(0, 2 - founders), 3 - founders] : founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2],
   )
-  // A stream of its own, so that the regression seeds keep their other settings.
+  // Draw from a separate random stream, so that the regression seeds keep their other settings.
   const sizing = random.fork('sizing')
   const sizeFault: Operation = founders + joiners < 3 ? 'failedRollout' : 'restartInOutage'
   const last: Operation[] = sizing.chance(SIZE_FAULT_RATIO) ? [sizeFault] : []

@@ -74,7 +74,10 @@ function isGivenUp(fleet: Fleet, pod: Pod): boolean {
   return fleet.settings.patience >= (pod.tags.votes === 'diskless' || isKnownAsClosed(fleet, pod) ? GONE : LONG_GONE)
 }
 
-/** Snapshots don't record `bye` commands, so a leader may mistake a clean close for silence. */
+/**
+ * Returns whether every leader knows that the process closed. Snapshots don't record `bye` commands, so with snapshots
+ * a leader may mistake a clean close for silence.
+ */
 function isKnownAsClosed({ settings }: Fleet, { byeIndex }: Pod): boolean {
   return byeIndex !== null && settings.shape.options.snapshot === undefined
 }

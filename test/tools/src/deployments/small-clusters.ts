@@ -1,5 +1,5 @@
-// Operations on clusters of up to three voting processes, with nothing but starts, readiness, closes and a kill. The
-// `majority-alive` check verifies that the remaining processes can continue after each step.
+// Operations on clusters of up to three voting processes, which only start, close or kill processes and wait for
+// readiness. The `majority-alive` check verifies that the remaining processes can continue after each step.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import type { Operator } from './operator.js'
@@ -30,7 +30,10 @@ export class SmallClusters {
     this.#count('replaced')
   }
 
-  /** Starts the replacement of a single process, and kills it. The old process must keep its majority. */
+  /**
+   * Starts a replacement for the cluster's only process, and kills the replacement. The old process must keep its
+   * majority.
+   */
   async failRollout(): Promise<void> {
     const fleet = this.#fleet
     if (this.#able.length !== 1) return
@@ -59,7 +62,8 @@ export class SmallClusters {
     const { settings } = this.#fleet
     const able = this.#able
     if (able.length < 2 || able.length > 3 || !this.#mayShrink) return
-    // Snapshots don't record that a process has closed, so a node that installs one takes that process for crashed.
+    // Snapshots don't record that a process has closed, so a node that installs a snapshot treats that process as
+    // crashed.
     const leaves = !settings.shrinkOnClose || settings.shape.options.snapshot !== undefined
     for (const pod of this.#random.shuffle(able).slice(1)) {
       await this.#fleet.run(this.#random.pick([0.1, 0.5, 2]))
@@ -72,7 +76,7 @@ export class SmallClusters {
     return this.#fleet.running.filter(mayVote)
   }
 
-  /** A tiebreaker is never left as the only voter. */
+  /** Whether the cluster may shrink to one voter. It may not if that voter could be a tiebreaker. */
   get #mayShrink(): boolean {
     return this.#able.every(({ tags }) => tags.leadership !== 'avoid')
   }

@@ -18,7 +18,7 @@ export class VotesChecker {
   readonly #fleet: Fleet
   #checkedCount: number
   #changes = 0
-  /** The first time that the cluster went below three voters unasked. */
+  /** Describes the first time that the cluster went below three voters without being asked; null if it never did. */
   #unaskedShrink: string | null = null
 
   /** Create the checker once the cluster is bootstrapped. */
@@ -41,8 +41,8 @@ export class VotesChecker {
   }
 
   /**
-   * Call it at the end of the run. A shrink is reported only now, so that `copies-as-asked` can first show what it
-   * costs.
+   * Reports an unrequested shrink. Called at the end of the run, so that the `copies-as-asked` check can first show the
+   * durability that the shrink costs.
    */
   finish(): void {
     if (this.#unaskedShrink !== null) this.#fleet.cluster.invariants.fail('shrink-is-due', this.#unaskedShrink)
@@ -91,7 +91,7 @@ export class VotesChecker {
     if (next.length < Math.min(old.length, 3) && !isRepair) this.#checkShrink(old, next)
   }
 
-  /** Checks that a cluster goes below three voters only if an option says so. */
+  /** Checks that a cluster goes below three voters only if `voters` or `shrinkOnClose` allows that. */
   #checkShrink(old: readonly Pod[], next: readonly Pod[]): void {
     const { settings } = this.#fleet
     if (settings.voters === 1 || old.every((pod) => next.includes(pod) || hasResigned(pod, settings))) return

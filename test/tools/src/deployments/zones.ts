@@ -1,11 +1,12 @@
-// Zone arithmetic on the processes' true zones, independent of the code under test.
+// Computes which zone losses a set of voters survives, from the processes' true zones and independently of the code
+// under test.
 import type { Pod } from './pod.js'
 
 export function zonesOf(pods: readonly Pod[]): readonly string[] {
   return [...new Set(pods.flatMap(({ tags }) => tags.zone ?? []))]
 }
 
-/** Returns whether the voters outside the zone that count as available are a majority. */
+/** Returns whether the available voters outside `zone` are a majority of all voters. */
 export function survivesZone(
   voters: readonly Pod[],
   zone: string,

@@ -1,5 +1,5 @@
-// The state that each part must have at each index, as the first node to apply a command found it. A node that skips
-// or repeats a command differs from it, or makes the other nodes differ.
+// The expected state of each part of the state machine at each log index, recorded from the first node that applies a
+// command. A node that skips or repeats a command differs from this model, or makes the other nodes differ.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import { ChainMachine, type ChainState } from '../swarm/chain-machine.js'
 
@@ -18,13 +18,13 @@ export class ChainModel {
     if (index > (steps.at(-1)?.index ?? 0)) steps.push({ index, state })
   }
 
-  /** Whether `state` is that of the part at `index`. */
+  /** Returns whether the given state is the expected state of the part `name` at `index`. */
   isAt(name: string, index: LogIndex, { hash, count }: ChainState): boolean {
     const due = this.#partAt(name, index)
     return due.hash === hash && due.count === count
   }
 
-  /** What a read at `index` must return. */
+  /** Returns the state that a read at `index` must see. */
   stateAt(index: LogIndex): ChainState {
     return joinStates([...this.#parts.keys()].map((name) => this.#partAt(name, index)))
   }
@@ -34,7 +34,7 @@ export class ChainModel {
   }
 }
 
-/** Folds the states of all parts into one. */
+/** Combines the states of all parts into a single state. */
 export function joinStates(states: readonly ChainState[]): ChainState {
   return states.reduce((all, { hash, count }) => ({
     hash: (Math.imul(all.hash, 31) + hash) >>> 0,

@@ -1,5 +1,6 @@
-// One hash chain of a run with states on disk, kept in memory or on the simulated disk. It checks every call against
-// the model and the contract of `StateDisk`. The usual wrapper can't, because a restart spares a state some commands.
+// One part of the state machine in a run with states on disk: a hash chain, kept in memory or on the simulated disk. It
+// checks every call against the model and the contract of `StateDisk`. `CheckedStateMachine` can't do that, because
+// after a restart a state on disk skips the commands that it already holds.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../../../dist/interfaces/state-disk.js'
 import type {
@@ -22,7 +23,7 @@ import type { VirtualStates } from './virtual-states.js'
 
 type Chunks = AsyncIterable<Uint8Array>
 
-/** What the parts of one incarnation share. */
+/** The context that all state machine parts of one incarnation share. */
 export interface PartContext {
   readonly settings: DiskSettings
   readonly model: ChainModel
@@ -33,7 +34,7 @@ export interface PartContext {
   readonly makeChain: () => ChainMachine
 }
 
-/** The part that is never kept on disk. */
+/** The name of the state machine part that is never kept on disk. */
 export const MEMORY_PART = 'memory'
 
 export class ChainPart implements StateMachine<Uint8Array, ChainState> {
@@ -43,11 +44,11 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   readonly disk?: StateDisk
   readonly #name: string
   readonly #context: PartContext
-  /** The state holds everything up to here. */
+  /** The log index up to which the state includes every command. */
   #position: LogIndex = 0
-  /** Index of the last commit, or of the snapshot that was restored since. */
+  /** The log index of the last commit, or of a snapshot that was restored after that commit. */
   #after: LogIndex = 0
-  /** The commands since the last commit began, as the library weighs them. */
+  /** The size of the commands applied since the last commit began, counted as the library counts it. */
   #uncommittedBytes = 0
   #phase: 'closed' | 'idle' | 'applying' | 'restoring' | 'restored'
   #isCommitting = false
@@ -68,7 +69,7 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     }
   }
 
-  /** Lets a query find the state damaged, if that is due. */
+  /** Reports the state as corrupt during a query, if such a fault is pending. */
   onQuery(): void {
     const damage = this.#phase === 'closed' ? null : this.#damageIn('query')
     if (damage !== null) this.#reportCorruption?.(damage)
@@ -212,7 +213,10 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     return this.disk === undefined ? null : (this.#live?.damageIn(place) ?? null)
   }
 
-  /** Null once the process has died. It may run on until the event ends, but that has no effect. */
+  /**
+   * The states on the simulated disk; null once the process has died. A dead process may run until the current event
+   * ends, but must have no effect.
+   */
   get #live(): VirtualStates | null {
     return this.#context.gate.isDead ? null : this.#context.states
   }
@@ -222,7 +226,7 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   }
 }
 
-/** Makes a full snapshot much larger than a checkpoint. */
+/** Pads a state's snapshot, so that a full snapshot is much larger than a checkpoint. */
 async function* padded(chunks: Chunks, paddingBytes: number): AsyncGenerator<Uint8Array> {
   yield* chunks
   if (paddingBytes > 0) yield new Uint8Array(paddingBytes)

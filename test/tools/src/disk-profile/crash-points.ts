@@ -1,4 +1,5 @@
-// Follows one incarnation's commits, snapshots and restores, and names the crash points at which it stands when it dies.
+// Tracks one incarnation's commits, snapshots and restores, so that a crash can be counted under the crash points that
+// it hit.
 import type { CoreView } from '../../../../dist/core/state.js'
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { SnapshotOrigin } from '../../../../dist/testing/disk/states-on-disk.js'
@@ -14,12 +15,15 @@ export class CrashPoints {
   core: CoreView | null = null
   /** The snapshots that are being written or received. */
   readonly open: Set<SnapshotOrigin> = new Set()
-  /** Null unless the latest snapshot was received by this incarnation. */
+  /** The stage of the snapshot installation; null unless this incarnation received the latest snapshot. */
   install: InstallStage | null = null
   /** Index of the last commit that became durable. */
   landedIndex: LogIndex = 0
 
-  /** @param inFlight - the indexes of the commits in progress */
+  /**
+   * Returns the crash points that a crash would hit now.
+   * @param inFlight - the indexes of the commits in progress
+   */
   at(disk: VirtualDisk, inFlight: readonly LogIndex[]): readonly string[] {
     const { core, landedIndex } = this
     const open = [...this.open]

@@ -1,5 +1,5 @@
-// The state machine of a run with states on disk. To the workload it is a `ChainMachine`. It passes everything on to
-// one chain on disk, or to `combine` with two chains on disk, one of them nested, and one in memory.
+// The state machine of a run with states on disk. The workload uses it as a `ChainMachine`. It delegates either to one
+// hash chain on disk, or to a `combine` of three chains: one on disk, one nested on disk, and one in memory.
 import type { StateDisk } from '../../../../dist/interfaces/state-disk.js'
 import type {
   ApplyContext,
@@ -16,7 +16,7 @@ import type { DiskSettings } from './disk-settings.js'
 type Chunks = AsyncIterable<Uint8Array>
 type Machine = StateMachine<Uint8Array, ChainState>
 
-/** The names of the parts, as the library calls them. */
+/** Returns the names that the library gives the parts of the state machine. */
 export function partNames({ isCombined }: DiskSettings): readonly string[] {
   return isCombined ? ['first', MEMORY_PART, 'nested/second'] : ['main']
 }
@@ -64,7 +64,10 @@ export class DiskMachine extends ChainMachine {
   }
 }
 
-/** Combines the parts, and addresses each command by its number. The log holds only the bytes, as in every other run. */
+/**
+ * Combines the parts, and routes each command to a part by the command's number. The log holds only the command's
+ * bytes, as in every other run.
+ */
 function combined(parts: readonly ChainPart[], { firstOfSecondPart }: DiskSettings): Machine {
   const [first, memory, second] = parts as readonly [ChainPart, ChainPart, ChainPart]
   const all = combine({ first, memory, nested: combine({ second }) })

@@ -17,7 +17,7 @@ type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
 export class DiskRun {
   readonly settings: DiskSettings
-  /** The library's thresholds, scaled down to the size of a run. */
+  /** The library's thresholds for states on disk, scaled down to the size of a run. */
   readonly rules: Partial<DiskRules>
   readonly #random: SimulationRandom
   readonly #model: ChainModel
@@ -40,7 +40,10 @@ export class DiskRun {
     return this.#run.faults
   }
 
-  /** Call it with the cluster that was given `rules`, before any process starts. */
+  /**
+   * Connects the faults and checks to the cluster that was created with `rules`. Must be called before any process
+   * starts.
+   */
   attach(cluster: ChainCluster): void {
     const faults = new StateFaults(cluster, this.#states, this.settings, this.#random.fork('faults'))
     this.#attached = { cluster, faults }
@@ -68,12 +71,12 @@ export class DiskRun {
     this.#states.get(id)?.onStarted()
   }
 
-  /** What a read at `index` must return. */
+  /** Returns the state that a read at `index` must see. */
   stateAt(index: LogIndex): ChainState {
     return this.#model.stateAt(index)
   }
 
-  /** Call it when the cluster is healed and idle. */
+  /** Checks that every member replaces its full snapshot with a checkpoint. The cluster must be healed and idle. */
   expectCheckpoints(): Promise<void> {
     return expectCheckpoints(this.#run.cluster, this.#states, this.settings.unitMs)
   }

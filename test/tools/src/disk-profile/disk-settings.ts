@@ -1,15 +1,15 @@
-// What a seed draws for a run with states on disk, and the coverage that the `disk` profile requires. Everything comes
-// from a stream of its own, so a script needs only `set statesOnDisk true`.
+// The settings that a seed draws for a run with states on disk, and the coverage that the `disk` profile requires. The
+// settings come from a separate random stream, so a fault script needs only `set statesOnDisk true`.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
 import type { SessionSettings } from '../swarm/session-clients.js'
 
 /** The default profile has no states on disk up to this seed. The corpus, tests and seeded bugs rely on those runs. */
 export const LAST_SEED_WITHOUT_STATES = 1_000n
-/** Fraction of the later seeds that have them. */
+/** Fraction of the default profile's seeds above `LAST_SEED_WITHOUT_STATES` that have states on disk. */
 export const STATES_RATIO = 0.2
 
-/** The moments right after which a run may crash a node. */
+/** The events right after which a run may crash a node. */
 export const MOMENTS = [
   'commitBegun',
   'commitLanded',
@@ -32,22 +32,22 @@ export interface DiskSettings {
   readonly unitMs: number
   /** Whether two parts on disk and one in memory are combined. Otherwise there is one state, on disk. */
   readonly isCombined: boolean
-  /** The second part on disk gets no command with a lower number, so it is unused for a while. */
+  /** The lowest command number that is routed to the second part on disk, which is therefore unused for a while. */
   readonly firstOfSecondPart: number
   /** Whether the first incarnation of each node keeps everything in memory. */
   readonly upgrades: boolean
-  /** The thresholds that replace those of the library. */
+  /** The commit thresholds that replace the library's defaults. */
   readonly commitIntervalMs: number
   readonly commitBytes: number
-  /** Whether the log for peers is limited by the size of the snapshot alone while faults are injected. */
+  /** Whether, during the faults, only the snapshot's size limits the log that is kept for lagging peers. */
   readonly limitsLogForPeers: boolean
-  /** What each state on disk adds to a full snapshot, in bytes. */
+  /** The padding that each state on disk adds to a full snapshot, in bytes. */
   readonly paddingBytes: number
-  /** The longest commit, in writes of the log. */
+  /** The maximum duration of a commit, as a multiple of the duration of a log write. */
   readonly commitWrites: number
   readonly faults: readonly StateFault[]
   readonly intervalMs: readonly [min: number, max: number]
-  /** Clients for a run that has no sessions otherwise. */
+  /** The settings of the session clients to add if the run would otherwise have none. */
   readonly sessions: SessionSettings | undefined
 }
 
@@ -96,7 +96,7 @@ export const DISK_BUCKETS: readonly string[] = [
   'hit.hungCommit',
   'state.appliedDuringCommit',
   'state.snapshotAbandonedDuringCommit',
-  // What a start finds
+  // States found at startup
   'state.start.ahead',
   'state.start.upgraded',
   'state.caughtUp.older',
@@ -110,7 +110,7 @@ export const DISK_BUCKETS: readonly string[] = [
   'state.refused.wiped',
   'state.putBackWithLog',
   'state.wipedWithLog',
-  // Damage that shows late
+  // Damage that is detected while the node runs
   'state.damage.apply',
   'state.damage.commit',
   'state.damage.query',

@@ -1,5 +1,5 @@
-// Checks on the two kinds of snapshots: only a full one leaves a node, the log after it is kept for the peer that
-// receives it, and a checkpoint replaces it once it has served.
+// Checks on full snapshots and checkpoints: only a full snapshot leaves a node, the log after it is kept for the peer
+// that receives it, and a checkpoint replaces it once it is no longer needed.
 import type { CoreEvent, CoreView } from '../../../../dist/core/index.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
@@ -17,16 +17,16 @@ import type { VirtualStates } from './virtual-states.js'
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 type Process = ChainCluster['processes'][number]
 
-/** Time for the checkpoint itself, and for a slow clock, in election timeouts. */
+/** Extra time for writing the checkpoint, and for a slow clock, in election timeouts. */
 const SLACK_TIMEOUTS = 6
 
-/** Called with each message that a node sends. */
+/** Checks that a message doesn't carry a checkpoint. Called with each message that a node sends. */
 export function checkSent({ invariants }: ChainCluster, from: NodeId, message: Message): void {
   if (message.type !== 'installSnapshot' || message.offset > 0 || omittedBy(message.chunk).length === 0) return
   invariants.fail('checkpoint-stays', `${from}: it sent its checkpoint of ${message.meta.lastIncludedIndex}`)
 }
 
-/** Streams a backup from a running node, and checks it. */
+/** Streams a backup from a running node, and checks the backup. */
 export function checkBackup(
   { invariants, history, coverage }: ChainCluster,
   process: Process,
@@ -52,10 +52,12 @@ export function checkBackup(
   current.gate.enter('call', () => void read().catch(onError))
 }
 
-/** Checks that a peer that receives a full snapshot can continue from the log, unless that has outgrown the snapshot. */
+/**
+ * Checks that a peer that receives a full snapshot can continue from the log, unless the log has outgrown the snapshot.
+ */
 export class LogForPeersChecker {
   readonly #cluster: ChainCluster
-  /** The last full snapshot that each core's node has written. */
+  /** The last full snapshot that each node has written, keyed by the node's core. */
   readonly #full = new WeakMap<CoreView, { readonly index: LogIndex; readonly sizeBytes: number }>()
 
   constructor(cluster: ChainCluster) {
@@ -94,7 +96,7 @@ export async function expectCheckpoints(
     return (states.get(id)?.stored.size ?? 0) > 0 && isMember(cluster, id)
   }
   if (!cluster.processes.some(holdsCopy)) return
-  // A snapshot that failed earlier delays the next one.
+  // Allow for the retry delay if an earlier snapshot failed.
   const hasFailed = cluster.processes.some((process) => holdsCopy(process) && states.get(process.id)?.hasLostSnapshot)
   const withinMs =
     (FULL_SNAPSHOT_KEPT_TIMEOUTS + SLACK_TIMEOUTS) * electionTimeoutMs + (hasFailed ? MAX_SNAPSHOT_RETRY_MS : 0)

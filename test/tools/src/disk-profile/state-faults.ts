@@ -1,5 +1,6 @@
-// Injects the faults of states on disk, next to those of the nemesis, and acts as the operator who restarts or repairs
-// a node afterwards. They are drawn from the seed even when a plan runs, so they bypass `inject` and its recorder.
+// Injects faults into states on disk, in addition to the nemesis's faults, and acts as the operator who restarts or
+// repairs a node afterwards. These faults are drawn from the seed even when a plan runs, so they bypass `inject` and
+// its recorder.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { CHUNK_TIMEOUT_MS } from '../../../../dist/node/snapshots/snapshotter.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -13,9 +14,9 @@ import { DAMAGE_PLACES, type VirtualStates } from './virtual-states.js'
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 type Process = ChainCluster['processes'][number]
 
-/** Long enough to end the current event, and too short for any disk operation, in ms. */
+/** A delay that is long enough to end the current event, and too short for any disk operation, in ms. */
 const INSTANT_MS = 0.001
-/** Fraction of wipes and rollbacks that miss the states, in runs that swap states. */
+/** Fraction of the wipes and rollbacks of a log that leave the states on disk unchanged, in runs that swap states. */
 const LEFT_BEHIND_RATIO = 0.4
 
 export class StateFaults {
@@ -23,7 +24,7 @@ export class StateFaults {
   readonly #states: ReadonlyMap<NodeId, VirtualStates>
   readonly #settings: DiskSettings
   readonly #random: SimulationRandom
-  /** The moments at which the next node to reach them crashes. */
+  /** The armed crash triggers: the next node that reaches one of these moments crashes. */
   readonly #armed = new Set<Moment>()
   /** An earlier version of each node's states. */
   readonly #copies = new Map<NodeId, StoredStates>()
@@ -51,7 +52,7 @@ export class StateFaults {
     this.#plan()
   }
 
-  /** Leaves every node able to start. */
+  /** Ends the faults, and repairs the states on disk so that every node can start. */
   end(): void {
     this.#isActive = false
     for (const [id, states] of this.#states) {
@@ -82,7 +83,10 @@ export class StateFaults {
     })
   }
 
-  /** Restarts a node that its states have stopped. They are repaired only once a start has refused them. */
+  /**
+   * Restarts a node that a fault in its states has stopped. The states are repaired only after the node has refused to
+   * start on them.
+   */
   #operate(process: Process): void {
     const states = this.#states.get(process.id)
     if (states === undefined) return
@@ -101,7 +105,7 @@ export class StateFaults {
       case 'crash':
         return void this.#armed.add(random.pick(MOMENTS))
       case 'lag':
-        // Down for long enough to need a snapshot.
+        // Keep the node down for so long that it needs a snapshot.
         return this.#crash(process, 4)
       case 'backup':
         return checkBackup(this.#cluster, process, 4 * this.#settings.unitMs)
@@ -121,7 +125,7 @@ export class StateFaults {
     }
   }
 
-  /** Gives a stopped node states that its log was not written with. */
+  /** Gives a stopped node states on disk that don't match its log. */
   #swap({ id, state, disk }: Process, states: VirtualStates): void {
     if (state !== 'down' || disk.isRotten || states.stored.size === 0) return
     const random = this.#random

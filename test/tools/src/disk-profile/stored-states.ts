@@ -1,5 +1,5 @@
-// The durable contents of the states on one simulated disk, and what a start must make of them. The verdict is derived
-// from the simulator's own records, never from the bytes of a receipt.
+// The durable contents of the states on one simulated disk, and whether a starting node must accept or refuse them.
+// That verdict is derived from the simulator's own records, never from the bytes of a receipt.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { CommittedLog } from '../../../../dist/testing/checkers/committed-log.js'
 import { ORIGINS } from '../../../../dist/testing/disk/states-on-disk.js'
@@ -7,7 +7,7 @@ import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { ChainState } from '../swarm/chain-machine.js'
 
 interface StoredCommit {
-  /** Index of the previous commit, or of the snapshot that was restored since. */
+  /** The log index of the previous commit, or of a snapshot that was restored after that commit. */
   readonly after: LogIndex
   readonly index: LogIndex
   readonly receipt: Uint8Array
@@ -15,13 +15,13 @@ interface StoredCommit {
 
 export interface StoredState {
   readonly state: ChainState
-  /** The log store next to which it was written. */
+  /** The id of the log store next to which the state was written. */
   readonly storeId: string | undefined
   /** The commits whose receipts are kept, oldest first. Never empty. */
   readonly commits: readonly StoredCommit[]
 }
 
-/** By name. Never modified, so a reference is a copy. */
+/** The durable states of one disk, by name. The map is never modified, so keeping a reference is as good as a copy. */
 export type StoredStates = ReadonlyMap<string, StoredState>
 
 export const NO_STATES: StoredStates = new Map()
@@ -33,18 +33,21 @@ export function indexOf(stored: StoredState | undefined): LogIndex {
   return stored?.commits.at(-1)?.index ?? 0
 }
 
-/** The states that the disk's latest snapshot omits; none unless it is a checkpoint. */
+/** Returns the states that the disk's latest snapshot omits. Only a checkpoint omits any. */
 export function omittedOn({ snapshots: { latest } }: VirtualDisk): readonly string[] {
   return (latest === null ? undefined : ORIGINS.get(latest)?.omitted) ?? []
 }
 
-/** Returns the code with which a start on this disk must refuse these states, or null if it must catch up. */
+/**
+ * Returns the error code with which a node on this disk must refuse to start on these states, or null if it must catch
+ * them up.
+ */
 export function refusalOf(states: StoredStates, disk: VirtualDisk, committed: CommittedLog): RefusalCode | null {
   const all = [...states.values()]
   if (all.some(({ storeId }) => storeId !== disk.identity?.storeId)) return 'RAFT_IDENTITY'
   const { latestIndex } = disk.snapshots
   const isBehind = omittedOn(disk).some((name) => indexOf(states.get(name)) < latestIndex)
-  // A complete log makes up for a checkpoint that can't be used.
+  // A state that is behind the checkpoint can be rebuilt only if the log was never compacted.
   if (isBehind && disk.baseIndex > 0) return 'RAFT_CORRUPTION'
   const snapshotIndex = isBehind ? 0 : latestIndex
   const isSound = ({ commits }: StoredState): boolean =>

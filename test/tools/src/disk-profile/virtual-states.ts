@@ -1,6 +1,6 @@
-// The states on one simulated disk, which survive crashes of their node. A commit takes time, and may fail or hang with
-// the disk or on its own. One that fails or is interrupted may or may not take effect. An operator's mistakes are
-// undone once the node has refused to start, which shows that the refusal changed nothing.
+// The states on one simulated disk, which survive crashes of their node. A commit takes time, and may fail or hang,
+// together with the disk or on its own. A failed or interrupted commit may or may not take effect. An operator's
+// mistake is undone once the node has refused to start, which shows that the refusal changed nothing.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { RaftError } from '../../../../dist/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -22,7 +22,7 @@ import {
   type StoredStates,
 } from './stored-states.js'
 
-/** The calls in which damage can show. */
+/** The calls in which a state on disk can detect that it is damaged. */
 export const DAMAGE_PLACES = ['apply', 'snapshot', 'commit', 'query'] as const
 
 type DamagePlace = (typeof DAMAGE_PLACES)[number]
@@ -30,7 +30,7 @@ type DamagePlace = (typeof DAMAGE_PLACES)[number]
 /** What is wrong with the states that a node is about to start on. */
 type Mistake = 'older' | 'wiped' | 'foreign' | 'lostCommit' | 'logOlder' | 'logWiped'
 
-/** What the states of all disks share. */
+/** The parts of the simulation that the states of all disks share. */
 export interface StatesWorld {
   readonly timeline: Timeline
   readonly invariants: Invariants
@@ -49,16 +49,16 @@ interface PendingCommit {
 interface Refusal {
   readonly reason: Mistake | 'damaged'
   readonly code: RefusalCode
-  /** The states that belong to the log. */
+  /** The states that match the log, which a repair puts back. */
   readonly proper: StoredStates
   wasSeen: boolean
 }
 
 export class VirtualStates implements StatesOnDisk {
   stored: StoredStates = NO_STATES
-  /** The longest commit, in writes of the log. */
+  /** The maximum duration of a commit, as a multiple of the duration of a log write. */
   commitWrites = 1
-  /** What happens to the next commit: it fails, or it hangs for that many ms. */
+  /** The fault of the next commit: `'fails'`, the number of ms for which it hangs, or null for no fault. */
   nextCommit: 'fails' | number | null = null
   /** The kind of call that will find a state damaged. */
   damagedFor: DamagePlace | null = null
@@ -67,7 +67,7 @@ export class VirtualStates implements StatesOnDisk {
   isDamageFound = false
   /** Whether a snapshot of this incarnation has failed or was abandoned. */
   hasLostSnapshot = false
-  /** Of the running incarnation. */
+  /** The crash points of the running incarnation. */
   points: CrashPoints = new CrashPoints()
   readonly id: NodeId
   readonly disk: VirtualDisk
@@ -125,7 +125,7 @@ export class VirtualStates implements StatesOnDisk {
     })
   }
 
-  /** Returns the error of a call that finds its state damaged, or null. */
+  /** Returns the corruption error if this kind of call is due to find its state damaged; otherwise null. */
   damageIn(place: DamagePlace): RaftError | null {
     if (this.damagedFor !== place) return null
     this.damagedFor = null
@@ -144,14 +144,14 @@ export class VirtualStates implements StatesOnDisk {
     this.stored = wrong
   }
 
-  /** Puts back the states that belong to the log of a stopped node, and deletes the marker. */
+  /** Restores the states that match the log of a stopped node, and deletes the marker of a damaged state. */
   repair(): void {
     if (this.#refusal?.reason !== 'damaged') this.stored = this.#refusal?.proper ?? this.stored
     this.#refusal = null
     this.#marker = null
   }
 
-  /** Called when the node has started. */
+  /** Checks that the node didn't start on states that it should have refused. Called when the node has started. */
   onStarted(): void {
     const refusal = this.#refusal
     if (refusal === null || this.isDamageFound) return
@@ -159,7 +159,8 @@ export class VirtualStates implements StatesOnDisk {
   }
 
   explains({ code }: RaftError): boolean {
-    // A listener of `fatal` may end the process, so the marker must be there by now.
+    // A `fatal` listener may end the process, so the marker of a damaged state must be written before the error is
+    // reported.
     if (this.isDamageFound && code === 'RAFT_CORRUPTION' && this.#marker === null)
       this.fail('state-matches-log', 'it reported a damaged state, but left no marker')
     const refusal = this.#refusal

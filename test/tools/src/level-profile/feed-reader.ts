@@ -11,7 +11,7 @@ import { AMPLE_FEED_BYTES } from './level-settings.js'
 interface FeedReaderOptions {
   readonly database: string
   readonly random: SimulationRandom
-  /** The index to continue after, which may come from another node. */
+  /** The feed cursor to continue after, which may come from another node. */
   readonly after: string
 }
 
@@ -31,7 +31,7 @@ export class FeedReader {
     this.#random = random
   }
 
-  /** The index in the cursor. */
+  /** The log index in the reader's cursor. */
   get after(): LogIndex {
     return Number.parseInt(this.cursor, 10)
   }
@@ -40,7 +40,7 @@ export class FeedReader {
     return this.#process.context.ledger.changeAfter(this.database, this.after) === undefined
   }
 
-  /** Reads until `signal` is aborted. */
+  /** Follows the change feed until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       try {

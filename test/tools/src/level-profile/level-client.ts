@@ -1,5 +1,5 @@
-// One client of the `level` profile. It makes one call at a time, except for slow iterators and where it checks the
-// order of two calls.
+// One client of the `level` profile. It makes one call at a time, except while a slow iterator is open and when it
+// checks the order of two calls.
 import type { ReplicatedLevel, WriteCondition } from '../../../../dist/abstract-level/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { hasCode } from '../../../../dist/values.js'
@@ -25,7 +25,7 @@ const ACTIONS = [
 const FIRST_PAGE_ENTRIES = 16
 
 interface ClientOptions {
-  /** Unique in the run. */
+  /** The client's number, which is unique in the run. */
   readonly number: number
   readonly database: string
   readonly random: SimulationRandom
@@ -59,7 +59,7 @@ export class LevelClient {
   }
 
   /**
-   * Resolves once the iterator has its view. A task of its own reads the rest.
+   * Opens an iterator, and resolves once its view is fixed. A separate task reads the remaining entries.
    * @param pauseTimeouts - the longest pause of that task, in election timeouts
    */
   iterate(range: KeyRange, pauseTimeouts: number): Promise<void> {
@@ -127,7 +127,10 @@ export class LevelClient {
     await snapshot.close()
   }
 
-  /** abstract-level promises that a read doesn't see a later write of the same object, even if it isn't awaited. */
+  /**
+   * Checks abstract-level's promise that a read doesn't see a later write on the same database object, even if the read
+   * isn't awaited.
+   */
   async #readThenWrite(): Promise<void> {
     const [key, value] = this.#put()
     const [read] = await Promise.all([this.#read([key]), this.#write([[key, value]])])
@@ -143,7 +146,8 @@ export class LevelClient {
       onPinned()
       onStarted()
       const { commitCount, restoreCount } = machine
-      // Seeking drops the entries that were read ahead, so that the rest comes from the view after the pause.
+      // Seeking drops the entries that the iterator read ahead, so that the remaining entries are read from its view
+      // after the pause.
       const rereads = entries.length > 0 && range.limit === undefined && random.chance(0.8)
       if (rereads) iterator.seek((entries.pop() as Entry)[0])
       await process.pause(random.between(pauseMs / 2, pauseMs))
@@ -183,13 +187,16 @@ export class LevelClient {
     return Array.from({ length: this.#random.pick([1, 1, 3]) }, () => this.#key())
   }
 
-  /** The value is unique in the run. A condition compares long values by their hash. */
+  /**
+   * Returns a random key with a value that is unique in the run. Some values are long, because a condition compares
+   * long values by their hash.
+   */
   #put(): Entry {
     this.#valueCount += 1
     return [this.#key(), `${this.#number}.${this.#valueCount}`.padEnd(this.#random.pick([0, 0, 40]), '-')]
   }
 
-  /** It begins with a put, whose value identifies it. */
+  /** Returns a random batch. The batch begins with a put, whose unique value identifies the batch. */
   #batch(): readonly Pair[] {
     const length = this.#random.integer(0, Math.ceil(this.#process.context.settings.keys.length / 3))
     const more = Array.from({ length }, (): Pair => (this.#random.chance(0.25) ? [this.#key(), null] : this.#put()))

@@ -1,5 +1,5 @@
-// Records the calls of all clients and the commands of the log, and checks one against the other. The log is replayed
-// on the model, so what a node must hold at an index never comes from a LevelState.
+// Records the calls of all clients and the commands in the log, and checks that they match. The log is replayed on the
+// model, so the contents that a node must hold at an index never come from a LevelState.
 import {
   type Batch,
   decodeBatches,
@@ -45,7 +45,7 @@ export interface LevelWorld {
 /** What one log entry did to a database. */
 interface Change {
   readonly index: LogIndex
-  /** The last write of each key. */
+  /** The entry's last write to each key. */
   readonly writes: readonly Pair[]
   readonly contents: Contents
 }
@@ -63,15 +63,18 @@ export class LevelLedger {
   /** The calls of writes and commands, by `signatureOf`. */
   readonly #changeCalls = new Map<string, Call[]>()
   readonly #changes = new Map<string, Change[]>()
-  /** By database. Unlike `#changes`, it has each batch of an entry, even one whose conditions failed. */
+  /**
+   * The steps in the log, by database. Unlike `#changes`, this has every batch of an entry, even a batch whose
+   * conditions failed.
+   */
   readonly #steps = new Map<string, LogStep[]>()
-  /** By `signatureOf`. */
+  /** The applied writes and commands, keyed by `signatureOf`. */
   readonly #applied = new Map<string, Applied[]>()
   /** The outputs of each entry's command, or of its batches. */
   readonly #outputs = new Map<LogIndex, readonly Output[]>()
-  /** The position of each write among all calls of writes. */
+  /** For each write call, its database object and its position in call order. */
   readonly #turns = new Map<Call, { readonly object: string; readonly turn: number }>()
-  /** The position of each database object's last write in the log. */
+  /** For each database object, the position in call order of its last write that reached the log. */
   readonly #lastTurns = new Map<string, number>()
   #lastIndex: LogIndex = 0
 
@@ -97,7 +100,7 @@ export class LevelLedger {
     return call
   }
 
-  /** Called whenever a node applies a command. Returns the outputs that are due. */
+  /** Returns the outputs that a command must produce. Called whenever a node applies a command. */
   outputsOf(index: LogIndex, command: LevelCommand): readonly Output[] {
     const known = this.#outputs.get(index)
     if (known !== undefined) return known
@@ -122,7 +125,10 @@ export class LevelLedger {
     return this.#changes.get(database)?.find((change) => change.index > index)
   }
 
-  /** Call it at the end of the run, when no further entry can commit. */
+  /**
+   * Checks the outcomes of all calls and their linearizability. Called at the end of the run, when no further entry can
+   * commit.
+   */
   check(): void {
     const { invariants } = this.#world
     const history = this.#readCalls.filter(({ outcome }) => outcome === 'ok')
@@ -135,7 +141,10 @@ export class LevelLedger {
     invariants.fail('linearizability', `the history is ${verdict}, with its writes in the order of the log: ${reason}`)
   }
 
-  /** The conditions come from the call, because the log holds only their fingerprints. */
+  /**
+   * Returns the write that a logged batch stands for. Its conditions come from the client's call, because the log holds
+   * only their fingerprints.
+   */
   #writeOf(batch: Batch): Write {
     const split = (stored: string): string[] => Buffer.from(stored, 'latin1').toString().split('\0')
     const [database = ''] = split(batch.writes[0]?.[0] ?? '')
@@ -143,7 +152,7 @@ export class LevelLedger {
     const logged: Write = { type: 'write', database, conditions: [], writes }
     const called = this.#changeCalls.get(signatureOf(logged))?.[0]
     if (called === undefined) this.#world.invariants.fail('call-count', `no client wrote ${signatureOf(logged)}`)
-    // A plain deletion can't be traced to its call.
+    // Skip the order check for a plain deletion, which has no unique value that identifies its call.
     else if (writes.some(([, value]) => value !== null)) this.#checkOrder(called)
     return (called?.input as Write | undefined) ?? logged
   }
@@ -174,8 +183,8 @@ export class LevelLedger {
   }
 
   /**
-   * Checks that each call was applied as often as its outcome allows. Returns the calls, with the unknown outcomes that
-   * the log reveals filled in, because each one left open can double the search.
+   * Checks that each call was applied as often as its outcome allows. Returns the calls with their unknown outcomes
+   * resolved from the log where possible, because each unknown outcome can double the linearizability search.
    */
   #checkCount(signature: string, calls: readonly Call[]): readonly Call[] {
     const applied = this.#applied.get(signature) ?? []

@@ -1,10 +1,10 @@
-// One named database as a sequential object, for the linearizability checker and the ledger. It shares no code with
-// the library.
+// A sequential model of one named database, for the linearizability checker and the ledger. The model shares no code
+// with the library.
 import type { LinearizabilityModel } from '../../../../dist/testing/linearizability/model.js'
 
 export type Contents = Readonly<Record<string, string>>
 export type Entry = readonly [key: string, value: string]
-/** A key with its value; null if it is missing or deleted. */
+/** A key with its value. The value is null if the key is missing or deleted. */
 export type Pair = readonly [key: string, value: string | null]
 
 export interface KeyRange {
@@ -16,7 +16,10 @@ export interface KeyRange {
   readonly limit?: number
 }
 
-/** The subclass's command. It replaces a value, then reads `range` if there is one and deletes the last key of it. */
+/**
+ * The custom command of the LevelState subclass. It replaces a value, then reads `range` if given and deletes the last
+ * key in that range.
+ */
 export interface OwnCommand {
   readonly type: 'command'
   readonly database: string
@@ -38,7 +41,7 @@ export type Input =
   | Write
   | OwnCommand
 
-/** What was read, or whether a write's conditions held. */
+/** The output of a call: the pairs that it read, or whether the conditions of a write held. */
 export type Output = readonly Pair[] | boolean
 
 /** A write or a command in the log, and the contents of its database afterwards. */
@@ -48,9 +51,9 @@ export interface LogStep {
 }
 
 /**
- * Returns a model that takes each database's writes and commands only in the order of the log. Its state is the number
- * of steps taken. A history that is legal here is linearizable, and the search need not try the orders of concurrent
- * writes, whose number grows factorially.
+ * Returns a model that accepts each database's writes and commands only in log order. Its state is the number of steps
+ * taken. A history that this model accepts is linearizable, and the search need not try every order of concurrent
+ * writes, which would take factorial time.
  */
 export function logOrderModel(
   stepsByDatabase: ReadonlyMap<string, readonly LogStep[]>,

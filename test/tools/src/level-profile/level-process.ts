@@ -1,5 +1,5 @@
-// What the clients and feed readers of one incarnation share: its databases, its virtual time, and the recording of
-// calls. Their tasks end with the process, because a dead process receives no events.
+// The context that the clients and feed readers of one incarnation share: its databases, its virtual time, and the
+// recording of calls. Their tasks end with the process, because a dead process receives no events.
 import { LevelError, type LevelSource, ReplicatedLevel } from '../../../../dist/abstract-level/index.js'
 import { isRaftError, textOf } from '../../../../dist/errors.js'
 import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
@@ -11,15 +11,15 @@ import type { Input, Output } from './level-model.js'
 
 export type LevelIncarnation = Incarnation<LevelCommand, unknown, LevelMachine>
 
-/** The codes that the injected faults explain. */
+/** The error codes that the injected faults can cause. */
 const EXPECTED_CODES = ['LEVEL_CONNECTION_LOST', 'LEVEL_DATABASE_NOT_OPEN', 'LEVEL_IO_ERROR']
 
 export class LevelProcess {
   readonly incarnation: LevelIncarnation
   readonly context: LevelContext
-  /** By name. */
+  /** The incarnation's databases, by name. */
   readonly databases: ReadonlyMap<string, ReplicatedLevel>
-  /** The tasks that have not ended. */
+  /** The number of tasks that are still running. */
   taskCount = 0
 
   constructor(incarnation: LevelIncarnation, context: LevelContext) {
@@ -30,7 +30,7 @@ export class LevelProcess {
     this.databases = new Map(databases.map((name) => [name, new ReplicatedLevel(source, name, { timeoutMs })]))
   }
 
-  /** Runs a task. An error that it throws is a violation. */
+  /** Runs a task, and reports a violation if the task throws. */
   spawn(task: () => Promise<void>): void {
     this.taskCount += 1
     task().then(
@@ -45,8 +45,8 @@ export class LevelProcess {
   }
 
   /**
-   * Makes a call and records it. Returns its output, or undefined if it failed.
-   * @param run - calls `onPinned` if the state that it reads is fixed before it returns
+   * Makes a call and records it. Returns the call's output, or undefined if it failed.
+   * @param run - makes the call, and calls `onPinned` if the state that it reads is fixed before it returns
    */
   async call<T extends Output>(
     client: number,
@@ -70,7 +70,7 @@ export class LevelProcess {
     return output
   }
 
-  /** Returns what an error means for its call. One that no fault explains is a violation. */
+  /** Returns the outcome of a call that failed with `error`. An error that no fault explains is a violation. */
   outcomeOf(error: unknown): 'rejected' | 'unknown' {
     if (error instanceof LevelError && EXPECTED_CODES.includes(error.code)) return error.outcome
     if (isRaftError(error) && error.code !== 'RAFT_INVALID_OPTION') return error.outcome

@@ -1,4 +1,4 @@
-// What a seed draws for a run of the `level` profile, and the coverage that the profile requires.
+// The settings that a seed draws for a run of the `level` profile, and the coverage that the profile requires.
 import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
@@ -13,12 +13,12 @@ export interface LevelSettings
   extends Pick<LayerSettings, 'shape' | 'links' | 'disk' | 'nemesis' | 'durationMs' | 'maxEvents'> {
   /** The election timeout, in ms. */
   readonly unitMs: number
-  /** The thresholds that replace those of the library. */
+  /** The commit thresholds that replace the library's defaults. */
   readonly commitIntervalMs: number
   readonly commitBytes: number
-  /** The longest write to LevelDB, in writes of the log. */
+  /** The maximum duration of a write to LevelDB, as a multiple of the duration of a log write. */
   readonly commitWrites: number
-  /** Fraction of the writes of each kind around which the power is cut. */
+  /** For each kind of write, the fraction of writes during or soon after which the node loses power. */
   readonly cutRatios: Readonly<Record<WriteKind, number>>
   /** Fraction of the reads from LevelDB that let other events happen before they return. */
   readonly slowReadRatio: number
@@ -33,13 +33,13 @@ export interface LevelSettings
   readonly timeoutMs: number
 }
 
-/** Of the fault phase. */
+/** The maximum number of events in the fault phase. */
 const MAX_EVENTS = 1_600
 
 /** A feed of this size holds every change of a run. */
 export const AMPLE_FEED_BYTES = 16 * 1024 * 1024
 
-/** One name begins with the other, so that a range which leaves its database shows. */
+/** The database names. One name is a prefix of the other, which exposes a range that reads beyond its database. */
 const DATABASES = ['shop', 'shops']
 
 const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
@@ -57,7 +57,7 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
   const unitMs = shape.options.electionTimeoutMs
   const snapshot = { everyEntries: random.pick([3, 3, 8, 40]), trailingEntries: random.pick([0, 0, 0, 5]) }
   const cutRatio = (): number => random.pick([0, 0.2, 0.6])
-  // An iterator's first page has 16 entries, and a write buffer sorts its keys above 64.
+  // The key counts matter because an iterator's first page has 16 entries, and a write buffer sorts its keys above 64.
   const keyCount = random.pick([3, 10, 45])
   return {
     ...{ links, disk, unitMs },
@@ -77,7 +77,7 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
     hasLaggards: random.chance(0.7),
     feedBytes: random.pick([AMPLE_FEED_BYTES, AMPLE_FEED_BYTES, 4_000]),
     databases: DATABASES.slice(0, random.integer(1, 2)),
-    // Not ASCII, and many keys begin with another.
+    // The keys are not ASCII, and many are prefixes of other keys.
     keys: Array.from({ length: keyCount }, (_, at) => `é${at}`).sort(),
     clientsPerNode: random.integer(1, 3),
     thinkMs: unitMs * random.pick([0.1, 0.3, 0.6]),

@@ -58,7 +58,7 @@ class LevelRun {
     const rules: Partial<DiskRules> = {
       isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
       awaitsCommit: ({ bytes }) => bytes >= commitBytes,
-      // Otherwise a peer that lags would mostly get the log, and no snapshot.
+      // Keep no log for lagging peers during the faults, or they would rarely need a snapshot.
       leastBytesForPeers: (defaultBytes) => (this.#phase === 'faults' ? 0 : defaultBytes),
       snapshotBytesForPeers: (sizes) => (this.#phase === 'faults' ? 0 : DISK_RULES.snapshotBytesForPeers(sizes)),
     }
@@ -158,13 +158,16 @@ class LevelRun {
     this.#later(restartMs, () => this.cluster.inject({ type: 'restart', node }))
   }
 
-  /** Isolates one node after another. Unlike a crash, this leaves its iterators and feeds open during the restore. */
+  /**
+   * Isolates one node after another. Unlike a crash, isolation leaves a node's iterators and feeds open while it
+   * restores a snapshot.
+   */
   #isolateInTurn(random: SimulationRandom): void {
     const { cluster } = this
     const { unitMs } = this.#context.settings
     const node = random.pick(cluster.ids)
     const member = this.#members.get(node)
-    // An iterator that is slow enough to outlast the isolation and the restore.
+    // Open an iterator that is slow enough to outlast the isolation and the restore.
     const iterate = (): void => void member?.clients[0]?.iterate({ reverse: random.chance(0.5) }, 10)
     if (cluster.process(node)?.isUp === true) member?.process.incarnation.gate.enter('call', iterate)
     this.#later(unitMs * random.between(0.2, 1.5), () => {
@@ -176,7 +179,7 @@ class LevelRun {
     })
   }
 
-  /** Acts after a delay, unless the faults have ended by then. */
+  /** Calls `act` after a delay, unless the fault phase has ended by then. */
   #later(delayMs: number, act: () => void): void {
     this.cluster.timeline.after(delayMs, () => {
       if (this.#phase === 'faults') act()
@@ -197,7 +200,8 @@ class LevelRun {
       process.spawn(() => client.run(() => this.#phase === 'recovery'))
       return client
     })
-    // Each reader takes over from that of any node, which may be ahead of this one or far behind.
+    // Each feed reader continues from the cursor of a random node's reader, which may be ahead of this node or far
+    // behind.
     const others = [...this.#members.values()]
     const feeds = databases.map((database, at) => {
       const after = (others.length === 0 ? undefined : random.pick(others).feeds[at]?.cursor) ?? '0-0'

@@ -1,11 +1,11 @@
-// The table on the `npm run soak` results page: one row per part, and their sum. The page is itself the record, so
-// rows from other machines are kept even though their files aren't present.
+// The table on the `npm run soak` results page: one row per part of the search, and their sum. The page is itself the
+// record, so rows from other machines are kept even though their files aren't present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
 const BEGIN = '<!-- begin: npm run soak -->'
 const END = '<!-- end: npm run soak -->'
-/** The markers of a page that was made for the command's alias, `npm run years`. */
+/** Matches the table markers of a page that was written under the command's alias, `npm run years`. */
 const ALIAS_MARKERS = /<!-- (begin|end): npm run years -->/g
 const HEAD = [
   '| part | commit | runs | simulated hours | faults | operations | violations |',

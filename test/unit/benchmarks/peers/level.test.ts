@@ -8,7 +8,7 @@ import { LEVEL_WORKLOADS } from '../../../../benchmarks/src/peers/level/systems.
 import { parsePeersOptions } from '../../../../benchmarks/src/peers/options.js'
 
 describe('the options of --level', () => {
-  it('--level has defaults of its own', () => {
+  it('bench:peers --level has its own defaults for keys, rounds, durations and the results file', () => {
     const defaults = { keys: 250_000, rounds: 3, seconds: 1, warmUpSeconds: 1.5, json: 'data/bench/peers-level.json' }
     expect(parsePeersOptions(['--level'])).toMatchObject(defaults)
   })
@@ -25,7 +25,10 @@ describe('the options of --level', () => {
 describe('runLoad', () => {
   afterEach(() => void vi.restoreAllMocks())
 
-  /** Every call is at the first key, and the clock advances with each reading. */
+  /**
+   * Fills a database, applies `change`, and runs a load that always reads the first key, on a clock that advances with
+   * each reading.
+   */
   async function run(operation: LevelLoad['operation'], change: (db: MemoryLevel<string, Buffer>) => Promise<unknown>) {
     const db = new MemoryLevel<string, Buffer>({ valueEncoding: 'buffer' })
     await fill(db, RANGE_ENTRIES)
@@ -36,16 +39,22 @@ describe('runLoad', () => {
     return runLoad(db, { operation, callers: 1, isSeparate: false, keys: RANGE_ENTRIES, seconds: 0.001 })
   }
 
-  it.each(['get', 'range'] as const)('a %s accepts what fill wrote', async (operation) => {
-    expect(await run(operation, async () => {})).toMatchObject({ operations: 1, failed: 0 })
-  })
+  it.each(['get', 'range'] as const)(
+    'the %s load of the Level benchmark succeeds when the database returns the values that were written',
+    async (operation) => {
+      expect(await run(operation, async () => {})).toMatchObject({ operations: 1, failed: 0 })
+    },
+  )
 
-  it.each(['get', 'range'] as const)("a %s that returns another key's value ends the run", async (operation) => {
-    const swapped = run(operation, async (db) => db.put('key:000000000000', (await db.get('key:000000000001'))!))
-    await expect(swapped).rejects.toThrow('returned a wrong result')
-  })
+  it.each(['get', 'range'] as const)(
+    "the %s load of the Level benchmark fails when the database returns another key's value",
+    async (operation) => {
+      const swapped = run(operation, async (db) => db.put('key:000000000000', (await db.get('key:000000000001'))!))
+      await expect(swapped).rejects.toThrow('returned a wrong result')
+    },
+  )
 
-  it('a range that lacks its last key ends the run', async () => {
+  it('the range load of the Level benchmark fails when a range lacks its last key', async () => {
     await expect(run('range', (db) => db.del('key:000000000099'))).rejects.toThrow('returned a wrong result')
   })
 })
@@ -60,12 +69,12 @@ describe('levelTables', () => {
     return { workload, rounds: workload.system === 'etcd' ? etcd : ours }
   })
 
-  it("the ratios are of the totals over all rounds, without and with etcd's client", () => {
+  it("the Level benchmark report computes ratios from the totals of all rounds, both without and with the CPU time of etcd's client", () => {
     const row = ['get', 64, 'helios-raft, follower, separate calls', 1.5, '1.0..2.0', 1, 1, 0.4, 0.25]
     expect(levelTables(taken).tables[1]?.rows).toContainEqual(row)
   })
 
-  it("the targets judge separate calls against etcd's servers alone", () => {
+  it("the Level benchmark's targets compare separate calls with etcd's servers, excluding etcd's client", () => {
     expect(levelTables(taken).figures).toEqual({
       'replicated-level-in-etcd-put-at-64': 1.5,
       'processor-time-replicated-level-in-etcd-put-at-64': 0.4,

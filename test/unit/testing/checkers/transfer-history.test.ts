@@ -13,15 +13,15 @@ function historyOf(...transfers: [leader: string, id: number, isAccepted: boolea
 }
 
 describe('TransferHistory', () => {
-  it('counts each requester once, so that leadership that keeps moving is not excused', () => {
+  it('TransferHistory counts a leader that requests several leadership transfers only once, so that repeated leader changes are still flagged', () => {
     expect(historyOf(['n1', 1, true], ['n2', 1, true], ['n1', 2, true]).requestersFrom(1)).toBe(2)
   })
 
-  it('counts no requester for an automatic or a declined transfer', () => {
+  it('TransferHistory does not count an automatic or a declined leadership transfer as requested', () => {
     expect(historyOf(['n1', 0, true], ['n2', 1, false]).requestersFrom(1)).toBe(0)
   })
 
-  it('counts no requester whose transfer started an election for an earlier term', () => {
+  it('TransferHistory does not count a requested leadership transfer whose election was before the given term', () => {
     const history = historyOf(['n1', 1, true])
     expect([history.requestersFrom(2), history.requestersFrom(3)]).toEqual([1, 0])
   })

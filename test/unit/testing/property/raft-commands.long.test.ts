@@ -35,7 +35,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     }
     const silent = (model: Model, add: Add): number => apply(model, add) * 0
     const commands = raftCommands<Add, number, Model>({ command, check, apply: silent })
-    // With only proposals, the states are compared only at the end.
+    // Generate only proposals, so that the states are compared only at the end of the run.
     const { counterexample, errorInstance } = await run(() => new Secretive(), { commands: commands.slice(0, 2) })
     // fast-check always keeps the last command when shrinking.
     const shrunk = [...(counterexample?.[0] ?? [])].map(String)

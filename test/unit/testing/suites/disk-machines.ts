@@ -1,11 +1,11 @@
-// A correct state machine with a `disk`, on a fake database in memory that is keyed by folder, and the mistakes that can
-// be switched on in it. Also state machines that write to such a database without a `disk`.
+// A correct state machine with a `disk`, on a fake in-memory database that is keyed by folder, with mistakes that a
+// test can switch on. Also has state machines that write to such a database without a `disk`.
 import { statSync } from 'node:fs'
 import fc from 'fast-check'
 import type { ApplyContext, StateCommit, StateDisk, StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 
-/** Adds to a balance. An account whose balance becomes 0 is deleted. */
+/** A command that adds to an account's balance. An account whose balance becomes 0 is deleted. */
 export type Payment = { readonly account: string; readonly amount: number }
 
 export const payment = fc.record({ account: fc.constantFrom('a', 'b', 'c'), amount: fc.integer({ min: -1, max: 2 }) })
@@ -14,7 +14,7 @@ type Balances = Map<string, number>
 
 interface Database {
   balances: Balances
-  /** Where a restore builds the next state. */
+  /** The balances that a restore has written but not yet committed. */
   staged: Balances
   readonly receipts: Map<number, Uint8Array>
   appliedIndex: number
@@ -98,7 +98,7 @@ export class Bank implements StateMachine<Payment, number> {
     return this.#database
   }
 
-  /** A query, which sees uncommitted changes. */
+  /** Returns all balances as a query sees them, including uncommitted changes. */
   balances(): [string, number][] {
     const all = new Map(this.#current)
     for (const changes of [this.#writing, this.#buffer]) write(all, changes)
@@ -113,7 +113,7 @@ export class Bank implements StateMachine<Payment, number> {
     return balance
   }
 
-  /** Reads only what is committed, which the contract allows. */
+  /** Streams only the committed balances, which the `StateDisk` contract allows. */
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const { balances } = this.#open
     const view = this.#mistake === 'snapshot reads the live database' ? balances : new Map(balances)
@@ -169,7 +169,10 @@ export class Bank implements StateMachine<Payment, number> {
   }
 }
 
-/** Has no `disk`, and writes each command straight to its database. Without a folder, it is correct. */
+/**
+ * A state machine without a `disk` that writes each command straight to its database. It is correct only without a
+ * folder.
+ */
 export class DirectBank implements StateMachine<Payment, number | null> {
   protected readonly database: Database
 
@@ -200,7 +203,7 @@ export class DirectBank implements StateMachine<Payment, number | null> {
   }
 }
 
-/** Stores its index, and skips the entries that it already holds. */
+/** A state machine without a `disk` that stores its applied index, and skips the entries that it already holds. */
 export class SkippingBank extends DirectBank {
   override apply(command: Payment, context: ApplyContext): number | null {
     if (context.index <= this.database.appliedIndex) return null
@@ -209,7 +212,7 @@ export class SkippingBank extends DirectBank {
   }
 }
 
-/** Correct without a `disk`, because it empties its database at each start. */
+/** A state machine that is correct without a `disk`, because it empties its database at each start. */
 export class RebuiltBank extends DirectBank {
   constructor(folder: string) {
     super(folder)

@@ -1,2 +1,2 @@
-// Runs the same tests at full size; see `sized`.
+// Runs the tests of `state-machine-disks.test.ts` at full size; see `sized`.
 import './state-machine-disks.test.js'

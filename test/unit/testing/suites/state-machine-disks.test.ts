@@ -1,5 +1,5 @@
 // Checks that testStateMachine accepts a correct state machine with a `disk`, and that each mistake fails the case that
-// describes it, with a message that names the way out.
+// describes it, with a message that names the fix.
 import fc from 'fast-check'
 import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -30,7 +30,7 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
     await testStateMachine(async () => new Bank(), { command: payment, digest: (bank) => bank.balances(), numRuns })
   })
 
-  it('testStateMachine accepts nested parts on disk and in memory, in a wrapper that passes the disk on', async () => {
+  it('testStateMachine accepts nested parts on disk and in memory, inside a wrapper that exposes their `disk`', async () => {
     const wrapped = () => {
       const inner = mixed()
       const [snapshot, restore] = [inner.snapshot.bind(inner), inner.restore.bind(inner)]
@@ -86,7 +86,7 @@ const MISTAKES: readonly [mistake: Mistake, name: string, message: RegExp][] = [
 const ONE_FOR_EACH_CASE: typeof MISTAKES = [...new Map(MISTAKES.map((row) => [row[1], row])).values()]
 
 describe('testStateMachine on faulty state machines with a disk', { timeout: 360_000 }, () => {
-  // Shrinking would take most of the time.
+  // Turn off fast-check's shrinking, which would take most of the time.
   beforeAll(() => {
     const before = fc.readConfigureGlobal()
     fc.configureGlobal({ ...before, endOnFailure: true })
@@ -121,29 +121,32 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
 const REPLAY = 'replaying the log after a restart'
 
 describe('testStateMachine on databases without a disk', { timeout: 360_000 }, () => {
-  it('testStateMachine points to `disk` if a restart doubles a balance', async () => {
+  it('testStateMachine recommends a `disk` if replaying the log after a restart applies a payment twice', async () => {
     const tested = testStateMachine(({ folder }) => new DirectBank(folder), { command: payment, seed: 7 })
     await expect(tested).rejects.toThrow(
       /the state was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`.+keep-the-state-on-disk\.md/,
     )
   })
 
-  it('testStateMachine points to `disk` if skipping old entries loses their results', async () => {
+  it('testStateMachine recommends a `disk` if a state machine skips replayed entries and so loses their results', async () => {
     const tested = testStateMachine(({ folder }) => new SkippingBank(folder), { command: payment, seed: 7 })
     await expect(tested).rejects.toThrow(
       /the result of command 1 was 0, and is null .+ a session that retries it.+ needs a `disk`.+keep-the-state-on-disk\.md/,
     )
   })
 
-  it.each([DirectBank, SkippingBank])('testStateMachine catches a %o next to a part with a disk', async (Wrong) => {
-    const command = fc.oneof(partOf('good', payment), partOf('bad', payment))
-    const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), {
-      command,
-    })
-    expect(text).toMatch(/Each part that keeps its state in a database needs a `disk`/)
-  })
+  it.each([DirectBank, SkippingBank])(
+    'testStateMachine catches a part that writes to a database without a `disk` (%o), even if another part has a `disk`',
+    async (Wrong) => {
+      const command = fc.oneof(partOf('good', payment), partOf('bad', payment))
+      const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), {
+        command,
+      })
+      expect(text).toMatch(/Each part that keeps its state in a database needs a `disk`/)
+    },
+  )
 
-  it('testStateMachine accepts a database without a disk that is emptied at each start', async () => {
+  it('testStateMachine accepts a state machine without a `disk` that empties its database at each start', async () => {
     const options = { command: fc.oneof(partOf('disk', payment), partOf('other', payment)), numRuns: 5 }
     const both = ({ folder }: { folder: string }) => combine({ disk: new Bank(), other: new RebuiltBank(folder) })
     expect(await outcomeOf(REPLAY, ({ folder }) => new RebuiltBank(folder), { numRuns: 5 })).toBe('passed')
@@ -158,7 +161,10 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
 
 describe('testStateMachine on an incomplete disk', () => {
   const METHODS = 'it has the methods'
-  /** The disk is a class instance, which a node ignores if it is incomplete. */
+  /**
+   * Returns a state machine whose `disk` lacks `method`. The disk is a class instance, which a node ignores if it is
+   * incomplete.
+   */
   const without = (method: keyof StateDisk, bank: object = new Bank()) => {
     const disk = Object.assign(new (class {})(), new Bank().disk, { [method]: undefined })
     return Object.assign(bank, { disk }) as unknown as Bank
@@ -175,7 +181,7 @@ describe('testStateMachine on an incomplete disk', () => {
     expect(await outcomeOf(METHODS, literal)).toMatch(/has no method 'commit'/)
   })
 
-  it('testStateMachine only warns of a disk with open and close, which may be a database, and names it in failures', async () => {
+  it('testStateMachine only warns about a `disk` with just open and close, which may be a database, and mentions that member in failures', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     expect(await outcomeOf(METHODS, () => without('commit', new DirectBank()))).toBe('passed')
     expect(warn.mock.calls).toEqual([[expect.stringContaining('has no method `commit`'), 'HeliosRaftWarning']])

@@ -14,7 +14,7 @@ async function* snapshotOf(db: Level): AsyncGenerator<Uint8Array> {
     if (balance !== '0') yield Buffer.from(`${account} ${balance}\n`)
 }
 
-/** The state is so small that a restore fits into the write buffer. */
+/** A state machine with a `disk` on LevelDB. Its state is so small that a restore fits into the write buffer. */
 class LevelBank implements StateMachine<Payment, number> {
   db: Level | undefined
   #changes = new Map<string, number>()
@@ -64,7 +64,10 @@ class LevelBank implements StateMachine<Payment, number> {
   }
 }
 
-/** Has no `disk`. It may store its index, and skip the entries up to it. */
+/**
+ * Opens a state machine on LevelDB without a `disk`. With `skips`, it stores its applied index and skips the entries up
+ * to that index.
+ */
 async function openDirect(folder: string, { skips = false } = {}) {
   const db = new Level(folder)
   await db.open()
@@ -98,12 +101,12 @@ describe('testStateMachine on LevelDB', { timeout: 600_000 }, () => {
     expect(text).toMatch(/`apply` may change only a write buffer/)
   })
 
-  it('testStateMachine points to `disk` if a restart doubles a balance in LevelDB', async () => {
+  it('testStateMachine recommends a `disk` if replaying the log after a restart applies a payment to LevelDB twice', async () => {
     const tested = testStateMachine(({ folder }) => openDirect(folder), { command: payment, seed: 7, cleanup })
     await expect(tested).rejects.toThrow(/was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`/)
   })
 
-  it('testStateMachine points to `disk` if skipping the entries that LevelDB holds loses their results', async () => {
+  it('testStateMachine recommends a `disk` if a state machine skips the entries that LevelDB holds and so loses their results', async () => {
     const options = { command: payment, seed: 7, cleanup }
     const tested = testStateMachine(({ folder }) => openDirect(folder, { skips: true }), options)
     await expect(tested).rejects.toThrow(/and is null .+ a session that retries it.+ needs a `disk`/)
