@@ -1,4 +1,4 @@
-// The seeded bugs of the simulator profile for BullMQ, queues, rate limits and budgets.
+// Checks that the `data` profile (BullMQ, queues, rate limits and budgets) finds its seeded bugs.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

@@ -7,10 +7,16 @@ import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 
 /** The documented reserve for small queues, as a fraction of the limits on jobs. */
 const QUEUE_RESERVE = 0.25
-/** How far an accepted write may exceed the limit on memory: small parts have a guaranteed share, and runs take some. */
+/**
+ * The fraction by which an accepted write may exceed the memory limit: small parts have a guaranteed share, and running
+ * jobs use memory too.
+ */
 const MEMORY_EXCESS = 0.125
 
-/** Sessions are missing because those in use stay above a lowered limit. */
+/**
+ * The budgets that must evict down to their limit. Sessions aren't listed, because active sessions survive a lowered
+ * limit.
+ */
 const EVICTING: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs']
 
 export class BudgetChecker {
@@ -22,7 +28,7 @@ export class BudgetChecker {
     this.#world = world
   }
 
-  /** Called once for each command, in log order. */
+  /** Checks the budgets after a command. Called once for each command, in log order. */
   applied(entry: AppliedEntry): void {
     const { state, command } = entry
     const earlier = this.#usage
@@ -51,7 +57,7 @@ export class BudgetChecker {
   #expectJobsWithin(entry: AppliedEntry, name: 'jobs' | 'bullmqJobs'): void {
     const { jobs } = entry.state.limits
     const counts = [...heldJobsOf(entry.state, name).values()]
-    // What the largest queue holds beyond a lowered limit doesn't use up the reserve.
+    // Jobs that the largest queue holds beyond a lowered limit don't count against the reserve for small queues.
     const counted = counts.reduce((sum, count) => sum + count, 0) - Math.max(0, Math.max(...counts) - jobs)
     const own = queuesWrittenBy(entry).map((queue) => heldJobsOf(entry.state, name).get(queue) ?? 0)
     if (counted > ceilingOf(name, jobs) || Math.min(...own) > jobs)
@@ -68,7 +74,10 @@ function ceilingOf(name: BudgetName, limit: number): number {
   return name === 'memory' ? limit * (1 + MEMORY_EXCESS) : limit
 }
 
-/** Returns the budgets that must admit the entry's command. Other commands may grow them, so that jobs can finish. */
+/**
+ * Returns the budgets whose limits apply to the entry's command. Other commands may exceed a limit, so that jobs can
+ * finish.
+ */
 function budgetsWrittenBy({ command, answer }: AppliedEntry): readonly BudgetName[] {
   if (answer.type === 'written') return ['maps', 'jobs', 'memory']
   if (answer.type === 'added') return answer.isNew ? ['jobs', 'memory'] : []

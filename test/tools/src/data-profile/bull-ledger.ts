@@ -13,7 +13,7 @@ import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
 
-/** The keys of the children that each parent lists. As on Redis, one may belong to a later job with the same id. */
+/** The keys of each parent job's children. As on Redis, such a key may refer to a later job with the same id. */
 type Children = ReadonlyMap<string, readonly string[]>
 
 export class BullLedger {
@@ -33,7 +33,7 @@ export class BullLedger {
     this.#world.invariants.fail('job-accounted-for', `the BullMQ job ${keyOf(job)} was accepted, but never stored`)
   }
 
-  /** Called once for each entry, in log order. */
+  /** Accounts for the BullMQ jobs that an entry added or removed. Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
     const [before, children] = [this.#jobs, this.#children]
@@ -62,7 +62,7 @@ export class BullLedger {
       const id = ids[at] ?? given
       if (isRefused(id)) continue
       const key = keyOf({ queue, id })
-      // With deduplication, the id may be that of an earlier job, or of one that the same batch has replaced.
+      // With deduplication, the returned id may belong to an earlier job, or to a job that the same batch has replaced.
       if (deduplication !== undefined || jobs.some((job) => job.deduplication?.replaces)) this.#stored.add(key)
       else if (!this.#jobs.has(key) && evictionsOf(entry) === 0)
         this.#fail(entry, `the BullMQ job ${key} is not there after its add`)
@@ -103,7 +103,7 @@ function isNamed(job: JobName, { queue, id }: JobName): boolean {
 function requestThatRemoved(job: BullJob, change: Change): string | null {
   if (isRemovedOnRequest(job, change)) return change.asked.type === 'finish' ? 'trimmed' : change.asked.type
   if (job.stage !== 'waiting-children') return null
-  // As on Redis, `clean` and `drain` also remove a parent with its last child. Before version 4, trimming did too.
+  // As on Redis, `clean` and `drain` also remove a parent with its last child. Below state version 4, so does trimming.
   const { asked, before, after, entry } = change
   const cascades = asked.type === 'finish' ? entry.state.versionInForce < FOURTH_VERSION : asked.type !== 'remove'
   const hasLostChild = [...before].some(
@@ -149,12 +149,12 @@ function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after, entry }:
   if (keepCount === undefined) return false
   if (keepCount === 0) return job.id === id
   const kept = [...after.values()].filter((other) => other.queue === job.queue && other.stage === stage)
-  // The same entry may have evicted what the trimming kept.
+  // Count evicted jobs as kept, because the same entry may have evicted jobs that the trimming kept.
   return kept.length + (stage === 'completed' ? evictionsOf(entry) : 0) >= keepCount
 }
 
 function descendsFrom(job: JobName, ancestor: JobName, { children }: Change): boolean {
-  // A set, because parents can form a cycle.
+  // Collect the descendants in a set, because parent links can form a cycle.
   const descendants = new Set(children.get(keyOf(ancestor)))
   for (const key of descendants) for (const child of children.get(key) ?? []) descendants.add(child)
   return descendants.has(keyOf(job))

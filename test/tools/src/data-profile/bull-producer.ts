@@ -11,7 +11,7 @@ type FlowEntry = Parameters<Backend['addFlow']>[0][number]
 export const BULL_QUEUES: readonly string[] = ['renders', 'uploads']
 const SCHEDULER = 'nightly'
 
-/** A job's name determines how its runs end. */
+/** The job names to draw from. The name determines whether a job succeeds, sometimes fails or always fails. */
 const NAMES = ['plain', 'plain', 'plain', 'flaky', 'hopeless', 'hopeless']
 const IDS = ['j1', 'j2', 'j3']
 const ON_FAILURE = [{}, {}, {}, { fpof: true }, { cpof: true }, { idof: true }, { rdof: true }]

@@ -61,7 +61,7 @@ export class BullWorker {
     this.#running.add(running)
   }
 
-  /** Returns the next job, if the call that ended this one has fetched it. */
+  /** Runs a job, and returns the next job if the call that finished this job also fetched one. */
   async #run(json: JobJson, token: string): Promise<JobJson | null> {
     const { random, engine, world } = this.#process
     const [backend, job] = [this.#backend, json as unknown as Job]

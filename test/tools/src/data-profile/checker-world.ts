@@ -1,4 +1,4 @@
-// What the checkers of the `data` profile share.
+// The types and helpers that the checkers of the `data` profile share.
 import type { BudgetName } from '../../../../dist/cluster/state/budgets.js'
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
@@ -10,7 +10,7 @@ export interface CheckerWorld {
   readonly coverage: Pick<Coverage, 'count'>
 }
 
-/** Returns how many items the entry reported as evicted from this budget. A report with a `detail` is of something else. */
+/** Returns how many items the entry reported as evicted from this budget. Reports with a `detail` aren't counted. */
 export function evictedOf({ pressure }: Pick<AppliedEntry, 'pressure'>, name: BudgetName): number {
   const reports = pressure.filter(
     (report) => report.budget === name && report.action === 'evicted' && !('detail' in report),
@@ -32,7 +32,10 @@ export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs')
   return counts
 }
 
-/** Returns a function that uses up one of the entry's reported evictions of a queue's jobs, and returns if one was left. */
+/**
+ * Returns a function that matches one missing job of a queue with an eviction that the entry reported. That function
+ * returns false if no report is left.
+ */
 export function evictionReportsOf(entry: AppliedEntry, budget: BudgetName): (queue: string) => boolean {
   const used = new Map<string, number>()
   return (queue) => {

@@ -10,7 +10,7 @@ import type { DataProcess } from './tasks.js'
 import { Visitors } from './visitors.js'
 
 interface Workload {
-  /** Whether it is running a job. */
+  /** Whether the workload is running a job. */
   readonly isBusy?: boolean
   begin(): void
   /** Removes whatever keeps the queues from draining. */

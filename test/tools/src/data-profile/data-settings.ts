@@ -14,7 +14,10 @@ export interface DataSettings extends LayerSettings {
   readonly limits: Partial<StateLimits> | null
 }
 
-/** Most runs have only some workloads, so that each gets far within the run's events. */
+/**
+ * The combinations of workloads. Most runs have only some workloads, so that each makes progress within the run's event
+ * limit.
+ */
 const MIXES: readonly (readonly WorkloadName[])[] = [
   ['bullmq'],
   ['bullmq'],

@@ -31,7 +31,8 @@ export async function expectDrainedQueues({
   }
   const ending = new Set<DataMember>()
   let problems: readonly string[]
-  // Ask again in each round, because a call from the fault phase may still pause a queue or declare a schedule.
+  // End the workloads again in each round, because a call from the fault phase may still pause a queue or declare a
+  // schedule.
   do {
     const member = members.get(cluster.leader?.id ?? '')
     if (member !== undefined && !ending.has(member)) {

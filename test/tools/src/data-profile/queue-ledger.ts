@@ -25,7 +25,7 @@ export class QueueLedger {
     this.#world.invariants.fail('job-accounted-for', `the job ${id} of ${queue} was accepted, but never stored`)
   }
 
-  /** Called once for each entry, in log order. */
+  /** Accounts for the jobs that an entry added or removed. Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { coverage, invariants } = this.#world
     const { state, index } = entry
@@ -66,7 +66,7 @@ function isDone(job: Job, [command]: readonly QueueCommand[]): boolean {
   )
 }
 
-/** Returns why the job may be gone, other than by eviction, or null if it may not. */
+/** Returns the legitimate reason, other than eviction, why a job is gone; null if there is none. */
 function causeOf(job: Job, commands: readonly QueueCommand[], logTime: number): string | null {
   if (job.run?.recall === 'cancelled') return 'cancel'
   if (hasEnded(job) && job.at + RETENTION_MS[job.state] <= logTime) return 'expired'

@@ -1,5 +1,5 @@
 // Checks the rate limits. It follows each key's window through the log, and counts the requests that the processes
-// admit. Only the keys that a client announces are checked, so a flood costs nothing here.
+// admit. Only the keys that a client announces are checked, so a flood of other keys doesn't slow the checker down.
 import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Counter } from '../../../../dist/cluster/state/rates.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
@@ -9,7 +9,7 @@ type RateKey = Pick<Counter, 'name' | 'key'>
 
 interface Account extends RateKey {
   readonly limit: number
-  /** The current window, with the number of requests that the log has counted in it. */
+  /** The key's current rate-limit window, with the number of requests that the log has counted in that window. */
   window: { readonly id: number; readonly endsAt: number; drawn: number } | null
   /** How many requests may have been admitted so far: at most `limit` for each window, plus the refunded ones. */
   allowance: number
@@ -24,7 +24,7 @@ export class RateChecker {
     this.#world = world
   }
 
-  /** Called before each request. */
+  /** Registers a key for checking. Called before each rate-limited request. */
   requested({ name, key }: RateKey, limit: number): void {
     if (this.#accounts.has(`${name} ${key}`)) return
     this.#accounts.set(`${name} ${key}`, { name, key, limit, window: null, allowance: 0, admitted: 0 })
@@ -44,7 +44,7 @@ export class RateChecker {
     this.#world.coverage.count('data.rates.refunded')
   }
 
-  /** Called once for each entry, in log order. */
+  /** Updates each checked key's window from an entry. Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
     for (const account of this.#accounts.values()) {

@@ -2,7 +2,9 @@
 import { type RateLimitStore, rateLimitStore } from '../../../../dist/cluster/adapters/rate-limit-store.js'
 import { type DataProcess, repeat } from './tasks.js'
 
-/** The window of `logins` outlasts a run, and that of `api` ends several times. */
+/**
+ * The rate limiters of a run. The window of `logins` outlasts the run, whereas the window of `api` ends several times.
+ */
 const LIMITERS = [
   { name: 'logins', key: 'ada', limit: 3, leases: 10_000 },
   { name: 'api', key: 'bob', limit: 4, leases: 2 },
@@ -15,7 +17,7 @@ export class RateClient {
 
   constructor(process: DataProcess) {
     this.#process = process
-    // A store that fails open admits requests beyond the limit during an outage, as documented.
+    // Turn `failOpen` off, because it admits requests beyond the limit during an outage, which the checker would flag.
     const options = { failOpen: false, waitMs: process.engine.aliveMs }
     this.#limiters = LIMITERS.map((each) => ({ ...each, store: rateLimitStore(process.cluster, each.name, options) }))
   }

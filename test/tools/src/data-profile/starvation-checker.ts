@@ -1,5 +1,5 @@
-// Checks each write that a full budget refuses, from state version 4: sessions, caches and rate limits must have no
-// part in it, and one full queue must not shut out another.
+// Checks each write that a full budget refuses, from state version 4 on: sessions, caches and rate limits must not have
+// caused the refusal, and one full queue must not block another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
@@ -16,14 +16,17 @@ export class StarvationChecker {
   readonly #world: CheckerWorld
   /** The maps that have been written to. */
   readonly #maps = new Set<string>()
-  /** The last version of each visitors' map before version 4. Its entries until then may count as the application's. */
+  /**
+   * The last map version of the session and cache maps below state version 4. Entries up to that map version may count
+   * as the application's.
+   */
   readonly #oldVersions = new Map<string, number>()
 
   constructor(world: CheckerWorld) {
     this.#world = world
   }
 
-  /** Called once for each entry, in log order. */
+  /** Checks an entry whose write was refused. Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
     const changes =
@@ -58,7 +61,7 @@ export class StarvationChecker {
     const heapBytes =
       own.reduce((sum, { key, valueBytes }) => sum + ownBytesOf(key, valueBytes), 0) +
       Object.values(others).reduce((sum, part) => sum + ('heapBytes' in part ? part.heapBytes : 0), 0)
-    // The jobs of `cluster.write` need memory too.
+    // Check the memory limit only for plain map writes, because the jobs in a `cluster.write` need memory too.
     const isInMemory = limit === 'memory' && command[0] === 'maps' && heapBytes <= state.limits.memoryBytes
     if (isInMemory || (limit === 'bytes' && bytes <= Math.min(state.limits.mapBytes, MAP_LIMITS.bytes)))
       this.#fail(entry, `a write is refused for ${limit}, but the application's maps would hold only ${bytes} bytes`)

@@ -56,8 +56,8 @@ export async function attempt<T>(process: DataProcess, what: string, call: () =>
 }
 
 /**
- * BullMQ's errors carry the number that its Lua script returns. The exception is that of `obliterate` on a queue which
- * another process has resumed in the meantime.
+ * Returns whether an error comes from BullMQ. Its errors carry the numeric code of its Lua script, except when
+ * `obliterate` finds that another process has resumed the queue.
  */
 function isBullmqError(error: unknown): boolean {
   if (textOf(error) === 'Cannot obliterate non-paused queue') return true

@@ -1,4 +1,4 @@
-// Limits that a few dozen commands reach.
+// Budget limits that are small enough for a few dozen commands to reach.
 import type { StateLimits } from '../../../../dist/cluster/state/budgets.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
@@ -13,9 +13,9 @@ const TINY_LIMITS: StateLimits = {
   memoryBytes: 30_000,
 }
 
-/** Returns some of the limits, so that they bind in all combinations. */
+/** Draws a random subset of the tiny limits, so that runs cover every combination of full budgets. */
 export function drawTinyLimits(random: SimulationRandom): Partial<StateLimits> {
-  // Full memory refuses nearly everything, so it is the rarest.
+  // Draw the memory limit least often, because full memory refuses nearly every write.
   const chosen = Object.entries(TINY_LIMITS).filter(([name]) => random.chance(name === 'memoryBytes' ? 0.35 : 0.75))
   return Object.fromEntries(chosen.map(([name, limit]) => [name, limit * random.pick([1, 1, 2])]))
 }

@@ -37,7 +37,7 @@ export class Visitors {
     void repeat(process, { what: 'settings', perLease: 1 }, () => this.#write())
   }
 
-  /** Most visitors never come back. */
+  /** Simulates one visit to the session store. Most visitors never come back. */
   async #visit(): Promise<void> {
     const { random } = this.#process
     const returns = this.#ids.length > 0 && random.chance(0.3)
