@@ -34,8 +34,16 @@ export const node = [
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls'],
     types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
+  folder('identity', {
+    values: ['core', 'codec', 'node/platform', 'node/options'],
+    types: ['interfaces', 'node/runtime', 'node/bootstrap'],
+  }),
+  folder('bootstrap', {
+    values: ['core', 'node/platform', 'node/options', 'node/identity'],
+    types: ['interfaces', 'node/runtime', 'node/log', 'node/peers'],
+  }),
   folder('peers', {
-    values: ['core', 'codec', 'node/platform', 'node/failures', 'node/options'],
+    values: ['core', 'codec', 'node/platform', 'node/failures', 'node/options', 'node/identity', 'node/bootstrap'],
     types: ['interfaces', 'node/runtime', 'node/log'],
   }),
   folder('channels', {
@@ -59,19 +67,19 @@ export const node = [
   folder('recovery', {
     values: [
       ...['core', 'codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/failures', 'node/options'],
-      ...['node/disks', 'node/replicated', 'node/peers', 'node/snapshots'],
+      ...['node/disks', 'node/replicated', 'node/identity', 'node/snapshots'],
     ],
     types: ['interfaces', 'node/runtime'],
   }),
   folder('reporting', {
-    values: ['core', 'node/platform', 'node/failures', 'node/options', 'node/peers'],
+    values: ['core', 'node/platform', 'node/failures', 'node/options', 'node/identity', 'node/bootstrap', 'node/peers'],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots'],
   }),
   folder('driver', {
     values: [
       ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/runtime', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
-      ...['node/failures', 'node/reporting'],
+      ...['node/failures', 'node/identity', 'node/reporting'],
     ],
     types: ['interfaces', 'node/recovery', 'node/digests'],
   }),

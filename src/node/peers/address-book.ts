@@ -4,7 +4,7 @@ import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
 import { isUnspecified, portOf } from '../options/member-spec.js'
-import { isVoteOrAck } from './identity.js'
+import { isVoteOrAck } from '../identity/identity.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** How long the first address is tried without a response before rotating to the next, in ms. */

@@ -2,7 +2,7 @@
 import type { Configuration, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
-import { bootstrapDigest } from '../peers/store-identity.js'
+import { bootstrapDigest } from '../identity/store-identity.js'
 import { tagsOf } from '../options/member-tags.js'
 
 /** @param inForce - the active configuration according to the node's stores; null if there is none */

@@ -4,7 +4,7 @@
 // reject by itself are still delivered.
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'
 import type { NodeId, Term } from '../../core/types.js'
-import { nextBootCount } from '../../node/peers/store-identity.js'
+import { nextBootCount } from '../../node/identity/store-identity.js'
 import type { DurableStore } from '../disk/durable-store.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { type CommittedLog, configurationIn } from '../checkers/committed-log.js'

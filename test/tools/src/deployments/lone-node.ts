@@ -3,7 +3,7 @@
 import { isRaftError } from '../../../../dist/errors.js'
 import { createStateMachine } from '../../../../dist/index.js'
 import type { TransportLocal } from '../../../../dist/interfaces/transport.js'
-import { HelloRefusal } from '../../../../dist/node/peers/refusal-hint.js'
+import { HelloRefusal } from '../../../../dist/node/identity/refusal-hint.js'
 import { consoleLogger } from '../../../../dist/node/platform/console-logger.js'
 import { RaftNode } from '../../../../dist/node/raft-node.js'
 import { INTERNALS } from '../../../../dist/node/runtime/internals.js'

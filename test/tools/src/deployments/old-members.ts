@@ -1,6 +1,6 @@
 // The final phase of some runs: the run's cluster is given up, and its first process starts again alone on an empty disk.
 // Once that cluster is established, old members return with their disks. It must keep serving its writes (H49).
-import { encodeHint } from '../../../../dist/node/peers/refusal-hint.js'
+import { encodeHint } from '../../../../dist/node/identity/refusal-hint.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import { CREATOR, dial, LoneNode } from './lone-node.js'

@@ -2,7 +2,7 @@
 // from another cluster.
 import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
-import type { Identity } from '../../../../src/node/peers/identity.js'
+import type { Identity } from '../../../../src/node/identity/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 

@@ -2,8 +2,8 @@
 import { createStateMachine, memoryStorage, type RaftError, RaftNode, type TransportLocal } from 'helios-raft'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
-import type { HelloRefusal } from '../../../../src/node/peers/refusal-hint.js'
-import { LOST_DATA } from '../../../../src/node/peers/store-identity.js'
+import type { HelloRefusal } from '../../../../src/node/identity/refusal-hint.js'
+import { LOST_DATA } from '../../../../src/node/identity/store-identity.js'
 import { NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
 import { TestClock } from '../../../support/test-cluster.js'
 

@@ -9,9 +9,9 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { EarlierCluster } from './earlier-cluster.js'
-import type { Identity } from './identity.js'
-import type { ForeignNode } from './refusal-hint.js'
-import { abandonedError, isCreatorOf } from './store-identity.js'
+import type { Identity } from '../identity/identity.js'
+import type { ForeignNode } from '../identity/refusal-hint.js'
+import { abandonedError, isCreatorOf } from '../identity/store-identity.js'
 
 /** How often the meeting with one cluster is logged, in ms. */
 const REPEAT_MS = 60_000

@@ -5,7 +5,7 @@ import { findMember } from '../../core/configuration.js'
 import type { Envelope } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
-import type { Identity } from './identity.js'
+import type { Identity } from '../identity/identity.js'
 
 export class HandshakeRenewal {
   readonly #runtime: Pick<PeersRuntime, 'configuration' | 'options'>

@@ -14,9 +14,9 @@ import { tagsOf } from '../options/member-tags.js'
 import { rejoinAdvice } from './bootstrap.js'
 import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { Identity, PeerHello } from './identity.js'
-import type { ForeignNode } from './refusal-hint.js'
-import { identityError, storeCreatedAt } from './store-identity.js'
+import type { Identity, PeerHello } from '../identity/identity.js'
+import type { ForeignNode } from '../identity/refusal-hint.js'
+import { identityError, storeCreatedAt } from '../identity/store-identity.js'
 import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
 
 const FIRST_PAUSE_MS = 250

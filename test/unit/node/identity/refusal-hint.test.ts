@@ -1,6 +1,6 @@
 // The hint that goes with a refused hello comes from a peer, so every field is checked.
 import { expect, test } from 'vitest'
-import { decodeHint, encodeHint, type RefusalHint } from '../../../../src/node/peers/refusal-hint.js'
+import { decodeHint, encodeHint, type RefusalHint } from '../../../../src/node/identity/refusal-hint.js'
 
 const longest: RefusalHint = {
   ...{ type: 'otherCluster', nodeId: 'n'.repeat(64), storeId: 's'.repeat(64), nonce: 'x'.repeat(64) },

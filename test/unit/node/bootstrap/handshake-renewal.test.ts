@@ -1,6 +1,6 @@
 // A leader that once offered to create a cluster repeats the handshakes that had its offer.
 import { expect, it, vi } from 'vitest'
-import { HandshakeRenewal } from '../../../../src/node/peers/handshake-renewal.js'
+import { HandshakeRenewal } from '../../../../src/node/bootstrap/handshake-renewal.js'
 
 function leaderWith(offerWithdrawnAt: number | null) {
   const helloAt: Record<string, number> = { early: 5, late: 20 }

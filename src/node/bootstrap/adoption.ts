@@ -4,9 +4,9 @@
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { AddressBook } from './address-book.js'
-import type { Identity, PeerHello } from './identity.js'
-import { bootstrapNodeOf } from './store-identity.js'
+import type { AddressBook } from '../peers/address-book.js'
+import type { Identity, PeerHello } from '../identity/identity.js'
+import { bootstrapNodeOf } from '../identity/store-identity.js'
 
 export class Adoption {
   readonly #runtime: NodeRuntime

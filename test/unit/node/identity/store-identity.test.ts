@@ -9,7 +9,7 @@ import {
   isStillBootstrapping,
   makeStoreId,
   nextBootCount,
-} from '../../../../src/node/peers/store-identity.js'
+} from '../../../../src/node/identity/store-identity.js'
 
 import {
   list,

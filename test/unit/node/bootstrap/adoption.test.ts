@@ -2,10 +2,10 @@
 import { describe, expect, test } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
-import { Adoption } from '../../../../src/node/peers/adoption.js'
-import { Identity } from '../../../../src/node/peers/identity.js'
+import { Adoption } from '../../../../src/node/bootstrap/adoption.js'
+import { Identity } from '../../../../src/node/identity/identity.js'
 import { NO_TRANSPORT } from '../../../support/fake-runtime.js'
-import { digestOf, list, runtimeOf, waitingIdentity } from './store-identities.js'
+import { digestOf, list, runtimeOf, waitingIdentity } from '../identity/store-identities.js'
 
 const bootstrapDigest = digestOf('0', 'a', 'b')
 const MEMBER = { bootstrapDigest: '' }

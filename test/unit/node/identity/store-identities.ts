@@ -2,7 +2,7 @@
 import type { MemberSpec, StoreIdentity } from 'helios-raft'
 import type { Configuration } from 'helios-raft/core'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
-import { bootstrapDigest } from '../../../../src/node/peers/store-identity.js'
+import { bootstrapDigest } from '../../../../src/node/identity/store-identity.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 export const list = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, address: `${id}:1` }))

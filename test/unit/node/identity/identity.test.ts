@@ -3,7 +3,7 @@ import type { Configuration } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
-import { Identity } from '../../../../src/node/peers/identity.js'
+import { Identity } from '../../../../src/node/identity/identity.js'
 
 import {
   list,
