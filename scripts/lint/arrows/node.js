@@ -36,11 +36,11 @@ export const node = [
   }),
   folder('identity', {
     values: ['core', 'codec', 'node/platform', 'node/options'],
-    types: ['interfaces', 'node/runtime', 'node/bootstrap'],
+    types: ['interfaces', 'node/runtime'],
   }),
   folder('bootstrap', {
     values: ['core', 'node/platform', 'node/options', 'node/identity'],
-    types: ['interfaces', 'node/runtime', 'node/log', 'node/peers'],
+    types: ['interfaces', 'node/runtime', 'node/log'],
   }),
   folder('peers', {
     values: ['core', 'codec', 'node/platform', 'node/failures', 'node/options', 'node/identity', 'node/bootstrap'],

@@ -4,19 +4,19 @@
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { AddressBook } from '../peers/address-book.js'
+import type { MemberAddresses } from './bootstrap.js'
 import type { Identity, PeerHello } from '../identity/identity.js'
 import { bootstrapNodeOf } from '../identity/store-identity.js'
 
 export class Adoption {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
-  readonly #addresses: Pick<AddressBook, 'candidatesOf'>
+  readonly #addresses: MemberAddresses
   /** The leader that was asked for a new hello, and the hello that it had sent before. */
   #asked: { readonly leader: NodeId; readonly before: PeerHello } | null = null
   #isProbing = false
 
-  constructor(runtime: NodeRuntime, identity: Identity, addresses: Pick<AddressBook, 'candidatesOf'>) {
+  constructor(runtime: NodeRuntime, identity: Identity, addresses: MemberAddresses) {
     this.#runtime = runtime
     this.#identity = identity
     this.#addresses = addresses

@@ -8,8 +8,7 @@ import type { Output, RoleChange } from '../../core/output.js'
 import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
-import type { Transport } from '../../interfaces/transport.js'
-import type { AddressBook } from '../peers/address-book.js'
+import type { Destination, Transport } from '../../interfaces/transport.js'
 import type { EarlierCluster, Finding } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
@@ -19,9 +18,15 @@ import { ignore } from '../platform/promises.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
+/** Looks up where a member may be dialled. The address book of the `peers` component implements it. */
+export interface MemberAddresses {
+  /** Returns all possible addresses of the member, most likely first. */
+  candidatesOf(member: Pick<Member, 'id' | 'address'>): Destination
+}
+
 interface Context {
   readonly identity: Identity
-  readonly addresses: Pick<AddressBook, 'candidatesOf'>
+  readonly addresses: MemberAddresses
   readonly earlier: EarlierCluster
   readonly guard: Pick<SplitBrainGuard, 'onCreated'>
 }

@@ -1,5 +1,6 @@
 // Both directions of a refused handshake: records and logs the hellos that this node refuses, gives each refused peer a
-// hint, and acts on the hints that this node gets. The checks themselves are in `identity.ts`.
+// hint, and decodes the hints that this node gets. The checks themselves are in `identity.ts`, and what a handshake
+// reveals about other clusters goes to a `HandshakeListener`.
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
@@ -8,21 +9,35 @@ import { isUnspecified } from '../options/member-spec.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { PeersRuntime, RefusedHello } from '../runtime/runtime.js'
-import type { EarlierCluster } from '../bootstrap/earlier-cluster.js'
 import type { Identity } from './identity.js'
-import type { Joining } from '../bootstrap/joining.js'
-import { decodeHint, encodeHint, HelloRefusal, type RefusalHint } from './refusal-hint.js'
-import type { SplitBrainGuard } from '../bootstrap/split-brain-guard.js'
+import { decodeHint, encodeHint, type ForeignNode, HelloRefusal, type RefusalHint } from './refusal-hint.js'
 import { LOST_DATA, nonceOf, traitsOf } from './store-identity.js'
 
 /** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
 const MAX_REMEMBERED_REFUSALS = 128
 
+/** Receives what handshakes reveal about existing clusters. Every call comes from inside a callback of the transport. */
+export interface HandshakeListener {
+  /** Called when this node has accepted a peer's hello. */
+  onAccepted(peer: NodeId): void
+  /** Called when a member has refused this node's empty store, and named the address at which to ask to be added. */
+  onRedirect(address: string): void
+  /** Called when either side has refused a handshake because the two nodes belong to different clusters. */
+  onForeignNode(peer: ForeignNode): void
+  /** Called after `onForeignNode` if the foreign node refused this node at `address`, and its cluster has a leader. */
+  onOtherCluster(address: string, peer: ForeignNode): void
+  /** Called when this node has refused a peer because that peer has quarantined the data of a cluster. */
+  onLostData(peer: NodeId): void
+  /**
+   * Called for an otherwise valid hello of a peer with quarantined data. Returns true if this node abandons its own
+   * cluster as a result, in which case the hello is refused.
+   */
+  abandonsClusterFor(peer: NodeId): boolean
+}
+
 interface Context {
   readonly identity: Identity
-  readonly earlier: EarlierCluster
-  readonly guard: SplitBrainGuard
-  readonly joining: Pick<Joining, 'onRedirect' | 'onOtherCluster'>
+  readonly listener: HandshakeListener
 }
 
 export class Handshakes {
@@ -52,12 +67,12 @@ export class Handshakes {
 
   /** Validates a peer's hello and returns its id. @throws RaftError, as `Identity.accept` does */
   accept(bytes: Uint8Array): NodeId {
-    const { identity, earlier } = this.#context
+    const { identity, listener } = this.#context
     try {
       const peer = identity.accept(bytes)
       this.#checkLostData(decodeHello(bytes))
       this.#refusals.delete(peer)
-      earlier.onAccepted(peer)
+      listener.onAccepted(peer)
       return peer
     } catch (error) {
       if (isRaftError(error)) {
@@ -74,25 +89,24 @@ export class Handshakes {
 
   /** Handles the hint with which a peer has refused this node's hello. */
   onRefused(text: string, address: string | undefined): void {
-    const { identity, earlier, guard, joining } = this.#context
+    const { identity, listener } = this.#context
     const hint = this.#runtime.isClosed ? null : decodeHint(text)
     if (hint?.type === 'join' && !identity.isFounded) {
-      earlier.onRedirect(hint.address)
-      joining.onRedirect()
+      listener.onRedirect(hint.address)
     } else if (hint?.type === 'otherCluster' && identity.bootstrapId !== '') {
-      guard.onForeignNode(hint)
-      if (hint.hasLeader && address !== undefined) joining.onOtherCluster(address, hint)
+      listener.onForeignNode(hint)
+      if (hint.hasLeader && address !== undefined) listener.onOtherCluster(address, hint)
     }
   }
 
   /** @throws HelloRefusal if the peer's quarantined data shows that this node has created a second cluster */
   #checkLostData({ nodeId, bootstrapDigest }: Hello): void {
-    if (bootstrapDigest !== LOST_DATA || !this.#context.guard.onLostData(nodeId)) return
+    if (bootstrapDigest !== LOST_DATA || !this.#context.listener.abandonsClusterFor(nodeId)) return
     throw new HelloRefusal('lostData', `peer '${nodeId}' has set the damaged data of an older cluster aside`)
   }
 
   #onRefusal(hello: Hello, error: RaftError): void {
-    const { identity, earlier, guard } = this.#context
+    const { identity, listener } = this.#context
     const { nodeId, storeId } = hello
     const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
     const why = error instanceof HelloRefusal ? error.why : null
@@ -105,8 +119,8 @@ export class Handshakes {
     const areTwoClusters = why === 'otherCluster' && nonce !== '' && identity.bootstrapId !== ''
     const hint = why === 'lostStore' ? this.#joinHint() : areTwoClusters ? this.#clusterHint(hasSameClusterId) : null
     if (hint !== null && readsHints) error.hint = encodeHint(hint)
-    if (why === 'lostData') earlier.onLostData(nodeId)
-    if (areTwoClusters) guard.onForeignNode({ nodeId, storeId, nonce, hasSameClusterId, isDiskless })
+    if (why === 'lostData') listener.onLostData(nodeId)
+    if (areTwoClusters) listener.onForeignNode({ nodeId, storeId, nonce, hasSameClusterId, isDiskless })
   }
 
   /** Names the leader. Without one, a node with a disk names itself, since it will know the next leader. */
