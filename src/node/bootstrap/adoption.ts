@@ -5,7 +5,8 @@ import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { MemberAddresses } from './bootstrap.js'
-import type { Identity, PeerHello } from '../identity/identity.js'
+import type { Identity } from '../identity/identity.js'
+import type { PeerHello } from '../identity/peer-table.js'
 import { bootstrapNodeOf } from '../identity/store-identity.js'
 
 export class Adoption {

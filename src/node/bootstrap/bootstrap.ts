@@ -11,12 +11,13 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, Transport } from '../../interfaces/transport.js'
 import type { EarlierCluster, Finding } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
+import type { PeerTable } from '../identity/peer-table.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
 import { bootstrapNodeOf } from '../identity/store-identity.js'
 import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
 import { tagsOf } from '../options/member-tags.js'
-import type { PeersRuntime } from '../runtime/runtime.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Looks up where a member may be dialled. The address book of the `peers` component implements it. */
 export interface MemberAddresses {
@@ -26,6 +27,7 @@ export interface MemberAddresses {
 
 interface Context {
   readonly identity: Identity
+  readonly table: PeerTable
   readonly addresses: MemberAddresses
   readonly earlier: EarlierCluster
   readonly guard: Pick<SplitBrainGuard, 'onCreated'>
@@ -51,10 +53,9 @@ const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
 
 export class Bootstrap {
-  readonly #runtime: PeersRuntime
+  readonly #runtime: NodeRuntime
   readonly #identity: Identity
   readonly #context: Context
-  readonly #connected = new Set<NodeId>()
   /** Number of probes from each peer since its connection last changed, or it last got a response. */
   readonly #probeCounts = new Map<NodeId, number>()
   #timer: Timer | undefined
@@ -72,7 +73,7 @@ export class Bootstrap {
   #isFirstStart: boolean
   #lastLogged: string | null = null
 
-  constructor(runtime: PeersRuntime, context: Context) {
+  constructor(runtime: NodeRuntime, context: Context) {
     this.#runtime = runtime
     this.#identity = context.identity
     this.#context = context
@@ -98,20 +99,16 @@ export class Bootstrap {
     return new Promise((resolve) => (this.#onListened = resolve))
   }
 
-  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
-    if (status === 'up') this.#connected.add(peer)
-    else this.#connected.delete(peer)
+  /** Call it after the peer table has recorded a new connection status of `peer`. */
+  onPeerStatus(peer: NodeId): void {
     this.#probeCounts.delete(peer)
     if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
-  /**
-   * Counts probes and handles their responses. A transport may report the end of an old connection after its
-   * replacement is up, and then never reports `up` again. Only a response shows that such a peer is present.
-   */
+  /** Counts connection probes, and records their responses as a sign of presence (see `PeerTable.isPresent`). */
   onMessage(from: NodeId, message: Message): void {
     if (message.type !== 'preVoteResponse' || message.term !== 0) return
-    if (message.round === PROBE_RESPONSE.round) this.#connected.add(from)
+    if (message.round === PROBE_RESPONSE.round) this.#context.table.onProbeResponse(from)
     else if (message.round === CONNECT_PROBE.round) this.#onProbe(from)
   }
 
@@ -125,7 +122,9 @@ export class Bootstrap {
     if (founded.length > 0) {
       // If those peers belong to the very cluster that the bootstrapping node is creating with this node, the bootstrap
       // is still in progress and they were just added first.
-      const offered = this.#isPresent(bootstrapNode) ? this.#identity.heardOf(bootstrapNode)?.offeredNonce : undefined
+      const offered = this.#isPresentAndEmpty(bootstrapNode)
+        ? this.#identity.heardOf(bootstrapNode)?.offeredNonce
+        : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
       const belong = founded.length === 1 ? 'belongs' : 'belong'
       return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
@@ -134,7 +133,7 @@ export class Bootstrap {
       return `Waiting to be added: the cluster exists already, at ${redirect}. ${rejoinAdvice(this.#runtime.options)}`
     const doubt = this.#explainDoubt()
     if (doubt !== null) return doubt
-    const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
+    const missing = list.filter(({ id }) => !this.#isPresentAndEmpty(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(bootstrapNode)?.hasList === false) {
       return `Waiting for ${bootstrapNode} to create the cluster: it was started without the bootstrap list, start it again with that list`
     }
@@ -169,7 +168,7 @@ export class Bootstrap {
    */
   #explainInProgress(): string {
     const listed = this.#runtime.options.bootstrap?.members ?? []
-    const wiped = listed.find(({ id }) => this.#runtime.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
+    const wiped = listed.find(({ id }) => this.#context.table.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
     if (wiped === undefined) return IN_PROGRESS_TEXT
     return `${IN_PROGRESS_TEXT}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
   }
@@ -234,11 +233,11 @@ export class Bootstrap {
     return bootstrap === null || isMember ? null : bootstrap.members
   }
 
-  /** Whether the node is connected and its store doesn't belong to a cluster yet. */
-  #isPresent(id: NodeId): boolean {
+  /** Whether the node is present and its store doesn't belong to a cluster yet. */
+  #isPresentAndEmpty(id: NodeId): boolean {
     if (id === this.#runtime.options.id) return true
     const heard = this.#identity.heardOf(id)
-    return this.#connected.has(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
+    return this.#context.table.isPresent(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
   }
 
   #poll(): void {
@@ -246,7 +245,7 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (list === null || this.#isClosed) return this.#onListened()
     for (const member of list) {
-      if (member.id !== own && !this.#connected.has(member.id))
+      if (member.id !== own && !this.#context.table.isPresent(member.id))
         transport.send(this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
     }
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
@@ -277,7 +276,8 @@ export class Bootstrap {
   #recheck(list: readonly Member[]): void {
     const { id: own, clock, transport } = this.#runtime.options
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
-    for (const { id, address } of list) if (id !== own && this.#isPresent(id)) void transport.answersAt?.(id, address)
+    for (const { id, address } of list)
+      if (id !== own && this.#isPresentAndEmpty(id)) void transport.answersAt?.(id, address)
   }
 
   /**
@@ -308,7 +308,7 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (list === null || this.#hasBootstrapped) return
     const isInitialMember = bootstrapNodeOf({ members: list }) === own
-    if (isInitialMember && list.every(({ id }) => this.#isPresent(id)) && this.#isFirstCluster) {
+    if (isInitialMember && list.every(({ id }) => this.#isPresentAndEmpty(id)) && this.#isFirstCluster) {
       this.#bootstrap(list)
       return
     }

@@ -5,7 +5,8 @@ import { isRaftError, textOf } from '../../errors.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { Identity, PeerHello } from '../identity/identity.js'
+import type { Identity } from '../identity/identity.js'
+import type { PeerHello } from '../identity/peer-table.js'
 
 /**
  * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats either

@@ -4,15 +4,8 @@
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import type { PeerTable, Run } from './peer-table.js'
 import { identityError } from './store-identity.js'
-
-/** One incarnation of a node, from a start to the next stop. */
-export interface Run {
-  readonly storeId: string
-  readonly bootCount: number
-  /** Distinguishes two incarnations with the same boot count; '' from an older release. */
-  readonly run: string
-}
 
 /**
  * Time that the earlier incarnation has to respond, in election timeouts. The later one redials with backoff, so it is
@@ -32,25 +25,18 @@ interface Suspect extends Run {
 
 export class CloneGuard {
   readonly #runtime: NodeRuntime
+  readonly #table: PeerTable
   /** Suspected clones of connected members, keyed by the id that they claim. */
   readonly #suspects = new Map<NodeId, Suspect>()
-  readonly #connected = new Set<NodeId>()
 
-  constructor(runtime: NodeRuntime) {
+  constructor(runtime: NodeRuntime, table: PeerTable) {
     this.#runtime = runtime
+    this.#table = table
   }
 
-  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
-    if (status === 'up') {
-      this.#connected.add(peer)
-    } else {
-      this.#connected.delete(peer)
-      this.#suspects.delete(peer)
-    }
-  }
-
-  isConnected(peer: NodeId): boolean {
-    return this.#connected.has(peer)
+  /** Clears any suspicion of `peer`: once its connection has ended, a new process no longer displaces anything. */
+  onDisconnected(peer: NodeId): void {
+    this.#suspects.delete(peer)
   }
 
   /** Records that the connected incarnation of `peer` is alive. */
@@ -69,7 +55,7 @@ export class CloneGuard {
     if (!rules.keepsToEarlierRun()) return
     const address = findMember(configuration, peer)?.address
     const canAsk = address !== undefined && options.transport.answersAt !== undefined
-    if (!canAsk || earlier.storeId !== comes.storeId || !this.#connected.has(peer)) return
+    if (!canAsk || earlier.storeId !== comes.storeId || !this.#table.isConnected(peer)) return
     const known = this.#suspects.get(peer)
     const suspect = known !== undefined && isSame(known, comes) ? known : this.#challenge(peer, address, comes)
     // A restart must have a higher boot count. A transport may tell processes apart by boot count alone, so with equal

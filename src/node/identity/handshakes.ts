@@ -6,15 +6,12 @@ import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError, type RaftError } from '../../errors.js'
 import { isUnspecified } from '../options/member-spec.js'
-import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../options/member-tags.js'
-import type { PeersRuntime, RefusedHello } from '../runtime/runtime.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from './identity.js'
+import type { PeerTable } from './peer-table.js'
 import { decodeHint, encodeHint, type ForeignNode, HelloRefusal, type RefusalHint } from './refusal-hint.js'
 import { LOST_DATA, nonceOf, traitsOf } from './store-identity.js'
-
-/** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
-const MAX_REMEMBERED_REFUSALS = 128
 
 /** Receives what handshakes reveal about existing clusters. Every call comes from inside a callback of the transport. */
 export interface HandshakeListener {
@@ -37,16 +34,16 @@ export interface HandshakeListener {
 
 interface Context {
   readonly identity: Identity
+  readonly table: PeerTable
   readonly listener: HandshakeListener
 }
 
 export class Handshakes {
-  readonly #runtime: PeersRuntime
+  readonly #runtime: NodeRuntime
   readonly #context: Context
   #lastRefusal: string | null = null
-  readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
 
-  constructor(runtime: PeersRuntime, context: Context) {
+  constructor(runtime: NodeRuntime, context: Context) {
     this.#runtime = runtime
     this.#context = context
   }
@@ -56,22 +53,13 @@ export class Handshakes {
     return this.#lastRefusal
   }
 
-  /**
-   * Returns the last refusal of a node claiming the id `peer`; null if it is older than `withinMs`, or a node with that
-   * id was accepted since.
-   */
-  refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
-    const refusal = this.#refusals.get(peer)
-    return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
-  }
-
   /** Validates a peer's hello and returns its id. @throws RaftError, as `Identity.accept` does */
   accept(bytes: Uint8Array): NodeId {
-    const { identity, listener } = this.#context
+    const { identity, table, listener } = this.#context
     try {
       const peer = identity.accept(bytes)
       this.#checkLostData(decodeHello(bytes))
-      this.#refusals.delete(peer)
+      table.onAccepted(peer)
       listener.onAccepted(peer)
       return peer
     } catch (error) {
@@ -106,14 +94,14 @@ export class Handshakes {
   }
 
   #onRefusal(hello: Hello, error: RaftError): void {
-    const { identity, listener } = this.#context
+    const { identity, table, listener } = this.#context
     const { nodeId, storeId } = hello
     const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
     const why = error instanceof HelloRefusal ? error.why : null
     // The leader evicts a member whose disk is lost. An empty store that is refused for any other reason, such as another
     // cluster id, is a stranger with the same node id, and shows nothing about the member's disk.
     const isEmpty = why === 'lostStore'
-    this.#refusals.set(nodeId, { error, storeId, isEmpty, at: this.#runtime.clock.now() })
+    table.onRefused(nodeId, { error, storeId, isEmpty })
     if (!(error instanceof HelloRefusal) || this.#runtime.isClosed) return
     const hasSameClusterId = hello.clusterId === identity.clusterId
     const areTwoClusters = why === 'otherCluster' && nonce !== '' && identity.bootstrapId !== ''

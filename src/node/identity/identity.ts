@@ -8,9 +8,9 @@ import type { Member, NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { excessOf } from '../options/limits.js'
-import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
-import { type Run, CloneGuard } from './clone-guard.js'
+import { CloneGuard } from './clone-guard.js'
+import type { PeerHello, PeerTable } from './peer-table.js'
 import { HelloRefusal } from './refusal-hint.js'
 import {
   ABANDONED,
@@ -29,33 +29,12 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 /** Versions of the wire format that this version of the library speaks. */
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 6 })
 
-/** The contents of a peer's latest hello. */
-export interface PeerHello extends Run, PeerTraits {
-  /** When it was received, on the monotonic clock. */
-  readonly at: number
-  readonly clusterId: string
-  /** The bootstrap nonce of the peer's cluster; '' if it has none. */
-  readonly nonce: string
-  /** The nonce of the cluster that the peer will create; '' unless it is the bootstrapping node. */
-  readonly offeredNonce: string
-  /** Whether the peer was started with a bootstrap list and doesn't belong to a cluster yet. */
-  readonly hasList: boolean
-  /** Whether this store was empty in this hello or an earlier one. */
-  readonly wasEmpty: boolean
-  /** The largest message that the peer accepts. */
-  readonly maxMessageBytes: number
-  /** The newest protocol version that the peer supports. */
-  readonly maxVersion: number
-}
-
-/** Maximum number of peers tracked; the most recently seen are kept. Exceeds the maximum cluster size. */
-const MAX_REMEMBERED_PEERS = 1_024
-
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
   /** When this node adopted another cluster than the one that it had offered to create; null if it hasn't. */
   offerWithdrawnAt: number | null = null
   readonly #runtime: NodeRuntime
+  readonly #table: PeerTable
   readonly #cloneGuard: CloneGuard
   readonly #run: Uint8Array
   readonly #startedAt: number
@@ -66,20 +45,20 @@ export class Identity {
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
-  readonly #hellos = new BoundedMap<NodeId, PeerHello>(MAX_REMEMBERED_PEERS)
 
-  constructor(runtime: NodeRuntime, identity: StoreIdentity) {
+  constructor(runtime: NodeRuntime, identity: StoreIdentity, table: PeerTable) {
     this.#runtime = runtime
+    this.#table = table
     this.#identity = identity
     this.#startedAt = runtime.clock.now()
     this.#offeredNonce = identity.nonce
-    this.#cloneGuard = new CloneGuard(runtime)
+    this.#cloneGuard = new CloneGuard(runtime, table)
     this.#run = makeIncarnationToken(runtime.options)
     this.#hello = helloOf(runtime.options, identity, this.#run)
   }
 
-  /** The clone guard, which must be notified of connection changes and received messages. */
-  get cloneGuard(): Pick<CloneGuard, 'onPeerStatus' | 'heard'> {
+  /** The clone guard, which must be notified of lost connections and received messages. */
+  get cloneGuard(): Pick<CloneGuard, 'onDisconnected' | 'heard'> {
     return this.#cloneGuard
   }
 
@@ -100,12 +79,12 @@ export class Identity {
   get peersInCluster(): readonly (readonly [NodeId, PeerHello])[] {
     const belongs = ({ clusterId, nonce }: PeerHello): boolean =>
       clusterId === this.#identity.clusterId && !this.#runtime.rules.isEmptyStore(nonce)
-    return [...this.#hellos].filter(([, each]) => belongs(each))
+    return this.#table.hellos.filter(([, each]) => belongs(each))
   }
 
   /** Returns the peer's latest hello; null if it never sent one. */
   heardOf(peer: NodeId): PeerHello | null {
-    return this.#hellos.get(peer) ?? null
+    return this.#table.helloOf(peer)
   }
 
   /** Marks the bootstrap as complete, once the new cluster has its initial members. Returns the identity to persist. */
@@ -127,7 +106,7 @@ export class Identity {
    */
   adopt(leader: NodeId, nonce: string): StoreIdentity {
     if (differ(this.#offeredNonce, nonce)) this.offerWithdrawnAt = this.#runtime.clock.now()
-    return this.#become({ clusterId: this.#hellos.get(leader)?.clusterId ?? '', nonce, bootstrapDigest: '' })
+    return this.#become({ clusterId: this.heardOf(leader)?.clusterId ?? '', nonce, bootstrapDigest: '' })
   }
 
   /** Marks this node's cluster as abandoned, so that the store never starts again. Returns the identity to persist. */
@@ -142,8 +121,8 @@ export class Identity {
    * @param counts - whether the peer's message is a vote, an acknowledgement or a join request
    */
   isFromOtherCluster(peer: NodeId, counts: boolean): boolean {
-    const peerHello = this.#hellos.get(peer)
-    if (peerHello === undefined) return false
+    const peerHello = this.heardOf(peer)
+    if (peerHello === null) return false
     const [own, { clusterId }] = [this.bootstrapId, this.#identity]
     if (differ(peerHello.clusterId, clusterId) || differ(peerHello.nonce, own)) return true
     // Accept responses even from a peer that proposed another cluster nonce. Only the member itself responds on the
@@ -171,11 +150,9 @@ export class Identity {
    * came back with its old store. Such a peer may send messages, but its votes and acknowledgements don't count.
    */
   hasOtherStore(peer: NodeId): boolean {
-    const [expected, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
+    const [expected, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.heardOf(peer)]
     return (
-      expected !== undefined &&
-      peerHello !== undefined &&
-      !this.#runtime.rules.isMembersStore(expected, peerHello.storeId)
+      expected !== undefined && peerHello !== null && !this.#runtime.rules.isMembersStore(expected, peerHello.storeId)
     )
   }
 
@@ -184,9 +161,9 @@ export class Identity {
    * to expect. Its connection stays open, but its votes and acknowledgements are ignored.
    */
   hasLaterStore(peer: NodeId): boolean {
-    const [member, peerHello] = [findMember(this.#runtime.configuration, peer), this.#hellos.get(peer)]
+    const [member, peerHello] = [findMember(this.#runtime.configuration, peer), this.heardOf(peer)]
     const storeId = member?.storeId
-    if (storeId === undefined || peerHello === undefined || !this.hasOtherStore(peer)) return false
+    if (storeId === undefined || peerHello === null || !this.hasOtherStore(peer)) return false
     if (!mayReplace(member, peerHello)) return false
     // A new store looks older if its machine's clock is behind.
     return peerHello.wasEmpty || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
@@ -244,8 +221,8 @@ export class Identity {
     this.#checkStore(peer)
     this.#checkOther(peer)
     this.#checkCapacity(peer)
-    const earlier = this.#hellos.get(peer.nodeId)
-    if (earlier !== undefined) this.#cloneGuard.check(peer.nodeId, { earlier, comes: { ...peer, run: runOf(peer) } })
+    const earlier = this.heardOf(peer.nodeId)
+    if (earlier !== null) this.#cloneGuard.check(peer.nodeId, { earlier, comes: { ...peer, run: runOf(peer) } })
     this.#remember(peer)
     return peer.nodeId
   }
@@ -288,7 +265,7 @@ export class Identity {
   #checkStore(peer: Hello): void {
     const member = findMember(this.#runtime.configuration, peer.nodeId)
     const storeId = member?.storeId
-    const heard = this.#hellos.get(peer.nodeId)
+    const heard = this.heardOf(peer.nodeId)
     const isOther = storeId !== undefined && !this.#runtime.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
       if (!mayReplace(member, traitsOf(peer))) {
@@ -332,7 +309,7 @@ export class Identity {
     const hasLeader =
       state.role === 'leader' ||
       clock.now() - Math.max(state.leaderContactAt, this.#startedAt) < settings.electionTimeoutMs
-    return !hasLeader && !this.#cloneGuard.isConnected(peer)
+    return !hasLeader && !this.#table.isConnected(peer)
   }
 
   #checkCapacity({ nodeId, maxMessageBytes }: Pick<Hello, 'nodeId' | 'maxMessageBytes'>): void {
@@ -349,8 +326,8 @@ export class Identity {
   #remember(peer: Hello): void {
     const { nodeId, clusterId, storeId, bootCount, maxMessageBytes, maxVersion } = peer
     const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA]
-    const before = this.#hellos.get(nodeId)
-    this.#hellos.set(nodeId, {
+    const before = this.heardOf(nodeId)
+    this.#table.onHello(nodeId, {
       wasEmpty: nonce === '' || (before?.storeId === storeId && before.wasEmpty),
       clusterId,
       nonce,

@@ -9,7 +9,6 @@ import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
 import { tagsOf } from '../options/member-tags.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.js'
@@ -25,11 +24,6 @@ import type { StorageLogger, PeerLogger, RunningOptions, NodeRuntime } from '../
  * ms.
  */
 const CLOCK_LAG_MS = 1_000
-/**
- * Maximum number of unreachable peers tracked in order to log their recovery; the most recent are kept. Most processes
- * that exit never return under the same name.
- */
-const MAX_UNREACHABLE = 1_024
 
 export class NodeLogger implements StorageLogger, PeerLogger {
   readonly #options: RunningOptions
@@ -38,8 +32,6 @@ export class NodeLogger implements StorageLogger, PeerLogger {
   readonly #progress: ProgressLogger
   readonly #clock: Clock
   readonly #pauses: PauseWatch
-  /** When each unreachable peer closed its connection, in ms; -Infinity if it was this node that closed it. */
-  readonly #unreachable = new BoundedMap<NodeId, number>(MAX_UNREACHABLE)
   /** Whether the role has been logged. A node starts as a follower without any role change event. */
   #hasLoggedRole = false
   /** Whether the latest output ended a leadership transfer with the election that this node had asked for. */
@@ -159,24 +151,13 @@ export class NodeLogger implements StorageLogger, PeerLogger {
     this.#logger.info({ term }, `Node ${node} is a FOLLOWER`)
   }
 
-  onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
-    const node = this.#options.id
-    if (status === 'up') {
-      if (this.#unreachable.delete(peer)) this.#logger.info({ node, peer }, 'Peer recovered')
-    } else {
-      this.#unreachable.set(peer, status === 'reset' ? this.#clock.now() : this.resetAt(peer))
-      this.#progress.onPeerLost(peer)
-      // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
-      const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
-      if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
-      else if (this.#throttle.allows(`unreachable ${peer}`))
-        this.#logger[level]({ node, peer, status }, 'Peer unreachable')
-    }
-  }
-
-  /** Returns when `peer` closed its connection, in ms; -Infinity if it didn't, or has reconnected. */
-  resetAt(peer: NodeId): number {
-    return this.#unreachable.get(peer) ?? Number.NEGATIVE_INFINITY
+  onPeerLost(peer: NodeId, status: 'closed' | 'reset'): void {
+    const fields = { node: this.#options.id, peer, status }
+    this.#progress.onPeerLost(peer)
+    // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
+    const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
+    if (this.#hasJustWoken) this.#logger.debug(fields, 'Peer unreachable')
+    else if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger[level](fields, 'Peer unreachable')
   }
 
   onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {

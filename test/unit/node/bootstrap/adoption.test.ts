@@ -3,9 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { Adoption } from '../../../../src/node/bootstrap/adoption.js'
-import { Identity } from '../../../../src/node/identity/identity.js'
 import { NO_TRANSPORT } from '../../../support/fake-runtime.js'
-import { digestOf, list, runtimeOf, waitingIdentity } from '../identity/store-identities.js'
+import { identityOn, digestOf, list, runtimeOf, waitingIdentity } from '../identity/store-identities.js'
 
 const bootstrapDigest = digestOf('0', 'a', 'b')
 const MEMBER = { bootstrapDigest: '' }
@@ -18,7 +17,7 @@ function createNode({ canProbe }: { canProbe: boolean }) {
     bootstrap: list('0', 'a', 'b'),
     transport: { ...NO_TRANSPORT, ...(canProbe && { whoIsAt }) },
   })
-  const identity = new Identity(runtime, { ...waitingIdentity, bootstrapDigest })
+  const identity = identityOn(runtime, { ...waitingIdentity, bootstrapDigest })
   const hears = (nodeId: string, changes: Partial<Hello> = {}) => {
     const common = { minVersion: 1, maxVersion: 5, clusterId: 'blue', bootCount: 1, maxMessageBytes: 8 << 20 }
     identity.accept(

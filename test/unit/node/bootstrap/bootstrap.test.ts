@@ -6,7 +6,9 @@ import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { Bootstrap } from '../../../../src/node/bootstrap/bootstrap.js'
 import { EarlierCluster } from '../../../../src/node/bootstrap/earlier-cluster.js'
-import type { PeerHello, Identity } from '../../../../src/node/identity/identity.js'
+import type { Identity } from '../../../../src/node/identity/identity.js'
+import { type PeerHello, PeerTable } from '../../../../src/node/identity/peer-table.js'
+import { identityError } from '../../../../src/node/identity/store-identity.js'
 import { TestClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
 
@@ -33,30 +35,36 @@ function createBootstrap(id: string, bootstrap: typeof LIST | null = LIST) {
       return [...heard].filter(([, { nonce }]) => nonce !== '')
     },
   }
+  const table = new PeerTable(clock)
   const founding = new Bootstrap(runtime, {
+    table,
     identity: identity as unknown as Identity,
     addresses: new AddressBook(runtime, 1),
     earlier: new EarlierCluster(runtime, identity as unknown as Identity),
     guard: { onCreated: () => {} },
   })
+  const report = (peer: string, status: 'up' | 'closed' | 'reset') => {
+    table.onStatus(peer, status)
+    founding.onPeerStatus(peer)
+  }
   const up = (peer: string, nonce = '', hasList = nonce === '') => {
     heard.set(peer, { nonce, storeId: `store-${peer}`, hasList, offeredNonce: `offer-${peer}` })
-    founding.onPeerStatus(peer, 'up')
+    report(peer, 'up')
   }
-  return { clock, founding, founded, identity, said, sent, state: runtime.state, up, runtime }
+  return { clock, founding, founded, identity, said, sent, state: runtime.state, up, report, table }
 }
 
 describe('Bootstrap.explanation', () => {
   test('the bootstrap explanation names the missing members and how many are present', () => {
-    const { founding, said, up } = createBootstrap('b')
+    const { founding, said, up, report } = createBootstrap('b')
     founding.begin()
     expect(founding.explanation).toBe('Waiting for a, c to create the cluster (1 of 3 members present)')
     up('a')
     expect(founding.explanation).toBe('Waiting for c to create the cluster (2 of 3 members present)')
     up('c')
     expect(founding.explanation).toBe('All 3 initial members are present: a is creating the cluster')
-    founding.onPeerStatus('c', 'reset')
-    founding.onPeerStatus('c', 'closed')
+    report('c', 'reset')
+    report('c', 'closed')
     expect(said).toEqual([
       'Waiting for a, c to create the cluster (1 of 3 members present)',
       'Waiting for c to create the cluster (2 of 3 members present)',
@@ -124,7 +132,7 @@ describe('the bootstrapping node', () => {
       for (const { founding } of [a, b]) founding.begin()
       b.up('a')
       a.up('b')
-      a.founding.onPeerStatus('b', 'reset')
+      a.report('b', 'reset')
       a.up('c')
       const exchangeProbe = async () => {
         for (const { to, message } of a.sent.splice(0)) if (to === 'b') b.founding.onMessage('a', message)
@@ -142,14 +150,14 @@ describe('the bootstrapping node', () => {
   )
 
   test('the cluster is bootstrapped once, when all members are present with empty stores, recording their store ids', () => {
-    const { founding, founded, up } = createBootstrap('a')
+    const { founding, founded, up, report } = createBootstrap('a')
     founding.begin()
     up('b')
-    founding.onPeerStatus('b', 'reset')
+    report('b', 'reset')
     up('c')
     expect(founded).toEqual([])
     up('b')
-    founding.onPeerStatus('b', 'closed')
+    report('b', 'closed')
     up('b')
     expect(founded.map((members) => members.map(({ id, storeId }) => `${id}:${storeId}`))).toEqual([
       ['a:store-a', 'b:store-b', 'c:store-c'],
@@ -217,10 +225,10 @@ describe('Bootstrap.visibleEvents', () => {
   }
 
   test('the status of the node creating the cluster suggests that a member lost its disk only after that member was refused for having an empty store', () => {
-    const { founding, state, runtime } = createBootstrap('a')
+    const { founding, state, table } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
-    Object.assign(runtime, { refusalOf: (id: string) => (id === 'c' ? { isEmpty: true } : null) })
+    table.onRefused('c', { error: identityError('wiped'), storeId: 'new', isEmpty: true })
     expect(founding.explanation).toMatch(/if 'c' lost its disk meanwhile, wipe them all/)
   })
 

@@ -4,10 +4,11 @@ import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hell
 import type { Message } from '../../../../src/core/messages.js'
 import { CloneCheck } from '../../../../src/node/identity/clone-check.js'
 import { Identity } from '../../../../src/node/identity/identity.js'
+import { PeerTable } from '../../../../src/node/identity/peer-table.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
 import { NO_TRANSPORT } from '../../../support/fake-runtime.js'
 import { TestClock } from '../../../support/test-cluster.js'
-import { memberIdentity, voters, runtimeOf } from './store-identities.js'
+import { identityOn, memberIdentity, voters, runtimeOf } from './store-identities.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 const TIMEOUT_MS = 1_000
@@ -30,11 +31,19 @@ function createNodeWithPeer(transport: object = {}) {
     onMessage: () => {},
     intercepts: () => false,
   }
-  const identity = new Identity(runtime, memberIdentity)
+  const table = new PeerTable(clock)
+  const identity = new Identity(runtime, memberIdentity, table)
   const handshakes = { accept: (hello: Uint8Array) => identity.accept(hello), onRefused: () => {} }
   const { local: node } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    ...{ identity, handshakes, adoption: { nonceOf: () => '' }, guard: nobody, log: { writeIdentity: () => {} } },
+    ...{
+      identity,
+      table,
+      handshakes,
+      adoption: { nonceOf: () => '' },
+      guard: nobody,
+      log: { writeIdentity: () => {} },
+    },
   })
   const check = new CloneCheck(runtime.options, node)
   const { local } = check
@@ -108,9 +117,9 @@ describe("a hello with this node's own store id", () => {
 
   test("a node's handshake message is different on every start, even if its persisted restart counter is the same", async () => {
     const { runtime, clock } = createNodeWithPeer()
-    const first = new Identity(runtime, memberIdentity).hello
+    const first = identityOn(runtime, memberIdentity).hello
     await clock.run(1)
-    expect(new Identity(runtime, memberIdentity).hello).not.toEqual(first)
+    expect(identityOn(runtime, memberIdentity).hello).not.toEqual(first)
   })
 
   test("a node completes the handshake with a duplicate process running on a copy of its own store, but ignores that process's messages", () => {

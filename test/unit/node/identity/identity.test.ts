@@ -4,8 +4,10 @@ import { describe, expect, test } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { Identity } from '../../../../src/node/identity/identity.js'
+import { PeerTable } from '../../../../src/node/identity/peer-table.js'
 
 import {
+  identityOn,
   list,
   digestOf,
   runtimeOf,
@@ -39,7 +41,7 @@ function identityOf(
 ) {
   const runtime = runtimeOf(changes)
   runtime.configuration = inForce
-  return new Identity(runtime, identity)
+  return identityOn(runtime, identity)
 }
 const hears = (own: Identity, said: Hello) => own.accept(encodeHello(said))
 const refusal = (own: Identity, said: Hello) => {
@@ -85,7 +87,7 @@ describe('Identity.accept (H47, H49)', () => {
   })
 
   test('a node without a cluster accepts only peers with the clusterId from its options', () => {
-    const joiner = new Identity(runtimeOf({ bootstrap: undefined, clusterId: 'blue' }), {
+    const joiner = identityOn(runtimeOf({ bootstrap: undefined, clusterId: 'blue' }), {
       ...waitingIdentity,
       clusterId: '',
       bootstrapDigest: '',
@@ -162,12 +164,13 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
       members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: listed }],
       votersOutgoing: [],
     }
-    const own = new Identity(runtime, memberIdentity)
+    const table = new PeerTable(runtime.clock)
+    const own = new Identity(runtime, memberIdentity, table)
     hears(own, { ...member, storeId: listed })
-    own.cloneGuard.onPeerStatus('b', 'up')
+    table.onStatus('b', 'up')
     await (runtime.clock as TestClock).run(runtime.settings.electionTimeoutMs)
     expect(refusal(own, { ...member, storeId: replacement })?.code).toBe('RAFT_IDENTITY')
-    own.cloneGuard.onPeerStatus('b', 'closed')
+    table.onStatus('b', 'closed')
     expect([hears(own, { ...member, storeId: replacement }), own.hasOtherStore('b')]).toEqual(['b', true])
   })
 
@@ -175,7 +178,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     const [listed, replacement] = ['00000000000bold', '00000000000anew']
     const runtime = runtimeOf({})
     runtime.configuration = null
-    const own = new Identity(runtime, memberIdentity)
+    const own = identityOn(runtime, memberIdentity)
     hears(own, { ...member, nonce: '', storeId: replacement })
     runtime.configuration = {
       members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: listed }],
@@ -255,7 +258,7 @@ describe('isSeenAsForeign', () => {
   /** Has `b` add a node with an empty log to its cluster, whose configuration then lists the stores of `known`. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
     const runtime = runtimeOf()
-    const own = new Identity(runtime, identity)
+    const own = identityOn(runtime, identity)
     hears(own, member)
     const before = own.isSeenAsForeign
     own.adopt('b', 'first')

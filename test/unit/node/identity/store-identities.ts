@@ -2,6 +2,8 @@
 import type { MemberSpec, StoreIdentity } from 'helios-raft'
 import type { Configuration } from 'helios-raft/core'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
+import { Identity } from '../../../../src/node/identity/identity.js'
+import { PeerTable } from '../../../../src/node/identity/peer-table.js'
 import { bootstrapDigest } from '../../../../src/node/identity/store-identity.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
@@ -9,6 +11,9 @@ export const list = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, a
 export const digestOf = (...ids: string[]) => bootstrapDigest(bootstrapConfiguration(list(...ids)))
 export const runtimeOf = (changes: object = {}) => new FakeRuntime({ bootstrap: list('a', 'b'), ...changes })
 export const options = (changes: object = {}) => runtimeOf(changes).options
+/** Builds the `Identity` of a node that has met no peers. */
+export const identityOn = (runtime: FakeRuntime, stored: StoreIdentity) =>
+  new Identity(runtime, stored, new PeerTable(runtime.clock))
 
 /** Builds a configuration of voters, each bound to a store: `store-a` for `a`. */
 export const voters = (...ids: string[]): Configuration => ({

@@ -3,6 +3,7 @@
 import type { Message } from 'helios-raft/core'
 import { describe, expect, test } from 'vitest'
 import type { Identity } from '../../../../src/node/identity/identity.js'
+import { PeerTable } from '../../../../src/node/identity/peer-table.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
@@ -16,6 +17,7 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
   const nobody = {
     heard: () => undefined,
     onPeerStatus: () => undefined,
+    onDisconnected: () => undefined,
     onMessage: () => undefined,
     intercepts: () => false,
   }
@@ -23,6 +25,7 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
     ...{ handshakes: { accept: () => 'b', onRefused: () => {} }, guard: { onPeerUp: () => {} } },
+    table: new PeerTable(runtime.clock),
     adoption: { nonceOf: () => leaderNonce },
     log: { writeIdentity: (each) => void adopted.push(each) },
   })
