@@ -109,6 +109,12 @@ export class PeerTable {
 
   /** Records a hello that has passed the identity checks. */
   onHello(peer: NodeId, hello: PeerHello): void {
+    if (this.#hellos.size >= MAX_PEERS && !this.#hellos.has(peer)) {
+      // A peer sends one hello per connection, so the oldest hello often belongs to a long-lived voter. Without it, this
+      // node could no longer check that voter's store, and would regard it as disconnected from the channels.
+      const evicted = [...this.#hellos.keys()].find((id) => !this.isConnected(id))
+      if (evicted !== undefined) this.#hellos.delete(evicted)
+    }
     this.#hellos.set(peer, hello)
   }
 

@@ -50,6 +50,14 @@ describe('PeerTable', () => {
     expect(table.refusalOf('b', 100)).toBeNull()
   })
 
+  test("a connected peer's hello is not evicted, however many short-lived peers come after it", () => {
+    const { table } = createTable()
+    table.onHello('voter', HELLO)
+    table.onStatus('voter', 'up')
+    for (let index = 0; index < MAX_PEERS; index++) table.onHello(`p${index}`, HELLO)
+    expect([table.helloOf('voter'), table.helloOf('p0'), table.hellos.length]).toEqual([HELLO, null, MAX_PEERS])
+  })
+
   type Case = [string, number, (table: PeerTable, id: string) => void, (table: PeerTable, id: string) => boolean]
   test.each<Case>([
     ['connection', MAX_PEERS, (table, id) => table.onStatus(id, 'up'), (table, id) => table.isConnected(id)],
