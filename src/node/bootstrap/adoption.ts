@@ -7,6 +7,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 import type { MemberAddresses } from './bootstrap.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerHello } from '../identity/peer-table.js'
+import { probe } from '../identity/probe.js'
 import { bootstrapNodeOf } from '../identity/store-identity.js'
 
 export class Adoption {
@@ -54,9 +55,7 @@ export class Adoption {
 
   async #probe(addresses: readonly string[]): Promise<void> {
     this.#isProbing = true
-    // Yield first, because the transport must never be called from inside one of its own callbacks (H99).
-    await Promise.resolve()
-    await Promise.allSettled(addresses.map(async (address) => this.#runtime.options.transport.whoIsAt?.(address)))
+    await Promise.all(addresses.map((address) => probe(this.#runtime.options.transport, { address })))
     this.#isProbing = false
   }
 

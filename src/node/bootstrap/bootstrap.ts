@@ -9,9 +9,10 @@ import type { CoreView } from '../../core/state.js'
 import type { Member, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, Transport } from '../../interfaces/transport.js'
-import type { EarlierCluster, Finding } from './earlier-cluster.js'
+import type { EarlierCluster } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerTable } from '../identity/peer-table.js'
+import { probe, type ProbeOutcome } from '../identity/probe.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
 import { bootstrapNodeOf } from '../identity/store-identity.js'
 import type { FixedOptions } from '../options/options.js'
@@ -61,7 +62,7 @@ export class Bootstrap {
   #timer: Timer | undefined
   #hasBootstrapped = false
   /** The result of the last probe of the `join` addresses; null until the first has ended. */
-  #findings: readonly Finding[] | null = null
+  #findings: readonly ProbeOutcome[] | null = null
   /** Until this time, an earlier cluster gets the chance to dial this node. */
   #listensUntil = 0
   #onListened: () => void = ignore
@@ -277,7 +278,7 @@ export class Bootstrap {
     const { id: own, clock, transport } = this.#runtime.options
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
     for (const { id, address } of list)
-      if (id !== own && this.#isPresentAndEmpty(id)) void transport.answersAt?.(id, address)
+      if (id !== own && this.#isPresentAndEmpty(id)) void probe(transport, { address, expectedId: id })
   }
 
   /**

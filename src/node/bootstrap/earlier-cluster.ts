@@ -1,12 +1,12 @@
 // Collects evidence that the cluster which a node with an empty store is about to create exists already (H49). Only a
 // definite answer counts as absence: a timeout or a temporary DNS failure leaves the question open.
 import type { NodeId } from '../../core/types.js'
-import { isRaftError, textOf } from '../../errors.js'
-import type { Transport } from '../../interfaces/transport.js'
+import { textOf } from '../../errors.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerHello } from '../identity/peer-table.js'
+import { probe, type ProbeOutcome } from '../identity/probe.js'
 
 /**
  * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats either
@@ -15,15 +15,6 @@ import type { PeerHello } from '../identity/peer-table.js'
 const FRESH_MS = 12_000
 /** More than a cluster has members. */
 const MAX_TRACKED = 128
-/** Node's error codes for failures that say nothing about the other side. A custom transport may pass them on. */
-const INCONCLUSIVE = /\b(EAI_AGAIN|ESERVFAIL|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
-
-/** What a probe found at one address. */
-export type Finding =
-  /** A node answered, and its hello was accepted. */
-  | { readonly type: 'node'; readonly address: string; readonly id: NodeId }
-  /** `absent`: the name doesn't exist, or nothing listens there. `refused`: one side refused the other's hello. */
-  | { readonly type: 'absent' | 'refused' | 'unknown'; readonly address: string; readonly reason: string }
 
 export class EarlierCluster {
   readonly #runtime: NodeRuntime
@@ -76,7 +67,7 @@ export class EarlierCluster {
   }
 
   /** Probes the addresses in `join`, each name at all of its addresses. Skips those of the initial members. */
-  async probeJoinAddresses(): Promise<readonly Finding[]> {
+  async probeJoinAddresses(): Promise<readonly ProbeOutcome[]> {
     return (await Promise.all(this.unlistedJoinNames.map((name) => this.#probeName(name)))).flat()
   }
 
@@ -85,17 +76,17 @@ export class EarlierCluster {
   }
 
   /** Whether a finding shows a node that belongs to a cluster, or leaves that open. */
-  forbidsBootstrap(finding: Finding): boolean {
+  forbidsBootstrap(finding: ProbeOutcome): boolean {
     const { rules, options } = this.#runtime
     if (finding.type !== 'node') return !rules.showsAbsence(finding.type)
     return finding.id !== options.id && !rules.isEmptyStore(this.#identity.heardOf(finding.id)?.nonce ?? '')
   }
 
-  async #probeName(name: string): Promise<readonly Finding[]> {
+  async #probeName(name: string): Promise<readonly ProbeOutcome[]> {
     const { transport } = this.#runtime.options
     const resolve = async (): Promise<readonly string[]> => (await transport.addressesOf?.(name)) ?? [name]
-    const probeAll = (addresses: readonly string[]): Promise<readonly Finding[]> =>
-      Promise.all(addresses.filter((each) => this.#isUnlisted(each)).map((each) => probe(transport, each)))
+    const probeAll = (addresses: readonly string[]): Promise<readonly ProbeOutcome[]> =>
+      Promise.all(addresses.filter((each) => this.#isUnlisted(each)).map((address) => probe(transport, { address })))
     try {
       const addresses = await resolve()
       const findings = await probeAll(addresses)
@@ -113,22 +104,5 @@ export class EarlierCluster {
 
   #isFresh(at: number): boolean {
     return this.#runtime.clock.now() - at < FRESH_MS
-  }
-}
-
-/** Whether `whoIsAt` failed because the remote node refused this one. */
-export function isRefusal(error: unknown): boolean {
-  return textOf(error).includes('RAFT_IDENTITY')
-}
-
-async function probe(transport: Transport, address: string): Promise<Finding> {
-  try {
-    return { type: 'node', address, id: (await transport.whoIsAt?.(address)) ?? '' }
-  } catch (error) {
-    const reason = textOf(error)
-    if (isRefusal(error) || isRaftError(error, 'RAFT_IDENTITY')) return { type: 'refused', address, reason }
-    const code = (error as { readonly code?: unknown } | null | undefined)?.code
-    const isOpen = isRaftError(error) || INCONCLUSIVE.test(`${reason} ${typeof code === 'string' ? code : ''}`)
-    return { type: isOpen ? 'unknown' : 'absent', address, reason }
   }
 }

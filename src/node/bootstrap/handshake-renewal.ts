@@ -6,6 +6,7 @@ import type { Envelope } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
+import { probe } from '../identity/probe.js'
 
 export class HandshakeRenewal {
   readonly #runtime: Pick<PeersRuntime, 'configuration' | 'options'>
@@ -35,11 +36,8 @@ export class HandshakeRenewal {
     const address = findMember(configuration, peer)?.address
     if (address === undefined) return
     this.#inProgress.add(peer)
-    try {
-      await options.transport.whoIsAt?.(address)
-    } catch {
-      // The peer is unreachable, and the next heartbeat tries again.
-    }
+    // The outcome doesn't matter: until a new hello arrives, each heartbeat starts another probe.
+    await probe(options.transport, { address })
     this.#inProgress.delete(peer)
   }
 }

@@ -7,15 +7,15 @@ import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, NodeId, Term } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
-import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
 import { tagsOf } from '../options/member-tags.js'
 import { rejoinAdvice } from './bootstrap.js'
-import { type EarlierCluster, isRefusal } from './earlier-cluster.js'
+import type { EarlierCluster } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerHello } from '../identity/peer-table.js'
+import { probe } from '../identity/probe.js'
 import type { ForeignNode } from '../identity/refusal-hint.js'
 import { identityError, storeCreatedAt } from '../identity/store-identity.js'
 import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
@@ -318,14 +318,14 @@ export class Joining {
 
   async #probe(address: string): Promise<Endpoint | JoinFailure> {
     const { options, configuration } = this.#runtime
-    try {
-      const known = configuration?.members.find((member) => member.address === address)
-      return { id: (await options.transport.whoIsAt?.(address)) ?? known?.id ?? '', address }
-    } catch (error) {
-      const isRefused = isRefusal(error)
-      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${rejoinAdvice(options)}` : ''}`
-      return { address, reason, toldBy: isRefused ? 'member' : 'nobody' }
-    }
+    // A transport that can't probe routes by node id. Only `rejoin` gets here, with the addresses of known members.
+    if (options.transport.whoIsAt === undefined)
+      return { id: configuration?.members.find((member) => member.address === address)?.id ?? '', address }
+    const found = await probe(options.transport, { address })
+    if (found.type === 'node') return { id: found.id, address }
+    const reason = `${address}: ${found.reason}`
+    if (found.type !== 'refused') return { address, reason, toldBy: 'nobody' }
+    return { address, reason: `${reason}. ${rejoinAdvice(options)}`, toldBy: 'member' }
   }
 
   /** Sends the join request, following redirects to the leader. */

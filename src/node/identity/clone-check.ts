@@ -10,6 +10,7 @@ import type { TransportLocal } from '../../interfaces/transport.js'
 import { isUnspecified } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
 import { helloIn } from './handshakes.js'
+import { probe } from './probe.js'
 import { identityError, runOf } from './store-identity.js'
 
 type Options = Pick<FixedOptions, 'id' | 'transport' | 'logger'>
@@ -71,9 +72,10 @@ export class CloneCheck {
     const address = findMember(configuration, id)?.address
     if (!this.#canProbe || address === undefined || address === transport.address || isUnspecified(address)) return null
     this.#probeState = 'awaited'
-    return this.#whoIsAt(address).then((found) => {
+    return probe(transport, { address }).then((found) => {
       this.#probeState = 'none'
-      if (found !== this.#otherRun) return null
+      // If nothing answers at the address, or an unrelated node does, this node has moved and isn't a clone.
+      if (found.type !== 'node' || found.id !== this.#otherRun) return null
       return identityError(
         `'${id}' already runs at ${address} with a copy of this disk. Give this machine an empty directory and an id of its own; ` +
           `to move '${id}' here, stop it there first`,
@@ -96,15 +98,6 @@ export class CloneCheck {
   get #canProbe(): boolean {
     const { transport } = this.#options
     return transport.answersAt !== undefined && transport.whoIsAt !== undefined
-  }
-
-  async #whoIsAt(address: string): Promise<NodeId | null> {
-    try {
-      return (await this.#options.transport.whoIsAt?.(address)) ?? null
-    } catch {
-      // Nothing answers at the address, or an unrelated node does, so this node has moved and isn't a clone.
-      return null
-    }
   }
 
   #accept(bytes: Uint8Array): NodeId {

@@ -5,6 +5,7 @@ import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { PeerTable, Run } from './peer-table.js'
+import { probe } from './probe.js'
 import { identityError } from './store-identity.js'
 
 /**
@@ -74,22 +75,10 @@ export class CloneGuard {
   #challenge(peer: NodeId, address: string, { storeId, bootCount, run }: Run): Suspect {
     const suspect = { storeId, bootCount, run, since: this.#runtime.clock.now(), isCopy: false }
     this.#suspects.set(peer, suspect)
-    void this.#probe(peer, address)
+    // Followers don't message each other, so silence alone proves nothing. If the earlier process responds to the probe,
+    // its hello reaches `check`.
+    void probe(this.#runtime.options.transport, { address, expectedId: peer })
     return suspect
-  }
-
-  /**
-   * Probes the peer's address. Followers don't message each other, so silence alone proves nothing. The hello of any
-   * node that responds is passed to `check`.
-   */
-  async #probe(peer: NodeId, address: string): Promise<void> {
-    // Yield first, because the transport must never be called from inside one of its own callbacks (H99).
-    await Promise.resolve()
-    try {
-      await this.#runtime.options.transport.answersAt?.(peer, address)
-    } catch {
-      // The transport contract forbids throwing. Treat it as no response.
-    }
   }
 }
 

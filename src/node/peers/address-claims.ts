@@ -9,6 +9,7 @@
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
+import { probe, type ProbeOutcome } from '../identity/probe.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class AddressClaims {
@@ -46,7 +47,8 @@ export class AddressClaims {
     // Leave a request from another term to the core, which responds with the current leader.
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
-      if (await this.#answersAt(from, asked.address)) this.#runtime.push({ type: 'receive', from, message })
+      const { type } = await this.#probe(from, asked.address)
+      if (type === 'node') this.#runtime.push({ type: 'receive', from, message })
       else this.#respond(from, message, 'unreachable')
     })
     // Acknowledge a repeated request, or the sender would mistake the long silence for a dead leader.
@@ -72,23 +74,12 @@ export class AddressClaims {
   }
 
   async #hasMoved({ id, address }: Member, held: Member): Promise<boolean> {
-    const [isThere, isStillThere] = await Promise.all([
-      this.#answersAt(id, address),
-      this.#answersAt(id, held.address, true),
-    ])
-    return isThere && !isStillThere
+    const [atNew, atOld] = await Promise.all([this.#probe(id, address), this.#probe(id, held.address)])
+    return atNew.type === 'node' && atOld.type === 'absent'
   }
 
-  /**
-   * Whether the node `id` responds at `address`.
-   * @param unknown - the result if the transport can't check addresses, or throws, which its contract forbids
-   */
-  async #answersAt(id: NodeId, address: string, unknown: boolean = false): Promise<boolean> {
-    try {
-      return (await this.#runtime.options.transport.answersAt?.(id, address)) ?? unknown
-    } catch {
-      return unknown
-    }
+  #probe(expectedId: NodeId, address: string): Promise<ProbeOutcome> {
+    return probe(this.#runtime.options.transport, { address, expectedId })
   }
 }
 

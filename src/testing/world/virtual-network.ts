@@ -222,7 +222,7 @@ export class VirtualNetwork {
     if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null)
       throw new RaftError('RAFT_TIMEOUT', 'nobody answers there')
     if (this.#accepts(target, from) && this.#accepts(from, target)) return target.id
-    throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
+    throw new RaftError('RAFT_IDENTITY', 'one of the two nodes refuses the other (RAFT_IDENTITY)')
   }
 
   /** @internal Registers a transport as listening. */

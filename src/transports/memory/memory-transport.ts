@@ -97,7 +97,7 @@ export class MemoryTransport implements Transport {
     if (!links.reaches(this.#id, address) || !links.reaches(address, this.#id))
       throw new RaftError('RAFT_TIMEOUT', noAnswer)
     if (!peer.#accepts(this) || !this.#accepts(peer))
-      throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
+      throw new RaftError('RAFT_IDENTITY', 'one of the two nodes refuses the other (RAFT_IDENTITY)')
     return address
   }
 

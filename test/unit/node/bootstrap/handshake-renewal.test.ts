@@ -1,4 +1,5 @@
 // A leader that once offered to create a cluster repeats the handshakes that had its offer.
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { HandshakeRenewal } from '../../../../src/node/bootstrap/handshake-renewal.js'
 
@@ -18,18 +19,20 @@ it('repeats an earlier handshake, one at a time, until it has succeeded', async 
   whoIsAt.mockRejectedValueOnce(new Error('nobody answers'))
   send('heartbeat')
   send('heartbeat')
+  await nextTurn()
   expect(whoIsAt.mock.calls).toEqual([['early:1']])
-  await Promise.allSettled([whoIsAt.mock.results[0]!.value])
   send('heartbeat')
   helloAt['early'] = 30
-  await Promise.allSettled([whoIsAt.mock.results[1]!.value])
+  await nextTurn()
   send('heartbeat')
+  await nextTurn()
   expect(whoIsAt).toHaveBeenCalledTimes(2)
 })
 
-it('leaves the connections alone on a follower, and on a node that withdrew no offer', () => {
+it('leaves the connections alone on a follower, and on a node that withdrew no offer', async () => {
   const [follower, leader] = [leaderWith(10), leaderWith(null)]
   follower.send('heartbeatResponse')
   leader.send('heartbeat')
+  await nextTurn()
   expect([follower.whoIsAt.mock.calls, leader.whoIsAt.mock.calls]).toEqual([[], []])
 })

@@ -1,0 +1,66 @@
+// How the answers and errors of a transport become the outcome of a probe. Only `absent` allows a bootstrap (H49).
+import { RaftError } from 'helios-raft'
+import { describe, expect, test, vi } from 'vitest'
+import { probe } from '../../../../src/node/identity/probe.js'
+import { probeError } from '../../../../src/transports/tcp/probe.js'
+
+const address = 'b:1'
+const throwing = (error: unknown) => (): never => {
+  throw error
+}
+
+describe('probe', () => {
+  test('a probe returns the id of the node that answers at the address', async () => {
+    expect(await probe({ whoIsAt: async () => 'b' }, { address })).toEqual({ type: 'node', address, id: 'b' })
+  })
+
+  test.each<[string, string, Error]>([
+    ['a RaftError RAFT_IDENTITY', 'refused', new RaftError('RAFT_IDENTITY', 'another cluster')],
+    ['a RaftError RAFT_TIMEOUT', 'unknown', new RaftError('RAFT_TIMEOUT', 'no response')],
+    ['a timeout that mentions RAFT_IDENTITY', 'unknown', new RaftError('RAFT_TIMEOUT', 'RAFT_IDENTITY:1 is silent')],
+    ["a custom transport's Error that names RAFT_IDENTITY", 'refused', new Error('refused (RAFT_IDENTITY)')],
+    ["a custom transport's Error that names EAI_AGAIN", 'unknown', new Error('getaddrinfo EAI_AGAIN b')],
+    [
+      "a custom transport's Error with the code ETIMEDOUT",
+      'unknown',
+      Object.assign(new Error('x'), { code: 'ETIMEDOUT' }),
+    ],
+    ['any other plain Error', 'absent', new Error('no such node')],
+    [
+      "TCP's error for a closed port",
+      'absent',
+      probeError({ id: null, reason: 'ECONNREFUSED', counter: 'failedDials' }),
+    ],
+    ["TCP's error for a reset dial", 'unknown', probeError({ id: null, reason: 'ECONNRESET', counter: 'failedDials' })],
+    ["TCP's error for a refused hello", 'refused', probeError({ id: null, reason: 'no', counter: 'refusedByPeers' })],
+  ])('a probe reports %s as %s, whether whoIsAt rejects or throws', async (_, type, error) => {
+    for (const whoIsAt of [() => Promise.reject(error), throwing(error)])
+      expect(await probe({ whoIsAt }, { address })).toEqual({ type, address, reason: error.message })
+  })
+
+  test('a probe for an expected node reports node if it responds, absent if not, and unknown if answersAt throws', async () => {
+    const answersAt = async (id: string, at: string) => id === 'b' && at === address
+    const outcomes = await Promise.all([
+      probe({ answersAt }, { address, expectedId: 'b' }),
+      probe({ answersAt }, { address, expectedId: 'c' }),
+      probe({ answersAt: throwing(new Error('broken')) }, { address, expectedId: 'b' }),
+    ])
+    expect(outcomes).toMatchObject([{ type: 'node', id: 'b' }, { type: 'absent' }, { type: 'unknown' }])
+  })
+
+  test('a probe reports unknown if the transport lacks the method that it needs', async () => {
+    const outcomes = await Promise.all([
+      probe({ answersAt: async () => true }, { address }),
+      probe({ whoIsAt: async () => 'b' }, { address, expectedId: 'b' }),
+    ])
+    expect(outcomes).toMatchObject([{ type: 'unknown' }, { type: 'unknown' }])
+  })
+
+  test("a probe never calls the transport synchronously, because it may start in the transport's callback (H99)", async () => {
+    const whoIsAt = vi.fn(async () => 'b')
+    const outcome = probe({ whoIsAt }, { address })
+    expect(whoIsAt).not.toHaveBeenCalled()
+    await outcome
+    expect(whoIsAt).toHaveBeenCalledOnce()
+  })
+})
