@@ -30,8 +30,6 @@ export class Adoption {
     if (hello === null) return ''
     if (hello.nonce !== '') return hello.nonce
     const others = this.#identity.peersInCluster
-    const [bystander] = others
-    if (bystander !== undefined && this.#runtime.rules.trustsBystanders()) return bystander[1].nonce
     // A node that offers a nonce creates its cluster with it, unless it has lost its disk and was added to the existing
     // cluster instead. A hello that it sent while it led rules that out.
     const isNew = this.#asked?.leader === leader && this.#asked.before !== hello

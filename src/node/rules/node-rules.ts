@@ -105,8 +105,6 @@ export interface NodeRules extends DiskRules {
   bootstrapDelayMs(configuredMs: number): number
   /** Whether a failed probe of a `join` address shows that no cluster is there (H49). */
   showsAbsence(finding: 'absent' | 'refused' | 'unknown'): boolean
-  /** Whether a node with an empty store may take its cluster's nonce from a peer other than the leader (H49). */
-  trustsBystanders(): boolean
   /**
    * Whether a cluster was created a moment ago, and so isn't established yet (H49).
    * @param ageMs - monotonic time since this run of the node created the cluster; null if it didn't
@@ -181,7 +179,6 @@ export const NODE_RULES: NodeRules = Object.freeze({
   isEmptyStore: (nonce: string) => nonce === '',
   bootstrapDelayMs: (configuredMs: number) => configuredMs,
   showsAbsence: (finding: string) => finding === 'absent',
-  trustsBystanders: () => false,
   isNewCluster: (ageMs: number | null) => ageMs !== null && ageMs < NEW_CLUSTER_MS,
   abandonsCluster: ({ isNew, isAlone }: { isNew: boolean; isAlone: boolean }) => isNew && isAlone,
   losesTieBreak: ({ own, other }: { own: string; other: string }) => own > other,

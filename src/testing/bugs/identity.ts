@@ -1,4 +1,8 @@
 // Seeded bugs in node identity: a member with a wiped disk is mistaken for the old member, by its peers or by itself.
+import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
+import type { NodeId } from '../../core/types.js'
+import type { Transport, TransportLocal } from '../../interfaces/transport.js'
+import { nonceOf } from '../../node/identity/store-identity.js'
 import type { BugTable } from './seeded-bug.js'
 
 export const IDENTITY_BUGS: BugTable = {
@@ -44,7 +48,8 @@ export const IDENTITY_BUGS: BugTable = {
     description: "an initial member adopts the bootstrap id of a peer from an earlier cluster instead of its leader's",
     hazard: 'H49',
     profile: 'deployments',
-    internals: { nodeRules: { trustsBystanders: () => true } },
+    internals: {},
+    wrappers: { transport: trustsBystanders },
   },
   'second-cluster-stays': {
     description: 'the only member of a second cluster keeps serving after it has met the first',
@@ -88,4 +93,33 @@ export const IDENTITY_BUGS: BugTable = {
     profile: 'membership',
     internals: { nodeRules: { isEmptyStore: () => true } },
   },
+}
+
+/**
+ * Makes a node with an empty store adopt another peer's bootstrap id if its leader's hello names none. The node is shown
+ * a hello of the leader with that id, for as long as it handles the leader's first message.
+ */
+function trustsBystanders(transport: Transport): Transport {
+  const start = transport.start.bind(transport)
+  const hellos = new Map<NodeId, Hello>()
+  const wrap = (local: TransportLocal): TransportLocal => {
+    const accept: TransportLocal['accept'] = (bytes) => {
+      const peer = local.accept(bytes)
+      hellos.set(peer, decodeHello(bytes))
+      return peer
+    }
+    const receive: TransportLocal['receive'] = (from, message) => {
+      const leader = message.type === 'appendEntries' || message.type === 'heartbeat' ? hellos.get(from) : undefined
+      const isUndecided = leader !== undefined && nonceOf(leader) === '' && decodeHello(local.hello).nonce === ''
+      const isBystander = (hello: Hello): boolean => hello.clusterId === local.clusterId && nonceOf(hello) !== ''
+      const nonce = isUndecided ? [...hellos.values()].find(isBystander)?.nonce : undefined
+      if (leader === undefined || nonce === undefined) return local.receive(from, message)
+      local.accept(encodeHello({ ...leader, nonce, bootstrapDigest: '' }))
+      local.receive(from, message)
+      local.accept(encodeHello(leader))
+    }
+    // A prototype rather than a copy, because `hello` and `clusterId` are getters.
+    return Object.assign(Object.create(local) as TransportLocal, { accept, receive })
+  }
+  return Object.assign(transport, { start: (local: TransportLocal) => start(wrap(local)) })
 }
