@@ -116,7 +116,7 @@ export class Bootstrap {
   /** A description of the nodes that this one is waiting for; null if it isn't waiting for a cluster to be created. */
   get explanation(): string | null {
     const list = this.#awaitedMembers
-    if (this.isInProgress) return this.#explainInProgress()
+    if (this.isBootstrapping) return this.#explainInProgress()
     if (list === null) return null
     const { members: founded, redirect } = this.#context.earlier
     const bootstrapNode = bootstrapNodeOf({ members: list })
@@ -183,7 +183,7 @@ export class Bootstrap {
    * Whether the bootstrapping node is still the only voter in the committed configuration. Until the cluster matches
    * the bootstrap list, no leader is announced, because an operator might stop it.
    */
-  get isInProgress(): boolean {
+  get isBootstrapping(): boolean {
     const { state } = this.#runtime
     const { bootstrap } = this.#runtime.options
     if (this.#isDone || bootstrap === null) return false
@@ -202,7 +202,7 @@ export class Bootstrap {
    * node doesn't know its members yet.
    */
   get hidesLeader(): boolean {
-    return this.isInProgress || this.#runtime.state.log.configurations.length === 0
+    return this.isBootstrapping || this.#runtime.state.log.configurations.length === 0
   }
 
   /**
@@ -230,8 +230,7 @@ export class Bootstrap {
   /** The bootstrap members that this node is waiting for; null if it isn't waiting. */
   get #awaitedMembers(): readonly Member[] | null {
     const { bootstrap } = this.#runtime.options
-    const isMember = this.#runtime.state.log.configurations.length > 0 || this.#identity.isFounded
-    return bootstrap === null || isMember ? null : bootstrap.members
+    return bootstrap !== null && this.#identity.isUnattached ? bootstrap.members : null
   }
 
   /** Whether the node is present and its store doesn't belong to a cluster yet. */
@@ -308,8 +307,8 @@ export class Bootstrap {
     const { id: own, logger } = this.#runtime.options
     const list = this.#awaitedMembers
     if (list === null || this.#hasBootstrapped) return
-    const isInitialMember = bootstrapNodeOf({ members: list }) === own
-    if (isInitialMember && list.every(({ id }) => this.#isPresentAndEmpty(id)) && this.#isFirstCluster) {
+    const isBootstrapNode = bootstrapNodeOf({ members: list }) === own
+    if (isBootstrapNode && list.every(({ id }) => this.#isPresentAndEmpty(id)) && this.#isFirstCluster) {
       this.#bootstrap(list)
       return
     }

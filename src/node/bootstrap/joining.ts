@@ -244,21 +244,15 @@ export class Joining {
     return this.#runtime.options.bootstrap !== null && !this.#earlier.isKnown && this.#redirect === null
   }
 
-  /** Whether this node is in the bootstrap list and the cluster doesn't seem to exist yet. */
-  #awaitsBootstrap(): boolean {
-    return this.#isInitialMember && !this.#identity.isFounded
-  }
-
   /**
    * If this node is in the bootstrap list, waits for the node that creates the cluster to add it. Join requests are
    * sent only if that doesn't happen.
    */
   async #waitForBootstrap(): Promise<void> {
-    if (!this.#awaitsBootstrap()) return
+    if (!this.#isInitialMember || this.#identity.isFounded) return
     // Also stop waiting once this node has a configuration. Peers report their cluster only in the handshake, so those
     // that connected before the cluster was created still appear to have none.
-    while (this.#isActive && this.#awaitsBootstrap() && this.#runtime.configuration === null)
-      await this.#pause(FIRST_PAUSE_MS)
+    while (this.#isActive && this.#isInitialMember && this.#identity.isUnattached) await this.#pause(FIRST_PAUSE_MS)
     if (this.#isActive) await this.#pause(BOOTSTRAP_WAIT_MS)
     if (this.#runtime.state.log.configurations.length > 0) this.#isActive = false
   }

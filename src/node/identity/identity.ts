@@ -67,6 +67,11 @@ export class Identity {
     return nonceOf(this.#identity) !== ''
   }
 
+  /** Whether this node neither belongs to a cluster nor is creating one, and so may still create or adopt one. */
+  get isUnattached(): boolean {
+    return !this.isFounded && this.#runtime.configuration === null
+  }
+
   /**
    * The random id (nonce) of the cluster that this node belongs to or is creating. The node that creates the cluster
    * uses its own nonce as soon as it has a configuration, even though its bootstrap isn't complete.

@@ -191,10 +191,10 @@ export function identityAtStart(
   // A joining node stores no cluster id until it has joined. Its `clusterId` option only says which cluster it expects
   // its peers to be in.
   const clusterId = bootstrap === null ? '' : (given ?? digest)
-  const isInitialMember = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
+  const isBootstrapNode = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
   if (identity === null) {
     const storeId = makeStoreId(options.clock.wallTime(), makeId())
-    const nonce = isInitialMember ? makeNonce(storeId, makeId()) : ''
+    const nonce = isBootstrapNode ? makeNonce(storeId, makeId()) : ''
     return { clusterId, nonce, storeId, bootCount: 1, leasePromiseMs: 0, nodeId, bootstrapDigest: digest }
   }
   checkOwner(identity, options)
@@ -206,13 +206,13 @@ export function identityAtStart(
   }
   // A stored nonce (random cluster id) without a bootstrap digest normally means that the cluster exists. But some
   // stores don't persist the optional digest, and there the creating node's nonce may be only a proposal.
-  const isOffer = isInitialMember && identity.bootstrapDigest === undefined
+  const isOffer = isBootstrapNode && identity.bootstrapDigest === undefined
   const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
   if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
   // The cluster isn't created yet, so an edited bootstrap list may make another node its creator. Reuse the stored
   // nonce (random cluster id) only if it can't already belong to a cluster, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
-  const nonce = isInitialMember ? offered || makeNonce(identity.storeId, makeId()) : ''
+  const nonce = isBootstrapNode ? offered || makeNonce(identity.storeId, makeId()) : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
 }
 

@@ -29,6 +29,9 @@ function createBootstrap(id: string, bootstrap: typeof LIST | null = LIST) {
   runtime.push = (item) => void (item.type === 'found' && founded.push(item.members))
   const identity = {
     isFounded: false,
+    get isUnattached() {
+      return !this.isFounded && runtime.configuration === null
+    },
     storeId: `store-${id}`,
     heardOf: (peer: string) => heard.get(peer) ?? null,
     get peersInCluster() {
@@ -246,7 +249,7 @@ describe('Bootstrap.visibleEvents', () => {
   test("during bootstrap, the 'leader' event is delayed until all initial members have joined, and is then emitted once", () => {
     const { founding, state } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
-    expect(founding.isInProgress).toBe(true)
+    expect(founding.isBootstrapping).toBe(true)
     expect(founding.explanation).toMatch(/is being created/)
     expect(founding.visibleEvents(led(state))).toEqual({ roles: [], leader: undefined })
     state.log.configurations.push({ index: 3, configuration: LIST })
@@ -256,7 +259,7 @@ describe('Bootstrap.visibleEvents', () => {
       roles: [{ role: 'leader', previous: 'follower', term: 2, reason: 'the cluster was created' }],
       leader: { id: 'a', term: 2 },
     })
-    expect(founding.isInProgress).toBe(false)
+    expect(founding.isBootstrapping).toBe(false)
     expect(founding.visibleEvents(new Output())).toEqual({ roles: [], leader: undefined })
   })
 

@@ -11,7 +11,7 @@ const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
 function createInbound(identity: Partial<Identity>, leaderNonce = '') {
   const [pushed, adopted]: [string[], unknown[]] = [[], []]
-  const told = { isFounded: true, isFromOtherCluster: () => false, hasOtherStore: () => false }
+  const told = { isUnattached: false, isFromOtherCluster: () => false, hasOtherStore: () => false }
   const runtime = new FakeRuntime()
   runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
   const nobody = {
@@ -64,11 +64,11 @@ describe('Inbound.receive', () => {
   })
 
   test("a joining node adopts the leader's cluster id before handling the leader's messages, and drops those messages while the id is unknown", () => {
-    const mute = createInbound({ isFounded: false })
+    const mute = createInbound({ isUnattached: true })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])
     const identity = { clusterId: 'blue' } as ReturnType<Identity['founded']>
-    const { local, pushed, adopted } = createInbound({ isFounded: false, adopt: () => identity }, 'first')
+    const { local, pushed, adopted } = createInbound({ isUnattached: true, adopt: () => identity }, 'first')
     local.receive('b', { type: 'requestVote', term: 1 } as Message)
     expect(adopted).toEqual([])
     local.receive('b', heartbeat)
