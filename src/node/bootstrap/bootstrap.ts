@@ -118,17 +118,17 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (this.isBootstrapping) return this.#explainInProgress()
     if (list === null) return null
-    const { members: founded, redirect } = this.#context.earlier
+    const { members, redirect } = this.#context.earlier
     const bootstrapNode = bootstrapNodeOf({ members: list })
-    if (founded.length > 0) {
+    if (members.length > 0) {
       // If those peers belong to the very cluster that the bootstrapping node is creating with this node, the bootstrap
       // is still in progress and they were just added first.
       const offered = this.#isPresentAndEmpty(bootstrapNode)
         ? this.#identity.heardOf(bootstrapNode)?.offeredNonce
         : undefined
-      if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
-      const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
+      if (members.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
+      const belong = members.length === 1 ? 'belongs' : 'belong'
+      return `Waiting to be added: the cluster was created without this node's store, and ${members.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
     }
     if (redirect !== null)
       return `Waiting to be added: the cluster exists already, at ${redirect}. ${rejoinAdvice(this.#runtime.options)}`

@@ -58,10 +58,10 @@ interface JoinFailure {
   readonly address: string
   readonly reason: string
   /**
-   * Who reported the failure: a `member` or the `leader`. `nobody` means that no member was reached, and `busy` that
+   * Who reported the failure: a `member` or the `leader`. `none` means that no member was reached, and `busy` that
    * the leader is temporarily unable to add this node.
    */
-  readonly toldBy: 'nobody' | 'member' | 'leader' | 'busy'
+  readonly source: 'none' | 'member' | 'leader' | 'busy'
 }
 
 /** The result of a join attempt; null on success. */
@@ -101,9 +101,9 @@ export class Joining {
   get explanation(): string | null {
     const { state } = this.#runtime
     if (!this.#isActive || state.log.configurations.length > 0 || this.#isInitialMember) return null
-    const places = [...new Set(this.#runtime.options.join)].join(', ') || (this.#redirect ?? '')
+    const addresses = [...new Set(this.#runtime.options.join)].join(', ') || (this.#redirect ?? '')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
-    return `This node asks to be added to the cluster of ${places}, and keeps retrying${problem}`
+    return `This node asks to be added to the cluster of ${addresses}, and keeps retrying${problem}`
   }
 
   begin(): void {
@@ -208,14 +208,14 @@ export class Joining {
     while (this.#shouldContinue) {
       const failure = await this.#tryAddresses()
       if (!this.#isActive) break
-      if (failure === null || (failure.toldBy === 'leader' && this.#hasGotVote)) {
+      if (failure === null || (failure.source === 'leader' && this.#hasGotVote)) {
         logger.info({ node }, 'Joined the cluster')
         break
       }
-      const { address: member, reason, toldBy } = failure
-      if (toldBy !== 'leader' && toldBy !== 'busy') this.#endIfOrphaned()
+      const { address: member, reason, source } = failure
+      if (source !== 'leader' && source !== 'busy') this.#endIfOrphaned()
       // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
-      const isTransient = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
+      const isTransient = source === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
       const level = isTransient || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
@@ -249,7 +249,7 @@ export class Joining {
    * sent only if that doesn't happen.
    */
   async #waitForBootstrap(): Promise<void> {
-    if (!this.#isInitialMember || this.#identity.isFounded) return
+    if (!this.#isInitialMember || this.#identity.belongsToCluster) return
     // Also stop waiting once this node has a configuration. Peers report their cluster only in the handshake, so those
     // that connected before the cluster was created still appear to have none.
     while (this.#isActive && this.#isInitialMember && this.#identity.isUnattached) await this.#pause(FIRST_PAUSE_MS)
@@ -264,7 +264,7 @@ export class Joining {
     const { options, clock, settings } = this.#runtime
     const { id, join } = options
     const own = this.#ownAddress
-    const noResponse = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
+    const noResponse = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, source: 'none' })
     if (own === null) {
       return noResponse(
         `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
@@ -284,12 +284,12 @@ export class Joining {
       if ('id' in found && found.id === id) continue
       const askedAt = clock.now()
       const outcome = 'id' in found ? await this.#ask(found, own) : found
-      if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
+      if (outcome === null || outcome.source === 'leader' || outcome.source === 'busy') return outcome
       // After a slow join attempt, probe the remaining addresses again. Those nodes may have gone down in the meantime
       // too, and trying each in turn would cost a timeout apiece.
       if (clock.now() - askedAt > settings.electionTimeoutMs)
         for (const address of probes.keys()) probes.set(address, this.#probe(address))
-      if (failure === null || (failure.toldBy === 'nobody' && outcome.toldBy === 'member')) failure = outcome
+      if (failure === null || (failure.source === 'none' && outcome.source === 'member')) failure = outcome
     }
     return failure ?? noResponse(`it knows no other address than its own, ${own}: give join that of a member`)
   }
@@ -318,45 +318,45 @@ export class Joining {
     const found = await probe(options.transport, { address })
     if (found.type === 'node') return { id: found.id, address }
     const reason = `${address}: ${found.reason}`
-    if (found.type !== 'refused') return { address, reason, toldBy: 'nobody' }
-    return { address, reason: `${reason}. ${rejoinAdvice(options)}`, toldBy: 'member' }
+    if (found.type !== 'refused') return { address, reason, source: 'none' }
+    return { address, reason: `${reason}. ${rejoinAdvice(options)}`, source: 'member' }
   }
 
   /** Sends the join request, following redirects to the leader. */
   async #ask(first: Endpoint, given: string): Promise<Outcome> {
-    const failure = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
+    const failure = (source: JoinFailure['source'], reason: string): JoinFailure => ({
       address: first.address,
       reason,
-      toldBy,
+      source,
     })
-    let place = first
+    let target = first
     let own = given
     let term: Term = 0
     // The contacted node redirects only non-members to the leader. A node that has a configuration finds the leader
     // itself.
     let hasRoute = this.#runtime.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
-      const answer = await this.#request(place, term, own)
-      if (answer === null) return failure('member', `'${place.id}' at ${place.address} does not answer`)
+      const answer = await this.#request(target, term, own)
+      if (answer === null) return failure('member', `'${target.id}' at ${target.address} does not answer`)
       if (answer.outcome === 'done') return null
       if (answer.outcome !== 'notLeader') {
-        return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(place.id, own, answer))
+        return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(target.id, own, answer))
       }
       const leader = findMember(answer.configuration, answer.member)
       hasRoute ||= answer.configuration !== null
-      const isLost = answer.term === term && (leader === null || leader.id === place.id)
+      const isLost = answer.term === term && (leader === null || leader.id === target.id)
       if (isLost)
         return failure(
           'member',
           explainLost(
-            place.id,
+            target.id,
             hasRoute,
-            this.#identity.heardOf(place.id),
+            this.#identity.heardOf(target.id),
             this.#redirect !== null || this.#earlier.isKnown,
           ),
         )
       own = await this.#addressFor(answer, own)
-      place = leader ?? place
+      target = leader ?? target
       term = answer.term
     }
     return failure('member', 'the leader changes: asking again')

@@ -26,7 +26,7 @@ interface Context {
 }
 
 /** The meetings with one other cluster. */
-interface Meetings {
+interface Conflict {
   /** Handshakes that either side has refused. */
   refusalCount: number
   loggedAt: number
@@ -36,7 +36,7 @@ export class SplitBrainGuard {
   readonly #runtime: NodeRuntime
   readonly #context: Context
   /** Keyed by the other cluster's nonce. */
-  readonly #meetings = new BoundedMap<string, Meetings>(MAX_TRACKED)
+  readonly #conflicts = new BoundedMap<string, Conflict>(MAX_TRACKED)
   /** When this run of the node created its cluster, on the monotonic clock; null if it didn't. */
   #createdAt: number | null = null
   /** Whether any other node has joined since then. */
@@ -65,7 +65,7 @@ export class SplitBrainGuard {
     // A diskless process left over from an earlier cluster holds nothing to go back to, and ends by itself.
     if (!peer.hasSameClusterId || peer.isDiskless) return
     if (this.#mayAbandon && this.#ranksAfter(peer)) void this.#abandon(`'${peer.nodeId}' belongs to an older one`)
-    else this.#logMeeting(peer)
+    else this.#logConflict(peer)
   }
 
   /**
@@ -113,16 +113,16 @@ export class SplitBrainGuard {
     fail()
   }
 
-  #logMeeting({ nodeId: peer, nonce }: ForeignNode): void {
+  #logConflict({ nodeId: peer, nonce }: ForeignNode): void {
     const { options, clock } = this.#runtime
     const { clusterId, bootstrapId } = this.#context.identity
-    const meetings = this.#meetings.get(nonce) ?? { refusalCount: 0, loggedAt: Number.NEGATIVE_INFINITY }
-    this.#meetings.set(nonce, meetings)
-    meetings.refusalCount += 1
-    if (clock.now() - meetings.loggedAt < REPEAT_MS) return
-    meetings.loggedAt = clock.now()
+    const conflict = this.#conflicts.get(nonce) ?? { refusalCount: 0, loggedAt: Number.NEGATIVE_INFINITY }
+    this.#conflicts.set(nonce, conflict)
+    conflict.refusalCount += 1
+    if (clock.now() - conflict.loggedAt < REPEAT_MS) return
+    conflict.loggedAt = clock.now()
     options.logger.error(
-      { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: meetings.refusalCount },
+      { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: conflict.refusalCount },
       `Two clusters with the same id have met: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
         'created from empty stores, or is left over from an earlier cluster or a recovery. Check which has your data, by lastIndex in the status ' +
         "and by when each logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",

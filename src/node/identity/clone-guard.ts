@@ -53,7 +53,7 @@ export class CloneGuard {
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
     const { configuration, options, clock, settings, rules } = this.#runtime
     if (isSame(earlier, comes)) return this.heard(peer)
-    if (!rules.keepsToEarlierRun()) return
+    if (!rules.refusesClones()) return
     const address = findMember(configuration, peer)?.address
     const canAsk = address !== undefined && options.transport.answersAt !== undefined
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#table.isConnected(peer)) return

@@ -79,7 +79,7 @@ export class Handshakes {
   onRefused(text: string, address: string | undefined): void {
     const { identity, listener } = this.#context
     const hint = this.#runtime.isClosed ? null : decodeHint(text)
-    if (hint?.type === 'join' && !identity.isFounded) {
+    if (hint?.type === 'join' && !identity.belongsToCluster) {
       listener.onRedirect(hint.address)
     } else if (hint?.type === 'otherCluster' && identity.bootstrapId !== '') {
       listener.onForeignNode(hint)

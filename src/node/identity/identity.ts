@@ -63,13 +63,13 @@ export class Identity {
   }
 
   /** Whether this node belongs to a cluster, in which case it can never adopt another. */
-  get isFounded(): boolean {
+  get belongsToCluster(): boolean {
     return nonceOf(this.#identity) !== ''
   }
 
   /** Whether this node neither belongs to a cluster nor is creating one, and so may still create or adopt one. */
   get isUnattached(): boolean {
-    return !this.isFounded && this.#runtime.configuration === null
+    return !this.belongsToCluster && this.#runtime.configuration === null
   }
 
   /**
@@ -93,7 +93,7 @@ export class Identity {
   }
 
   /** Marks the bootstrap as complete, once the new cluster has its initial members. Returns the identity to persist. */
-  founded(): StoreIdentity {
+  bootstrapped(): StoreIdentity {
     return this.#become({ bootstrapDigest: '' })
   }
 

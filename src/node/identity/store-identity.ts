@@ -207,8 +207,8 @@ export function identityAtStart(
   // A stored nonce (random cluster id) without a bootstrap digest normally means that the cluster exists. But some
   // stores don't persist the optional digest, and there the creating node's nonce may be only a proposal.
   const isOffer = isBootstrapNode && identity.bootstrapDigest === undefined
-  const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
-  if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
+  const belongsToCluster = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
+  if (belongsToCluster) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
   // The cluster isn't created yet, so an edited bootstrap list may make another node its creator. Reuse the stored
   // nonce (random cluster id) only if it can't already belong to a cluster, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce

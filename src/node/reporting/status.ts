@@ -277,7 +277,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   // An installation waits for a stalled write or apply, so those explain more.
   const snapshot = (stall ?? stuck) === null ? explainSnapshot(state, facts, isQuorumOk(state, facts)) : null
   if (snapshot !== null) return snapshot
-  if (facts.founding !== null) return `${facts.founding}.${hint}`
+  if (facts.bootstrapExplanation !== null) return `${facts.bootstrapExplanation}.${hint}`
   if (configuration === null && state.leaderId !== null)
     return `This node is being added by the leader '${state.leaderId}', and waits for the entries that name the members.${hint}`
   if (configuration === null) {

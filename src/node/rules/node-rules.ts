@@ -129,7 +129,7 @@ export interface NodeRules extends DiskRules {
    * Whether to refuse a second process that uses a member's store while the first process is still connected and
    * responding (H19).
    */
-  keepsToEarlierRun(): boolean
+  refusesClones(): boolean
   /** Whether a session that has been unused for `idleMs`, measured by log entry timestamps, has expired (H72). */
   isSessionExpired(idleMs: number, ttlMs: number): boolean
   /** Whether the result of a session's command is kept until the client acknowledges it (§8). */
@@ -184,7 +184,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   losesTieBreak: ({ own, other }: { own: string; other: string }) => own > other,
   isSuccessor: ({ wasMember, isLater }: { wasMember: boolean; isLater: boolean }) => wasMember || isLater,
   checksForOriginal: () => true,
-  keepsToEarlierRun: () => true,
+  refusesClones: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,
   isSessionAnswerKept: () => true,
   keepsSessionsInSnapshots: () => true,

@@ -30,7 +30,7 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a member admits a second process with the store of a peer, although the first still responds',
     hazard: 'H19',
     profile: 'deployments',
-    internals: { nodeRules: { keepsToEarlierRun: () => false } },
+    internals: { nodeRules: { refusesClones: () => false } },
   },
   'silence-taken-for-absence': {
     description: 'an empty initial member creates a cluster after a timeout or a failed lookup of a `join` address',

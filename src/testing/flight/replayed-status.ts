@@ -57,7 +57,7 @@ export function statusOf(
     committedForMs: () => 0,
     payloadFrom: () => 0,
     snapshotBytes: 0,
-    founding: null,
+    bootstrapExplanation: null,
     hidesLeader: false,
     lastRefusal: null,
     connected: state.quorum.incoming,

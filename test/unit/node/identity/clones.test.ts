@@ -35,7 +35,7 @@ function createNodeWithPeer(transport: object = {}) {
   const identity = new Identity(runtime, memberIdentity, table)
   const handshakes = { accept: (hello: Uint8Array) => identity.accept(hello), onRefused: () => {} }
   const { local: node } = new Inbound(runtime, {
-    ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
+    ...{ addresses: nobody, bootstrap: nobody, joining: nobody, claims: nobody, traced: null },
     ...{
       identity,
       table,

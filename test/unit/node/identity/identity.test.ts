@@ -210,9 +210,9 @@ describe('adopt', () => {
   test("a joining node adopts the leader's cluster id and bootstrap id, and sends both in its later handshakes", () => {
     const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, member)
-    expect(own.isFounded).toBe(false)
+    expect(own.belongsToCluster).toBe(false)
     expect(own.adopt('b', 'first')).toEqual({ ...waitingIdentity, nonce: 'first', bootstrapDigest: '' })
-    expect(own.isFounded).toBe(true)
+    expect(own.belongsToCluster).toBe(true)
     expect(own.clusterId).toBe('blue')
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
   })
@@ -274,17 +274,17 @@ describe('isSeenAsForeign', () => {
   test('a node does not expect peers to treat it as foreign if it never tried to create a cluster, or if it created the current cluster', () => {
     expect(joins(waitingIdentity, 'b')).toEqual([false, false])
     const own = identityOf(bootstrappingIdentity, { inForce: voters('b') })
-    own.founded()
+    own.bootstrapped()
     expect(own.isSeenAsForeign).toBe(false)
   })
 })
 
-describe('Identity.founded', () => {
+describe('Identity.bootstrapped', () => {
   test('once a node has created the cluster, its bootstrap id is final and handshakes with a different bootstrap id are refused', () => {
     const own = identityOf(bootstrappingIdentity)
-    expect(own.isFounded).toBe(false)
-    expect(own.founded()).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '' })
-    expect(own.isFounded).toBe(true)
+    expect(own.belongsToCluster).toBe(false)
+    expect(own.bootstrapped()).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '' })
+    expect(own.belongsToCluster).toBe(true)
     expect(refusal(own, { ...member, nonce: 'second' })?.code).toBe('RAFT_IDENTITY')
   })
 })

@@ -21,9 +21,9 @@ export const voters = (...ids: string[]): Configuration => ({
   votersOutgoing: [],
 })
 /** Builds the first configuration in the bootstrapping node's log: itself as the voter, the others as learners. */
-export const initialConfiguration = (founder: string, ...others: string[]): Configuration => ({
+export const initialConfiguration = (creator: string, ...others: string[]): Configuration => ({
   members: [
-    ...voters(founder).members,
+    ...voters(creator).members,
     ...voters(...others).members.map((m) => ({ ...m, suffrage: 'learner' as const })),
   ],
   votersOutgoing: [],

@@ -59,10 +59,10 @@ describe('identityAtStart with an empty store', () => {
   })
 
   test('on first start, only the node that will create the cluster generates a bootstrap id, while every initial member stores a hash of the member list', () => {
-    const asFounder = identityAtStart(options(), empty)
-    expect(asFounder).toMatchObject({ bootstrapDigest: digestOf('a', 'b'), clusterId: digestOf('a', 'b') })
-    expect(asFounder.nonce).toMatch(/^[0-9a-f]{32}$/)
-    expect(asFounder.nonce).not.toBe(asFounder.storeId)
+    const asCreator = identityAtStart(options(), empty)
+    expect(asCreator).toMatchObject({ bootstrapDigest: digestOf('a', 'b'), clusterId: digestOf('a', 'b') })
+    expect(asCreator.nonce).toMatch(/^[0-9a-f]{32}$/)
+    expect(asCreator.nonce).not.toBe(asCreator.storeId)
     const asOther = identityAtStart(options({ id: 'b', bootstrap: list('b', 'a') }), empty)
     expect(asOther).toMatchObject({ nonce: '', bootstrapDigest: digestOf('a', 'b') })
     const asJoiner = identityAtStart(options({ bootstrap: undefined, clusterId: 'blue' }), empty)

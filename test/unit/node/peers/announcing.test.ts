@@ -46,5 +46,5 @@ test('a restarted node that knows it was removed from the cluster does not notif
 test('a restarted node notifies the voters that it is back only after ruling out a duplicate of itself running at its old address (H19)', async () => {
   const answersAt = async () => false
   expect(await restart({ answersAt, whoIsAt: () => new Promise(() => {}) })).toEqual([])
-  expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('nobody')) })).toEqual(VOTERS)
+  expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('none')) })).toEqual(VOTERS)
 })

@@ -22,7 +22,7 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
     intercepts: () => false,
   }
   const { local } = new Inbound(runtime, {
-    ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
+    ...{ addresses: nobody, bootstrap: nobody, joining: nobody, claims: nobody, traced: null },
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
     ...{ handshakes: { accept: () => 'b', onRefused: () => {} }, guard: { onPeerUp: () => {} } },
     table: new PeerTable(runtime.clock),
@@ -67,7 +67,7 @@ describe('Inbound.receive', () => {
     const mute = createInbound({ isUnattached: true })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])
-    const identity = { clusterId: 'blue' } as ReturnType<Identity['founded']>
+    const identity = { clusterId: 'blue' } as ReturnType<Identity['bootstrapped']>
     const { local, pushed, adopted } = createInbound({ isUnattached: true, adopt: () => identity }, 'first')
     local.receive('b', { type: 'requestVote', term: 1 } as Message)
     expect(adopted).toEqual([])
