@@ -246,3 +246,9 @@ describe('MemoryNetwork', () => {
     expect(() => new MemoryNetwork(options)).toThrow(new RegExp(`option ${name} is`))
   })
 })
+
+it('whoIsAt on a memory network rejects with the code RAFT_IDENTITY if the other node refuses the handshake', async () => {
+  const [, a, b] = await threeNodes()
+  b.isRefusing = true
+  await expect(a.transport.whoIsAt?.('b')).rejects.toMatchObject({ code: 'RAFT_IDENTITY' })
+})
