@@ -5,5 +5,7 @@ import { INTERNALS } from '../../src/node/runtime/internals.js'
 
 /** Returns options to spread into a node's options. Member `a` gets the address `a:1`. */
 export function preBootstrapped(...ids: readonly string[]): object {
-  return { [INTERNALS]: { founding: bootstrapConfiguration(ids.map((id) => ({ id, address: `${id}:1` }))) } }
+  return {
+    [INTERNALS]: { initialConfiguration: bootstrapConfiguration(ids.map((id) => ({ id, address: `${id}:1` }))) },
+  }
 }

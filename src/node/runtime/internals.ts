@@ -39,7 +39,7 @@ export interface Internals {
   /** Overrides for individual rules of the core. */
   readonly rules?: Partial<Rules> | undefined
   /** Configuration before the first entry of the log, as if the cluster had already been created. @defaultValue none */
-  readonly founding?: Configuration | undefined
+  readonly initialConfiguration?: Configuration | undefined
   /** Generates store ids and nonces. @defaultValue 128 random bits */
   readonly makeId?: (() => string) | undefined
   /** Overrides for individual rules of the node. */
