@@ -150,8 +150,8 @@ export class Bootstrap {
     const [damaged] = earlier.peersWithLostData
     if (damaged !== undefined) {
       return (
-        `No new cluster is created, because '${damaged}' has set the data of an earlier one aside: start a majority of that cluster, or ` +
-        'recover it. To begin an empty one, move the folders that were set aside elsewhere, and start all processes again'
+        `No new cluster is created, because '${damaged}' has set aside damaged data from an earlier cluster: start a majority of that cluster, or ` +
+        'recover it. To start an empty cluster, move the folders that were set aside elsewhere, and start all processes again'
       )
     }
     const finding = this.#findings?.find((each) => earlier.forbidsBootstrap(each))

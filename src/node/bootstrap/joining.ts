@@ -460,11 +460,11 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
     case 'pending':
       return `'${leader}' is the leader, and another membership change is in progress`
     case 'unreachable':
-      return `'${leader}' leads and does not reach this node at ${own}: check that address, and the network between the two`
+      return `'${leader}' is the leader, but can't reach this node at ${own}: check that address, and the network between the two`
     case 'tooSlow':
       return 'this node does not catch up: the log grows faster than this node can receive it'
     case 'noQuorum':
-      return `'${leader}' leads and hears too few of the other voters to add one`
+      return `'${leader}' is the leader, but can't reach enough voters to add another voter`
     default:
       return `'${leader}' could not finish the change (${outcome})`
   }

@@ -74,7 +74,7 @@ export class SplitBrainGuard {
    */
   onLostData(peer: NodeId): boolean {
     if (this.#hadOthers || !this.#mayAbandon) return false
-    void this.#abandon(`'${peer}' has set the damaged data of an older one aside`)
+    void this.#abandon(`'${peer}' has set aside damaged data from an older cluster`)
     return true
   }
 
@@ -123,7 +123,7 @@ export class SplitBrainGuard {
     conflict.loggedAt = clock.now()
     options.logger.error(
       { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: conflict.refusalCount },
-      `Two clusters with the same id have met: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
+      `Detected another cluster with the same id: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
         'created from empty stores, or is left over from an earlier cluster or a recovery. Check which has your data, by lastIndex in the status ' +
         "and by when each logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
     )

@@ -90,7 +90,7 @@ export class Handshakes {
   /** @throws HelloRefusal if the peer's quarantined data shows that this node has created a second cluster */
   #checkLostData({ nodeId, bootstrapDigest }: Hello): void {
     if (bootstrapDigest !== LOST_DATA || !this.#context.listener.abandonsClusterFor(nodeId)) return
-    throw new HelloRefusal('lostData', `peer '${nodeId}' has set the damaged data of an older cluster aside`)
+    throw new HelloRefusal('lostData', `peer '${nodeId}' has set aside damaged data from an older cluster`)
   }
 
   #onRefusal(hello: Hello, error: RaftError): void {

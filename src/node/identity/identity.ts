@@ -251,8 +251,8 @@ export class Identity {
     if (digest === LOST_DATA && ownDigest !== '') {
       throw new HelloRefusal(
         'lostData',
-        `peer '${peer.nodeId}' has set the damaged data of a cluster aside, so '${id}' will not create a new one with it: start a majority of ` +
-          'that cluster, or recover it. To begin an empty one, move the damaged folders elsewhere and start their processes again',
+        `peer '${peer.nodeId}' has set aside damaged data from an earlier cluster, so '${id}' will not create a new one with it: start a majority of ` +
+          'that cluster, or recover it. To start an empty cluster, move the damaged folders elsewhere and start their processes again',
       )
     }
     if (differ(digest, ownDigest)) {
@@ -276,7 +276,7 @@ export class Identity {
       if (!mayReplace(member, traitsOf(peer))) {
         throw new HelloRefusal(
           'idTaken',
-          `a process that can't vote comes with the id of the member '${peer.nodeId}', which may only be restarting: give that process ` +
+          `a process that can't vote connected with the id of the member '${peer.nodeId}', which may only be restarting: give that process ` +
             `an id of its own, or remove '${peer.nodeId}' from the cluster first`,
         )
       }
@@ -286,20 +286,20 @@ export class Identity {
           : 'the leader adds it again as a new one'
       throw new HelloRefusal(
         'lostStore',
-        `member '${peer.nodeId}' was added with store '${storeId}' and comes with an empty one, '${peer.storeId}': its disk was wiped ` +
+        `member '${peer.nodeId}' was added with store '${storeId}' but connected with the empty store '${peer.storeId}': its disk was wiped ` +
           `or replaced, and its votes are lost with it; ${advice}, unless a majority of the disks is lost, which takes recoverCluster`,
       )
     }
     const seemsOlder = isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)
     if (seemsOlder && !this.#mayHaveMissedReplacement(peer.nodeId)) {
       throw identityError(
-        `peer '${peer.nodeId}' comes with store '${peer.storeId}', which is older than that of the member, '${storeId}': it was replaced; ` +
+        `peer '${peer.nodeId}' connected with store '${peer.storeId}', which is older than that of the member, '${storeId}': it was replaced; ` +
           'stop it, or wipe it and add it under an id of its own',
       )
     }
     if (heard?.storeId === peer.storeId && peer.bootCount < heard.bootCount) {
       throw identityError(
-        `peer '${peer.nodeId}' comes with boot count ${peer.bootCount} and was heard with ${heard.bootCount} before: a copy of its disk ` +
+        `peer '${peer.nodeId}' connected with boot count ${peer.bootCount}, but had ${heard.bootCount} earlier: a copy of its disk ` +
           'runs elsewhere, or its machine was rolled back with its memory or with a clock that is behind; stop any copy, set the clock and restart it',
       )
     }

@@ -112,7 +112,7 @@ export class AddressBook {
     const { id: node, logger } = this.#runtime.options
     logger.warn(
       { node },
-      `The members have ${address} as the address of '${id}', which names no machine, so it counts as unknown: give the address at which they reach '${id}' with updateMember`,
+      `The configuration lists the wildcard address ${address} for '${id}', so its address is treated as unknown: use updateMember to set an address at which the other members can reach it`,
     )
   }
 }

@@ -133,7 +133,10 @@ describe('a process with a corrupt log', () => {
     const all = await Promise.all(IDS.map((id) => start(id)))
 
     // Warnings of one kind are throttled, so they name whichever of the two came first.
-    await vi.waitFor(() => expect(warnings.join()).toMatch(/'[bc]' has set the damaged data of a cluster/), 20_000)
+    await vi.waitFor(
+      () => expect(warnings.join()).toMatch(/'[bc]' has set aside damaged data from an earlier cluster/),
+      20_000,
+    )
     expect(all[0]?.node.status().explanation).toMatch(/^No new cluster is created, because '[bc]' has set the data/)
     expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
   })

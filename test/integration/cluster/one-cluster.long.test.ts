@@ -90,7 +90,7 @@ test('a second cluster, created while the first was down, stops when that return
   const folder = join(directory, 'node-a')
   const advice = `rename '${folder}' to '${folder}.abandoned-1' and start it again`
   expect(failures[0]?.message).toContain(advice)
-  await poll(() => logged.some((line) => /^[bc]: Two clusters with the same id have met/.test(line)), PATIENT)
+  await poll(() => logged.some((line) => /^[bc]: Detected another cluster with the same id/.test(line)), PATIENT)
   await kill('a')
   await expect(start('a', { listen: at.a })).rejects.toThrow(advice)
   expect((await readdir(directory)).sort()).toEqual(['node-a', 'node-b', 'node-c'])
@@ -109,7 +109,7 @@ test('a restarted cluster of one keeps serving its own data beside the last vote
   const stale = await start('stale', { id: 'a', listen: at.b, directory: undefined, storage })
   await stale.node.ready()
   await expect(stale.node.addMember({ id: 'other', address: at.a })).rejects.toThrow()
-  expect(logged.filter((line) => line.startsWith('a: Two clusters with the same id have met'))).toHaveLength(1)
+  expect(logged.filter((line) => line.startsWith('a: Detected another cluster with the same id'))).toHaveLength(1)
   await a.map('m').set('size', 'large')
   await kill('a')
   const again = await start('a', { listen: at.a })
@@ -197,11 +197,11 @@ test.each(['with join', 'without join'])(
     if (how === 'with join')
       await explains(
         await start('a', { members: { a: at.a }, join: [at.b, at.c] }),
-        'has set the data of an earlier one aside',
+        'has set aside damaged data from an earlier cluster',
       )
     else
       await poll(
-        () => failures.some(({ message }) => message.includes('has set the damaged data of an older one aside')),
+        () => failures.some(({ message }) => message.includes('has set aside damaged data from an older cluster')),
         PATIENT,
       )
     expect(b.node.status().configuration.members).toEqual([])

@@ -186,7 +186,7 @@ describe('joining a cluster', () => {
   it('a node is not added if the leader cannot reach its advertised address', async () => {
     const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address, addresses: { b: '127.0.0.1:1' } })
-    await waitForExplanation(b, "'a' leads and does not reach this node at 127.0.0.1:1: check that address")
+    await waitForExplanation(b, "'a' is the leader, but can't reach this node at 127.0.0.1:1: check that address")
     expect(a.status().configuration.members).toHaveLength(1)
   })
 

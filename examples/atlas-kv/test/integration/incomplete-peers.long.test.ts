@@ -229,7 +229,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
     for (const server of others) await server.start()
     await poll(async () => (await others[0].ask('SET', 'k', 'new')) === 'OK')
     await first.start()
-    await first.process.waitForOutput('Two clusters with the same id have met')
+    await first.process.waitForOutput('Detected another cluster with the same id')
     await expectNoWrite(first)
     expect(await statusOf(first)).toMatch(/raft_voters:3\r/)
     expect(await statusOf(others[0])).toMatch(/raft_voters:2\r/)

@@ -136,7 +136,7 @@ describe('two clusters with the same id that meet', () => {
     ])
     expect(role?.aborted).toBe(true)
     expect(logged('a', 'Raft node failed')).toBe(true)
-    expect(logged(all.leader.node.id, "Two clusters with the same id have met: 'a' belongs to the other one")).toBe(
+    expect(logged(all.leader.node.id, "Detected another cluster with the same id: 'a' belongs to the other one")).toBe(
       true,
     )
     await all.settled(all.of('b').map('m').set('size', 'large'))
@@ -174,10 +174,10 @@ describe('two clusters with the same id that meet', () => {
     all.network.heal()
     await all.run(5 * ALIVE_MS)
     expect(failures).toEqual([])
-    expect(['a', 'b', 'c'].filter((id) => logged(id, 'Two clusters with the same id have met')).length).toBeGreaterThan(
-      1,
-    )
-    expect(logged('a', 'Two clusters with the same id have met')).toBe(true)
+    expect(
+      ['a', 'b', 'c'].filter((id) => logged(id, 'Detected another cluster with the same id')).length,
+    ).toBeGreaterThan(1)
+    expect(logged('a', 'Detected another cluster with the same id')).toBe(true)
   })
 
   test('a recovered cluster of one keeps running when the members that it left behind call (H120)', async () => {
@@ -188,7 +188,7 @@ describe('two clusters with the same id that meet', () => {
     await all.kill('a')
     await recoverCluster({ ...storage, member: { id: 'a', address: 'a' } })
     watch(await all.add('a', { ...ALONE, storage }))
-    await all.until(() => logged('a', 'Two clusters with the same id have met'))
+    await all.until(() => logged('a', 'Detected another cluster with the same id'))
     await all.run(5 * ALIVE_MS)
     expect(failures).toEqual([])
   })

@@ -26,7 +26,10 @@ async function startAlone(storage = memoryStorage(), join?: string) {
     ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], join, clock, ...storage },
     ...{ electionTimeoutMs: 20_000, heartbeatIntervalMs: 5_000 },
     stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: null) => (state.count += 1) }),
-    logger: { ...SILENT, error: (fields, text) => void (text.startsWith('Two clusters') && errors.push(fields)) },
+    logger: {
+      ...SILENT,
+      error: (fields, text) => void (text.startsWith('Detected another cluster') && errors.push(fields)),
+    },
     transport: {
       ...NO_TRANSPORT,
       start: async (given) => void (local = given),

@@ -197,9 +197,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     const own = identityOf(memberIdentity)
     hears(own, { ...member, bootCount: 7 })
     expect(hears(own, { ...member, bootCount: 7 })).toBe('b')
-    expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(
-      /boot count 6 and was heard with 7 .* restart it/,
-    )
+    expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(/boot count 6, but had 7 .* restart it/)
     // A refused hello is not recorded.
     expect(own.heardOf('b')?.bootCount).toBe(7)
     expect(hears(own, { ...member, bootCount: 1, storeId: 'new' })).toBe('b')
