@@ -1,6 +1,7 @@
-// Determines which cluster a node with an empty store joins when a leader first contacts it. The answer becomes durable,
-// so it must come from that leader: any other peer may be left over from an earlier cluster. A hello is sent only once
-// per connection, and the leader's may be from before the cluster existed. The node then asks for a new one.
+// Determines which cluster a node with an empty store joins when a leader first contacts it. The cluster's nonce is
+// persisted, so it must come from that leader: any other peer may be left over from an earlier cluster. A hello is sent only once
+// per connection, and the leader's may be from before the cluster existed. The node then probes the leader for
+// a new hello.
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -31,7 +32,7 @@ export class Adoption {
     if (hello.nonce !== '') return hello.nonce
     const others = this.#identity.peersInCluster
     // A node that offers a nonce creates its cluster with it, unless it has lost its disk and was added to the existing
-    // cluster instead. A hello that it sent while it led rules that out.
+    // cluster instead. A hello with the offer that was sent after it became leader rules out the second case.
     const isNew = this.#asked?.leader === leader && this.#asked.before !== hello
     const { offeredNonce } = hello
     if (offeredNonce !== '' && (isNew || others.every(([, { nonce }]) => nonce === offeredNonce))) return offeredNonce
@@ -57,7 +58,7 @@ export class Adoption {
     this.#isProbing = false
   }
 
-  /** For a transport that can't probe: the nonce on which the initial members agree, or else the one offered to them. */
+  /** Fallback without probes: returns the nonce on which the initial members agree, or else the offered nonce. */
   #nonceOfInitialMembers({ offeredNonce }: PeerHello): string {
     const { bootstrap } = this.#runtime.options
     if (bootstrap === null) return ''

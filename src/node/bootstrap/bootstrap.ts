@@ -61,9 +61,9 @@ export class Bootstrap {
   readonly #probeCounts = new Map<NodeId, number>()
   #timer: Timer | undefined
   #hasBootstrapped = false
-  /** The result of the last probe of the `join` addresses; null until the first has ended. */
+  /** The outcomes of the last probe of the `join` addresses; null until the first probe has finished. */
   #findings: readonly ProbeOutcome[] | null = null
-  /** Until this time, an earlier cluster gets the chance to dial this node. */
+  /** No cluster is created before this time, so that an existing cluster can dial this node first. */
   #listensUntil = 0
   #onListened: () => void = ignore
   #nextProbeAt = Number.NEGATIVE_INFINITY
@@ -100,7 +100,7 @@ export class Bootstrap {
     return new Promise((resolve) => (this.#onListened = resolve))
   }
 
-  /** Call it after the peer table has recorded a new connection status of `peer`. */
+  /** Called after the peer table has recorded a new connection status of `peer`. */
   onPeerStatus(peer: NodeId): void {
     this.#probeCounts.delete(peer)
     if (!this.#isClosed) this.#bootstrapOrWait()
@@ -144,7 +144,7 @@ export class Bootstrap {
     return `All ${list.length} initial members are present: ${bootstrapNode} is creating the cluster`
   }
 
-  /** Explains why an earlier cluster can't be ruled out, although none of its members is known; null if it can. */
+  /** Explains why an earlier cluster may exist although none of its members is known; null if none can exist. */
   #explainDoubt(): string | null {
     const { earlier } = this.#context
     const [damaged] = earlier.peersWithLostData
@@ -270,8 +270,8 @@ export class Bootstrap {
   }
 
   /**
-   * Peers report their cluster only in the handshake. One that has since joined an existing cluster still appears to have
-   * none, and if that cluster has removed this node, no member dials it. The transport passes each new hello on.
+   * Probes the present initial members to refresh their hellos. A peer that has joined an existing cluster since its
+   * handshake still appears to have none, and if that cluster has removed this node, no member will dial this node.
    */
   #recheck(list: readonly Member[]): void {
     const { id: own, clock, transport } = this.#runtime.options
@@ -296,7 +296,7 @@ export class Bootstrap {
     if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
-  /** Whether everything that could reveal an earlier cluster has been tried, and nothing did. */
+  /** Whether all checks for an earlier cluster have finished without finding one. */
   get #isFirstCluster(): boolean {
     const { earlier } = this.#context
     const hasListened = this.#runtime.clock.now() >= this.#listensUntil

@@ -9,11 +9,11 @@ import type { PeerHello } from '../identity/peer-table.js'
 import { probe, type ProbeOutcome } from '../identity/probe.js'
 
 /**
- * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats either
- * at least every five seconds.
+ * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats its
+ * handshake at least every five seconds.
  */
 const FRESH_MS = 12_000
-/** More than a cluster has members. */
+/** Maximum number of peers with quarantined data that are tracked. Exceeds the maximum cluster size. */
 const MAX_TRACKED = 128
 
 export class EarlierCluster {
@@ -34,7 +34,8 @@ export class EarlierCluster {
    */
   get members(): readonly NodeId[] {
     const { bootstrap } = this.#runtime.options
-    // A diskless process dials only when it has no leader. If this node was its only voter, it would never get one.
+    // A diskless process dials only when it has no leader. If this node was the only voter, that process would
+    // never get a leader, and would block the bootstrap forever.
     const countsDiskless = (bootstrap?.members.length ?? 0) > 1
     const counts = ({ isDiskless, at }: PeerHello): boolean => !isDiskless || (countsDiskless && this.#isFresh(at))
     return this.#identity.peersInCluster.flatMap(([id, hello]) => (counts(hello) ? id : []))
@@ -45,7 +46,7 @@ export class EarlierCluster {
     return this.#redirect !== null && this.#isFresh(this.#redirect.at) ? this.#redirect.address : null
   }
 
-  /** Whether a member of the cluster has been heard from. */
+  /** Whether a member of an existing cluster has sent a hello or a redirect. */
   get isKnown(): boolean {
     return this.redirect !== null || this.members.length > 0
   }
@@ -75,7 +76,7 @@ export class EarlierCluster {
     return this.#runtime.options.join.filter((name) => this.#isUnlisted(name))
   }
 
-  /** Whether a finding shows a node that belongs to a cluster, or leaves that open. */
+  /** Whether a probe found a node that belongs to a cluster, or couldn't rule such a node out. */
   forbidsBootstrap(finding: ProbeOutcome): boolean {
     const { rules, options } = this.#runtime
     if (finding.type !== 'node') return !rules.showsAbsence(finding.type)

@@ -1,6 +1,6 @@
-// A node that offered to create a cluster, and then adopted an existing one, is still known by its offer on the
-// connections from that time. A peer whose configuration doesn't list this node's store takes it for the leader of a
-// second cluster, and would ignore it for as long as the connection lasts (H49). A new handshake corrects that.
+// Repeats outdated handshakes. A node that offered to create a cluster, and then adopted an existing one, is still known
+// by its offered nonce on the connections from that time. If it becomes leader, a peer whose configuration doesn't list
+// its store mistakes it for the leader of a second cluster, and ignores it until the next handshake (H49).
 import { findMember } from '../../core/configuration.js'
 import type { Envelope } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -21,7 +21,7 @@ export class HandshakeRenewal {
     this.#identity = identity
   }
 
-  /** Repeats the handshake with each peer that gets a heartbeat, if the last one had the offer. */
+  /** Repeats the handshake with each peer that gets a heartbeat, if this node's last hello still had the offer. */
   onSend(envelopes: readonly Envelope[]): void {
     const withdrawnAt = this.#identity.offerWithdrawnAt
     if (withdrawnAt === null) return

@@ -23,15 +23,18 @@ import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocatio
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
 /**
- * The same for a member without a leader. A spare sends no vote requests, so only these attempts dial a sole voter that
- * has lost its disk, and they must arrive while it waits for that (H49).
+ * Longest pause between the join attempts of a member without a leader. A spare sends no vote requests, so only these
+ * attempts dial a sole voter that has lost its disk, and one must arrive before that voter creates a new cluster (H49).
  */
 const LONGEST_MEMBER_PAUSE_MS = 500
 /** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
 const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const REQUEST_TIMEOUTS = 15
-/** The same while there is no sign that the request has arrived: a redirect may name a leader that has since exited. */
+/**
+ * Election timeouts after which a join request is abandoned if there is no sign that it has arrived. A redirect may name
+ * a leader that has since exited.
+ */
 const FIRST_SIGN_TIMEOUTS = 3
 /** Every release with this protocol version or a later one redirects a non-member to the leader. */
 const REDIRECTS_SINCE = 3
@@ -82,12 +85,12 @@ export class Joining {
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isActive = false
-  /** The address that the last refusal named. It is kept, because no member dials this node after removing it. */
+  /** The join address from the last refusal's hint. It never expires, because no member dials a removed node. */
   #redirect: string | null = null
   #problem: string | null = null
   /** The addresses in `join` during the current attempt, with each name resolved. */
   #joinAddresses: readonly string[] = []
-  /** One of those at which a successor of this node's cluster has answered, with a leader; null if none has. */
+  /** A `join` address at which a cluster that replaced this node's has answered and has a leader; null if none. */
   #otherClusterAt: string | null = null
 
   constructor(runtime: NodeRuntime, { identity, earlier, boot }: Context) {
@@ -226,8 +229,8 @@ export class Joining {
   }
 
   /**
-   * Fails a diskless process whose cluster was replaced, as by a restore. It can't join the new one with the state that
-   * it holds, and loses nothing durable by ending.
+   * Fails a diskless process whose cluster was replaced, as by a restore. The process can't join the new cluster with the
+   * state that it holds, and loses nothing durable by exiting.
    */
   #endIfOrphaned(): void {
     const { options, state, clock, settings } = this.#runtime
@@ -362,7 +365,7 @@ export class Joining {
     return failure('member', 'the leader changes: asking again')
   }
 
-  /** Returns the address to announce to the members that a redirect lists. On loopback, they may not reach `own`. */
+  /** Returns the address to announce to the members that a redirect lists. They may not reach a loopback `own`. */
   async #addressFor({ configuration, member: leader }: MembershipResponse, own: string): Promise<string> {
     const { id, transport, logger } = this.#runtime.options
     const relocation = relocationOf.get(transport)

@@ -1,7 +1,7 @@
-// Handles a meeting with another cluster that has the same id (H49). A hello can't show which of the two the operator
-// wants: the other may be the real one, or one that was given up. So only a cluster that this run of the node created a
-// moment ago, and that has no other member with a disk, gives way: the node abandons it, durably, and stops. Nothing is
-// deleted. Any other cluster, including a recovered or restored one (H120), logs the meeting and keeps serving.
+// Handles contact with another cluster that has the same id (H49). A hello can't show which of the two the operator
+// wants: the other cluster may be the real one, or a discarded one. So a node abandons its cluster, durably, and stops
+// only if this process created the cluster a moment ago and no other member has a disk. Nothing is deleted. Any other
+// cluster, including a recovered or restored one (H120), logs the conflict and keeps serving.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
@@ -13,7 +13,7 @@ import type { Identity } from '../identity/identity.js'
 import type { ForeignNode } from '../identity/refusal-hint.js'
 import { abandonedError, isCreatorOf } from '../identity/store-identity.js'
 
-/** How often the meeting with one cluster is logged, in ms. */
+/** Minimum interval between log lines about the same foreign cluster, in ms. */
 const REPEAT_MS = 60_000
 const MAX_TRACKED = 16
 /** Interval between probes of the `join` addresses after the cluster was created, in ms. */
@@ -25,7 +25,7 @@ interface Context {
   readonly log: Pick<NodeLog, 'writeIdentityAndWait'>
 }
 
-/** The meetings with one other cluster. */
+/** The refused handshakes with one foreign cluster. */
 interface Conflict {
   /** Handshakes that either side has refused. */
   refusalCount: number
@@ -39,7 +39,7 @@ export class SplitBrainGuard {
   readonly #conflicts = new BoundedMap<string, Conflict>(MAX_TRACKED)
   /** When this run of the node created its cluster, on the monotonic clock; null if it didn't. */
   #createdAt: number | null = null
-  /** Whether any other node has joined since then. */
+  /** Whether any peer with a disk has connected to this process. */
   #hadOthers = false
   #isAbandoning = false
   #timer: Timer | undefined
@@ -49,27 +49,27 @@ export class SplitBrainGuard {
     this.#context = context
   }
 
-  /** Call it when this node has created its cluster. */
+  /** Called when this node has created its cluster. */
   onCreated(): void {
     this.#createdAt = this.#runtime.clock.now()
     this.#probeLater()
   }
 
-  /** Call it when a peer has connected. */
+  /** Called when a peer has connected. */
   onPeerUp(peer: NodeId): void {
     this.#hadOthers ||= this.#context.identity.heardOf(peer)?.isDiskless === false
   }
 
-  /** Call it when a hello or a refusal has come from a node of another cluster. */
+  /** Called when a hello or a refusal has come from a node of another cluster. */
   onForeignNode(peer: ForeignNode): void {
-    // A diskless process left over from an earlier cluster holds nothing to go back to, and ends by itself.
+    // A diskless process left over from an earlier cluster has no data worth keeping, and exits by itself.
     if (!peer.hasSameClusterId || peer.isDiskless) return
     if (this.#mayAbandon && this.#ranksAfter(peer)) void this.#abandon(`'${peer.nodeId}' belongs to an older one`)
     else this.#logConflict(peer)
   }
 
   /**
-   * Call it when a peer that has quarantined its data connects. Returns whether this node abandons its own cluster,
+   * Called when a peer that has quarantined its data connects. Returns whether this node abandons its own cluster,
    * because that data is from an earlier one.
    */
   onLostData(peer: NodeId): boolean {
@@ -93,7 +93,7 @@ export class SplitBrainGuard {
     return rules.abandonsCluster({ isNew: this.#isNew, isAlone: !hasOtherDisks(configuration, options.id) })
   }
 
-  /** A peer that created its cluster may be about to give way too, so the two need an order that both agree on. */
+  /** Whether this node loses the tie-break, which keeps the creators of two new clusters from both abandoning them. */
   #ranksAfter(peer: ForeignNode): boolean {
     const { storeId: own } = this.#context.identity
     return !isCreatorOf(peer) || this.#runtime.rules.losesTieBreak({ own, other: peer.storeId })

@@ -111,7 +111,7 @@ export class Handshakes {
     if (areTwoClusters) listener.onForeignNode({ nodeId, storeId, nonce, hasSameClusterId, isDiskless })
   }
 
-  /** Names the leader. Without one, a node with a disk names itself, since it will know the next leader. */
+  /** Returns a hint with the leader's address. Without a leader, a node with a disk gives its own address instead. */
   #joinHint(): RefusalHint | null {
     const { state, configuration, options } = this.#runtime
     const { address } = findMember(configuration, state.leaderId ?? (this.#isDiskless ? '' : options.id)) ?? {}

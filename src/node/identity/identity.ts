@@ -306,8 +306,8 @@ export class Identity {
   }
 
   /**
-   * Whether a member may have been added again with a new store, without this node knowing. That store looks older if
-   * its clock was behind, and it may now be the leader, the only node that can update this node's configuration.
+   * Whether a member may have been added again with a new store, without this node knowing. The new store looks older
+   * if its clock was behind, and the member may now be the leader, the only node that can update this node's configuration.
    */
   #mayHaveMissedReplacement(peer: NodeId): boolean {
     const { state, clock, settings } = this.#runtime

@@ -34,7 +34,7 @@ export interface PeerHello extends Run, PeerTraits {
   readonly offeredNonce: string
   /** Whether the peer was started with a bootstrap list and doesn't belong to a cluster yet. */
   readonly hasList: boolean
-  /** Whether this store was empty in this hello or an earlier one. */
+  /** Whether the peer's current store was empty in this hello or an earlier hello. */
   readonly wasEmpty: boolean
   /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number

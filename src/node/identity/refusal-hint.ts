@@ -8,20 +8,20 @@ import { RaftError } from '../../errors.js'
 export interface ForeignNode {
   readonly nodeId: NodeId
   readonly storeId: string
-  /** The bootstrap nonce of its cluster. */
+  /** The bootstrap nonce of the foreign cluster. */
   readonly nonce: string
-  /** Whether its cluster has the same cluster id as this node's, so that the two compete for the same clients. */
+  /** Whether the foreign cluster has the same id as this node's, so that the two compete for the same clients. */
   readonly hasSameClusterId: boolean
   readonly isDiskless: boolean
 }
 
 export type RefusalHint =
-  /** To a member that has lost its store: where to ask to be added again. Only the leader can act on the loss. */
+  /** Tells a member that has lost its store where to ask to be added again. Only the leader can act on the loss. */
   | { readonly type: 'join'; readonly address: string }
-  /** To a node of another cluster: who refused it. */
+  /** Tells a node of another cluster which node refused it. */
   | ({ readonly type: 'otherCluster'; readonly hasLeader: boolean } & ForeignNode)
 
-/** A refusal has to fit in a frame of the size of a hello, together with its code. */
+/** Maximum size of a hint. Together with the error code, it must fit in a frame no larger than a hello. */
 const MAX_HINT_BYTES = 448
 /** Printable ASCII, because hints are written to logs. */
 const PRINTABLE = /^[ -~]*$/
@@ -40,7 +40,7 @@ export class HelloRefusal extends RaftError {
   }
 }
 
-/** Returns undefined for a hint that the peer would discard. */
+/** Encodes a hint. Returns undefined if it is too long or not ASCII, because the peer would discard it. */
 export function encodeHint(hint: RefusalHint): string | undefined {
   const text = JSON.stringify(hint)
   return text.length <= MAX_HINT_BYTES && PRINTABLE.test(text) ? text : undefined

@@ -19,7 +19,8 @@ export function makeStoreId(wallMs: number, random: string): string {
 /**
  * Returns a number that identifies this run of the node, so that its forwarded proposals and reads aren't confused with
  * those from before a restart. It also differs when a new store replaces a lost one, even though the new store's boot
- * count restarts at 1 (H66). It is then lower if the clock is behind, so only those of one store are ordered.
+ * count restarts at 1 (H66). A new store's number is lower if its clock is behind, so boot numbers are ordered only
+ * within one store.
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return storeCreatedAt({ storeId }) + bootCount
@@ -57,7 +58,7 @@ export function makeIncarnationToken({ clock, joinAs }: Pick<FixedOptions, 'cloc
 export interface PeerTraits {
   readonly mayVote: boolean
   readonly isDiskless: boolean
-  /** Whether it understands the hint that goes with a refusal. */
+  /** Whether the sender understands the hint that goes with a refusal. */
   readonly readsHints: boolean
 }
 

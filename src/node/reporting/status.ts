@@ -274,7 +274,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   const stuck = explainApplyStall(state, facts)
-  // An installation waits for a stalled write or apply, so those explain more.
+  // A snapshot installation waits for a stalled write or apply, so the stall is reported instead.
   const snapshot = (stall ?? stuck) === null ? explainSnapshot(state, facts, isQuorumOk(state, facts)) : null
   if (snapshot !== null) return snapshot
   if (facts.bootstrapExplanation !== null) return `${facts.bootstrapExplanation}.${hint}`

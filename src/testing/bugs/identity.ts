@@ -1,4 +1,5 @@
-// Seeded bugs in node identity: a member with a wiped disk is mistaken for the old member, by its peers or by itself.
+// Seeded bugs in node identity: a member with a wiped disk is mistaken for the old member, by its peers or by itself,
+// or a node ends up in the wrong cluster.
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
 import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'

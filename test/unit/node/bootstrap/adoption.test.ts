@@ -41,7 +41,7 @@ describe.each([true, false])('with a transport that can probe: %s', (canProbe) =
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test('a node adopts nothing from a leader that has named no cluster, even if a bystander has', () => {
+  test('a node adopts no nonce while the hello of its leader has none, even if another peer has announced a nonce', () => {
     const { adoption, hears } = createNode({ canProbe })
     expect(adoption.nonceOf('b')).toBe('')
     hears('b')
@@ -51,7 +51,7 @@ describe.each([true, false])('with a transport that can probe: %s', (canProbe) =
 })
 
 describe('a leader whose hello is from before the cluster existed', () => {
-  test('if a bystander contradicts its offer, the node probes it once, and adopts the offer that it repeats', async () => {
+  test("if another peer's nonce contradicts the leader's offered nonce, a node probes the leader once and adopts the nonce that it offers again", async () => {
     const { adoption, hears, probed } = createNode({ canProbe: true })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })
@@ -62,7 +62,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test('if it has lost its disk and joined the existing cluster since, the node adopts that cluster and not its offer', () => {
+  test("if the leader offered a nonce but has since joined an existing cluster, a node adopts the existing cluster's nonce", () => {
     const { adoption, hears } = createNode({ canProbe: true })
     hears('b', { ...MEMBER, nonce: 'existing' })
     hears('0', { nonce: 'never used' })
@@ -71,7 +71,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('existing')
   })
 
-  test('without probes, the node trusts the other initial members, and ignores a peer outside the bootstrap list', () => {
+  test('a node whose transport cannot probe adopts the nonce of the other initial members, and ignores a peer outside the bootstrap list', () => {
     const { adoption, hears } = createNode({ canProbe: false })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })

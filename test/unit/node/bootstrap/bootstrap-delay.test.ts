@@ -52,7 +52,7 @@ describe('the only initial member, with an empty store', () => {
   it.each([
     ['routes by node id', {}],
     ['has an ephemeral port', { ...ROUTED, hasEphemeralPort: true }],
-  ])('creates its cluster immediately if its transport %s', async (_, traits) => {
+  ])('a lone initial member creates its cluster immediately if its transport %s', async (_, traits) => {
     const clock = new TestClock()
     const { node } = createAlone(traits, clock)
     await node.start()
@@ -60,13 +60,13 @@ describe('the only initial member, with an empty store', () => {
     expect(node.isLeader).toBe(true)
   })
 
-  it('with the real clock, waits inside start, so that a first call with a short timeout succeeds', async () => {
+  it('with the real clock, start() of a lone initial member includes the bootstrap delay, so that a first call with a short timeout succeeds', async () => {
     const { node } = createAlone(ROUTED, undefined)
     await node.start()
     await expect(node.propose(null, { timeoutMs: LISTEN_MS / 2 })).resolves.toMatchObject({ result: null })
   })
 
-  it('ends its start without a cluster when it is stopped during the wait', async () => {
+  it('a lone initial member that is stopped during the bootstrap delay creates no cluster', async () => {
     const storage = memoryStorage()
     const { node } = createAlone(ROUTED, undefined, storage)
     const started = node.start()

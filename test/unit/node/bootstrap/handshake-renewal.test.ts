@@ -14,7 +14,7 @@ function leaderWith(offerWithdrawnAt: number | null) {
   return { helloAt, whoIsAt, send }
 }
 
-it('repeats an earlier handshake, one at a time, until it has succeeded', async () => {
+it('a leader that withdrew its bootstrap offer probes a peer that saw the offer, one probe at a time, until a new hello arrives', async () => {
   const { helloAt, whoIsAt, send } = leaderWith(10)
   whoIsAt.mockRejectedValueOnce(new Error('nobody answers'))
   send('heartbeat')
@@ -29,7 +29,7 @@ it('repeats an earlier handshake, one at a time, until it has succeeded', async 
   expect(whoIsAt).toHaveBeenCalledTimes(2)
 })
 
-it('leaves the connections alone on a follower, and on a node that withdrew no offer', async () => {
+it('no handshake is repeated by a follower, or by a leader that never withdrew a bootstrap offer', async () => {
   const [follower, leader] = [leaderWith(10), leaderWith(null)]
   follower.send('heartbeatResponse')
   leader.send('heartbeat')

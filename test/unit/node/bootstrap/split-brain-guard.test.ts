@@ -1,4 +1,4 @@
-// Which cluster gives way when two with the same id meet (H49). The nodes exchange only hellos, which the test delivers.
+// Which of two clusters with the same id is abandoned (H49). The nodes exchange only hellos, which the test delivers.
 import { createStateMachine, memoryStorage, type RaftError, RaftNode, type TransportLocal } from 'helios-raft'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
@@ -40,7 +40,7 @@ async function startAlone(storage = memoryStorage(), join?: string) {
   onTestFinished(() => node.stop({ transferMs: 0 }))
   await node.start()
   await clock.run(0)
-  /** Returns the refusal, if there is one. */
+  /** Presents a hello to the node. Returns its refusal, or undefined if it accepts the hello. */
   const greet = (hello: Uint8Array): HelloRefusal | undefined => {
     try {
       local.accept(hello)
@@ -65,14 +65,17 @@ describe.each([
     [NEW_MS - 1, ['RAFT_IDENTITY']],
     [NEW_MS, []],
     [NEW_MS + 1, []],
-  ])('%i ms after its creation fails with %j', async (ageMs, codes) => {
-    const a = await startAlone()
-    await clock.run(ageMs)
-    await a.meet(peer)
-    expect(a.failures.map(({ code }) => code)).toEqual(codes)
-  })
+  ])(
+    'a single-member cluster that detects an older cluster %i ms after its own creation fails with the error codes %j',
+    async (ageMs, codes) => {
+      const a = await startAlone()
+      await clock.run(ageMs)
+      await a.meet(peer)
+      expect(a.failures.map(({ code }) => code)).toEqual(codes)
+    },
+  )
 
-  it('a restarted cluster of one keeps serving its writes when an old member returns, however young it is', async () => {
+  it('a restarted single-member cluster keeps its writes and keeps serving when a node of an older cluster connects', async () => {
     const storage = memoryStorage()
     const first = await startAlone(storage)
     await first.write()
@@ -84,7 +87,7 @@ describe.each([
 })
 
 describe('SplitBrainGuard', () => {
-  it('an established cluster refuses an old member, and logs that once a minute with the number of refusals', async () => {
+  it('an established cluster refuses a member of an older cluster with the same id, and logs that once a minute with the number of refusals', async () => {
     const a = await startAlone()
     await clock.run(NEW_MS)
     for (let count = 0; count < 3; count++) await a.meet(OLD_MEMBER)
@@ -96,14 +99,14 @@ describe('SplitBrainGuard', () => {
     ])
   })
 
-  it('of two clusters created in the same millisecond, exactly one gives way', async () => {
+  it('when two clusters with the same id and creation time connect, exactly one is abandoned', async () => {
     const [one, other] = [await startAlone(), await startAlone()]
     one.local.receiveRefusalHint?.(other.greet(one.local.hello)?.hint ?? '')
     await clock.run(0)
     expect([...one.failures, ...other.failures]).toHaveLength(1)
   })
 
-  it('the error of an abandoned cluster names both ways to continue, also at the next start', async () => {
+  it('the error of an abandoned cluster explains how to keep it and how to join the older cluster, and is repeated at the next start', async () => {
     const storage = memoryStorage()
     const a = await startAlone(storage)
     await a.meet(OLD_MEMBER)

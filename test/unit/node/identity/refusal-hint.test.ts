@@ -8,7 +8,7 @@ const longest: RefusalHint = {
 }
 
 test.each<RefusalHint>([longest, { type: 'join', address: `${'h'.repeat(253)}:65535` }])(
-  'a hint of type $type with the longest fields survives encoding',
+  'a refusal hint of type $type with the longest fields survives encoding',
   (hint) => expect(decodeHint(encodeHint(hint) ?? '')).toEqual(hint),
 )
 
@@ -27,4 +27,4 @@ test.each([
   '{"type":"join","address":"a:1\\nERROR forged"}',
   JSON.stringify({ ...longest, nodeId: 'no id' }),
   JSON.stringify({ ...longest, nonce: '' }),
-])('the malformed hint %j is ignored', (text) => expect(decodeHint(text)).toBeNull())
+])('the malformed refusal hint %j is ignored', (text) => expect(decodeHint(text)).toBeNull())
