@@ -16,11 +16,10 @@ const TOLERATED: readonly string[] = [
   'isSessionAnswerKept',
   'keepsResultsInReceipts',
   'keepsSessionsInSnapshots',
-  'keepsToEarlierRun',
   'mayBorrow',
   'needsFullSnapshot',
+  'refusesClones',
   'stopsAfterFailedCommit',
-  'trustsBystanders',
 ]
 
 /** Matches the source of a function whose whole body is `true` or `false`. */
