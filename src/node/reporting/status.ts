@@ -134,7 +134,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly wallTimeMs: number
   readonly isReady: boolean
   /** Result of the digest check, which compares the members' states. */
-  readonly agreement: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
+  readonly digests: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
   /** Omitted if nothing tracks how long there has been no leader. */
@@ -173,7 +173,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     pendingProposals: facts.pendingProposals,
     uncommittedBytes: facts.uncommittedBytes,
     peers: peersOf(state, facts),
-    divergence: structuredClone(facts.agreement.divergence),
+    divergence: structuredClone(facts.digests.divergence),
     explanation: explanationOf(state, facts, configuration),
     address: ownAddressOf(options),
     wallTimeMs: facts.wallTimeMs,
@@ -379,7 +379,7 @@ function explainLostEntries(state: CoreView, facts: StatusFacts): string | null 
 }
 
 /** Explains a state divergence; null if none has been detected. */
-function explainDivergence({ agreement: { divergence, outvotedAt }, options }: StatusFacts): string | null {
+function explainDivergence({ digests: { divergence, outvotedAt }, options }: StatusFacts): string | null {
   if (divergence !== null) {
     const { index, agreedIndex, groups } = divergence
     const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`

@@ -65,7 +65,7 @@ export function statusOf(
     refusalOf: () => null,
     withLaterStore: [],
     roundTripMs: () => null,
-    agreement: { divergence: null, outvotedAt: 0 },
+    digests: { divergence: null, outvotedAt: 0 },
   }
   return runningStatus(state, {
     options: { id, ownAddress: null, joinAs: { suffrage: 'voter' } },

@@ -8,7 +8,7 @@ import type { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { SimulatedProcess } from '../cluster/simulated-process.js'
-import { compareStates, type Finding, type MachineUnderTest } from '../states/find-fault.js'
+import { compareStates, type StateCheckResult, type MachineUnderTest } from '../states/find-fault.js'
 import { Replica } from '../states/replica.js'
 
 /** Maximum number of commands proposed. */
@@ -17,7 +17,7 @@ const MAX_COMMANDS = 100
 /** Timeout of each step of the scenario, in simulated ms. */
 const STEP_MS = 30_000
 
-export interface SnapshotScenarioResult extends Finding {
+export interface SnapshotScenarioResult extends StateCheckResult {
   /** Number of nodes that restarted from their own snapshot. */
   readonly restarts: number
   /** Number of nodes that received a snapshot from another node. */

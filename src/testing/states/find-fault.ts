@@ -50,14 +50,14 @@ export interface TriedMachine extends Omit<MachineUnderTest, 'create'> {
 }
 
 /** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
-export interface Finding {
+export interface StateCheckResult {
   readonly fault: string | null
   readonly warnings: readonly string[]
   /** Whether `restore` could not be tested at all. */
   readonly isUntried?: boolean
 }
 
-export async function findFault(tried: TriedMachine): Promise<Finding> {
+export async function findFault(tried: TriedMachine): Promise<StateCheckResult> {
   const trial = new Trial({ ...tried, log: tried.log.slice(0, MAX_COMMANDS) })
   try {
     const fault = await trial.compareTwins()
