@@ -23,7 +23,7 @@ const REPLACED = {
 
 /** The description of each check of the simulator, by name, from the tables in the docs. */
 function checks() {
-  const rows = [...read('docs/reference/checks.md').matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
+  const rows = [...read('src/testing/checkers/README.md').matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
   const plain = (text) => text.replace(/\[([^\]]+)\]\([^)]*\)/g, '$1').replaceAll('`', '')
   return Object.fromEntries(rows.map(([, name, text]) => [name, plain(text)]))
 }

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const MEASUREMENTS = 'docs/internals/measurements.md'
+const MEASUREMENTS = 'benchmarks/measurements.md'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
 /**

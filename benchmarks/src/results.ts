@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { progress, runProgram, UsageError } from './base/command-line.js'
 
 const USAGE = `usage: npm run bench:results [-- --long]
-measures the stores, the targets, a start and other systems, and writes docs/internals/measurements.md
+measures the stores, the targets, a start and other systems, and writes benchmarks/measurements.md
 and its summaries in docs/reference/benchmark-results.md and the README, in about 30 minutes
   --long   also what takes many minutes more
 exit: 0, 1 when something failed, 2 for a wrong command line`

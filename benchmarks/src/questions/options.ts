@@ -215,7 +215,7 @@ export const BENCHMARKS = {
   },
   render: {
     question: 'writes the results into the documentation, with charts',
-    defaults: { directory: 'data/bench', page: 'docs/internals/measurements.md' },
+    defaults: { directory: 'data/bench', page: 'benchmarks/measurements.md' },
   },
 }
 

@@ -1,5 +1,5 @@
 // Groups trace lines into moments: one per fault, and one per core event together with its effects. The trace is
-// self-contained (docs/reference/trace-format.md), so no Raft logic is duplicated here.
+// self-contained (src/testing/trace/README.md), so no Raft logic is duplicated here.
 import type { CoreView, NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'

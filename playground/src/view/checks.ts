@@ -1,4 +1,4 @@
-// The descriptions of the simulator's checks, by name. The build takes them from docs/reference/checks.md.
+// The descriptions of the simulator's checks, by name. The build takes them from src/testing/checkers/README.md.
 declare const CHECKS: Readonly<Record<string, string>>
 
 /** Returns the description of a check, or null if it isn't listed. */

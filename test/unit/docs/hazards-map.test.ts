@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest'
 import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, textOf } from './references.js'
 
-const PAGE = 'docs/internals/hazards-map.md'
+const PAGE = 'test/hazards-map.md'
 /** Hazards are numbered consecutively from H1. Raise this when adding one. */
 const LAST_HAZARD = 132
 

@@ -86,12 +86,12 @@ describe('reference pages', () => {
     expect(kinds.filter((kind) => !rows.includes(kind))).toEqual([])
   })
 
-  it('checks.md has a row for each simulator check, and no others', () => {
+  it('the README of the checkers has a row for each simulator check, and no others', () => {
     const source = read('src/testing/checkers/checks.ts')
     const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
     const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
     expect(checks.length).toBeGreaterThan(70)
-    expect([...rowsOf('docs/reference/checks.md')].sort()).toEqual(checks.sort())
+    expect([...rowsOf('src/testing/checkers/README.md')].sort()).toEqual(checks.sort())
   })
 
   it('testing.md has a row for each fault', () => {

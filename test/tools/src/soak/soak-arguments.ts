@@ -20,7 +20,7 @@ export interface SoakArguments {
 const DIRECTORY = 'data/soak'
 /** Where the command saves parts under its alias, `npm run years`. */
 const ALIAS_DIRECTORY = 'data/years'
-const PAGE = 'docs/internals/soak.md'
+const PAGE = 'test/tools/soak.md'
 const MAX_PART = 1_000_000
 const MAX_THREADS = 64
 const MS_PER_MINUTE = 60_000

@@ -147,7 +147,7 @@ describe('soak.md', () => {
   })
 
   it('the committed soak test results page (soak.md) is formatted exactly as its generator writes it', () => {
-    const page = readFileSync(new URL('../../../../docs/internals/soak.md', import.meta.url), 'utf8')
+    const page = readFileSync(new URL('../../../tools/soak.md', import.meta.url), 'utf8')
     expect(withParts(page, [])).toBe(page)
   })
 })

@@ -1,5 +1,5 @@
 // Has Porcupine judge histories of `npm run sim` and `npm run chaos`: prints a line of JSON for each file that is named.
-// It shares no code with the library's checker. The format and the models are described in docs/internals/second-judge.md.
+// It shares no code with the library's checker. The format and the models are described in test/tools/porcupine.md.
 package main
 
 import (
