@@ -13,11 +13,11 @@ export const ABOUT = {
   tcp: `Connects nodes over TCP, with TLS or a shared secret. ${page('Secure a cluster', 'how-to/secure-a-cluster.md')}.`,
   prometheus: `Metrics of a node for \`prom-client\`. ${page('All metrics', 'how-to/watch-a-cluster.md')}.`,
   cluster: `Locks, roles, jobs and maps for the processes of an application, without a state machine of your own. ${page('What each of them promises', 'reference/cluster.md')}.`,
-  'abstract-level': `A replicated, sorted key-value database with the API of Level. ${page('Use it', 'how-to/use-a-replicated-level.md')}; ${page('its guarantees, errors and limits', 'reference/replicated-level.md')}.`,
+  'abstract-level': `A replicated, sorted key-value database with the API of Level. ${page('Use it', 'how-to/keep-the-state-on-disk.md#use-a-replicated-level-database')}; ${page('its guarantees, errors and limits', 'reference/replicated-level.md')}.`,
   bullmq: `A backend for BullMQ 6 on the cluster, in place of Redis.`,
   'status-page': `A web page that shows the state of the cluster. ${page('See the cluster', 'how-to/see-the-cluster.md')}.`,
   opentelemetry: `Traces of writes for OpenTelemetry. ${page('Trace a write', 'how-to/trace-a-write.md')}.`,
-  testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'reference/testing.md')}.`,
+  testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'how-to/test-your-state-machine.md')}.`,
 }
 
 /** Related documentation pages, by export or method name. */
@@ -39,7 +39,7 @@ const MORE = {
   restoreBackup: ['back up and restore', 'how-to/back-up-and-restore.md'],
   ReplicatedMap: ['maps, call by call', 'how-to/share-settings.md'],
   openCluster: ['all options, and what the cluster promises', 'reference/cluster.md'],
-  simulate: ['run the simulator', 'how-to/run-the-simulator.md'],
+  simulate: ['run the simulator', 'how-to/test-your-state-machine.md#simulate-failures'],
   openSession: ['clients that write exactly once', 'how-to/exactly-once-clients.md'],
   read: ['reads and leases', 'explanation/reads-and-leases.md'],
   backup: ['back up and restore', 'how-to/back-up-and-restore.md'],

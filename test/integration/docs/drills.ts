@@ -1,4 +1,4 @@
-// Programs that put the samples of the guide to locks and schedulers through failures on three nodes.
+// Programs that put the examples in examples/guides/lock and scheduler through failures on three nodes.
 
 /** The lock holder sleeps past its TTL while the leader stops. */
 export const LOCK_DRILL = `

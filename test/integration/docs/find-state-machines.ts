@@ -1,5 +1,5 @@
-// Finds the state machines in the documentation's code blocks, and turns each into a module whose default export
-// creates a new instance. The module holds only what the state machine refers to, so no node or server starts.
+// Finds the state machines in the documentation's code blocks and examples, and turns each into a module whose default
+// export creates a new instance. The module holds only what the state machine refers to, so no node or server starts.
 import ts from 'typescript'
 import { read } from '../../unit/docs/references.js'
 
@@ -16,9 +16,13 @@ export interface FoundMachine {
 
 const BLOCK = /(<!-- quote: .+\n)?^ *```(?:js|ts)\n([^]*?)^ *```/gm
 
+/** @param page - a Markdown page, or a JavaScript file */
 export function findStateMachines(page: string): FoundMachine[] {
   const text = read(page)
-  return [...text.matchAll(BLOCK)].flatMap(({ index, 1: quote, 2: code = '' }) => {
+  const blocks = page.endsWith('.md')
+    ? [...text.matchAll(BLOCK)].map(({ index, 1: quote, 2: code = '' }) => ({ index, quote, code }))
+    : [{ index: 0, quote: undefined, code: text }]
+  return blocks.flatMap(({ index, quote, code }) => {
     const file = ts.createSourceFile('sample.ts', code, ts.ScriptTarget.Latest, true)
     return descendantsOf(file)
       .filter(isStateMachine)

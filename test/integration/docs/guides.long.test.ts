@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './drills.js'
+import { copyOfExamples } from './guide-examples.js'
 import { cleanUp, clusterSamplesOf, killOnCleanUp, freePorts, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
@@ -18,18 +19,14 @@ describe('documentation samples', () => {
     expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the samples in the state machine reference print the documented output', async () => {
-    const page = 'docs/reference/state-machine.md'
-    const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)]
-    const directory = samplesOf(page)
-    const runs = [await run(directory, ['combined.mjs']), await run(directory, ['offers.mjs'])]
-    expect(runs).toEqual(expected.map(([, printed]) => ({ code: 0, printed })))
+  it('the combine example counts each part separately, and the expiry example removes an offer without a write', async () => {
+    expect(await run(copyOfExamples('combine'), ['combined.mjs'])).toEqual({ code: 0, printed: '5 3\n' })
+    expect(await run(copyOfExamples('expiry'), ['offers.mjs'])).toEqual({ code: 0, printed: "[ 'bolts' ]\n[]\n" })
   })
 
   it('the lock sample rejects a write with a stale token, and the scheduler sample never runs a job twice', async () => {
-    const page = 'docs/how-to/write-a-lock-or-scheduler.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    const directory = samplesOf(page)
+    const expected = 'bob writes: true\nann writes: false\n'
+    const directory = copyOfExamples('scheduler', { into: copyOfExamples('lock') })
     writeFileSync(join(directory, 'lock-drill.mjs'), LOCK_DRILL)
     writeFileSync(join(directory, 'scheduler-drill.mjs'), SCHEDULER_DRILL)
     expect(await run(directory, ['late.mjs'])).toEqual({ code: 0, printed: expected })
@@ -83,15 +80,15 @@ describe('documentation samples', () => {
   })
 
   it('the SimulatedCluster sample inspects all nodes before and after an election', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['moments.mjs'])
+    const { code, printed } = await run(copyOfExamples('testing'), ['moments.mjs'])
     expect([code, printed]).toEqual([
       0,
       expect.stringMatching(/^Set\(2\) \{ 'n\d in term 2', 'n\d in term 3' \} null\n$/),
     ])
   })
 
-  it('the example log store in the guide to writing a log store passes the log store conformance suite', async () => {
-    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+  it('the example log store passes the log store conformance suite', async () => {
+    const directory = copyOfExamples('log-store')
     const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
@@ -103,7 +100,7 @@ describe('documentation samples', () => {
   })
 
   it('the sample transport passes the conformance suite', async () => {
-    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const directory = copyOfExamples('transport')
     const { code, printed } = await run(directory, ['--test', 'socket-transport.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
@@ -111,7 +108,7 @@ describe('documentation samples', () => {
 
   it("the code sample in the embedding guide can write and read, with both the built-in and the guides' custom log store and transport", async () => {
     const directory = samplesOf('docs/how-to/embed.md')
-    samplesOf('docs/how-to/write-a-log-store.md', directory)
+    for (const folder of ['embed', 'log-store', 'transport']) copyOfExamples(folder, { into: directory })
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
     const { code, printed } = await run(directory, ['main.mjs'])
     // Filter out the log lines that nodes write when their peers stop.
@@ -136,15 +133,13 @@ describe('documentation samples', () => {
   })
 
   it('the exactly-once sample completes an in-doubt request on another node, applying it once', async () => {
-    const page = 'docs/how-to/exactly-once-clients.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    expect(await run(samplesOf(page), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
+    const expected = 'paid { total: 5 }\nresumed after 2 payments\npaid { total: 13 }\n'
+    expect(await run(copyOfExamples('sessions'), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
   it('the incident recording sample replays what a node did', async () => {
-    const page = 'docs/how-to/record-an-incident.md'
-    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    const directory = samplesOf(page)
+    const directory = copyOfExamples('testing')
+    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(directory, 'recorded.mjs'), 'utf8'))?.[1]
     expect(await run(directory, ['recorded.mjs'])).toEqual({ code: 0, printed: expected })
     expect(await run(directory, ['recorded.mjs', 'a.flight'])).toEqual({ code: 0, printed: expected })
   })

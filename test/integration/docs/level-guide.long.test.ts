@@ -1,4 +1,4 @@
-// Runs the samples of the guide to the replicated Level database.
+// Runs the samples for the replicated Level database: the one in its guide, and those in examples/guides/level.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
@@ -10,9 +10,10 @@ import { Level } from 'level'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { cleanUp, clusterSamplesOf, importSample, killOnCleanUp, root } from './samples.js'
+import { importExample } from './guide-examples.js'
+import { cleanUp, clusterSamplesOf, killOnCleanUp, root } from './samples.js'
 
-const PAGE = 'docs/how-to/use-a-replicated-level.md'
+const PAGE = 'docs/how-to/keep-the-state-on-disk.md'
 const BYTES = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
 
 type Shop = ReplicatedLevel<string, unknown>
@@ -29,7 +30,7 @@ interface Samples {
   'import.mjs': { importLevel: (folder: string, db: Shop, report: (line: string) => void) => Promise<void> }
 }
 
-const sample = async <Name extends keyof Samples>(name: Name) => (await importSample(PAGE, name)) as Samples[Name]
+const sample = async <Name extends keyof Samples>(name: Name) => (await importExample(`level/${name}`)) as Samples[Name]
 
 afterEach(cleanUp)
 

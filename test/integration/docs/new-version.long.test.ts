@@ -1,8 +1,9 @@
-// Tests the guide to deploying a new version with its own state machines: three processes are upgraded one by one,
+// Deploys the two state machines of examples/guides/new-version: three processes are upgraded one by one,
 // while orders arrive and the total is read on every node.
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, onTestFinished } from 'vitest'
-import { cleanUp, samplesOf } from './samples.js'
+import { copyOfExamples } from './guide-examples.js'
+import { cleanUp } from './samples.js'
 import { NodeProcess } from '../support/node-process.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -12,7 +13,7 @@ const LARGE = { cents: 10_000 }
 afterEach(cleanUp)
 
 it('a new state machine version takes effect at the same index on all nodes, and reads stay correct during the upgrade', async () => {
-  const samples = samplesOf('docs/how-to/deploy-a-new-version.md')
+  const samples = copyOfExamples('new-version')
   const disks = tempDirectory('helios-version-')
   const members = ['a', 'b', 'c'].map((id) => {
     return new NodeProcess({ id, directory: disks, program: PROGRAM, args: [samples, 'orders-1.mjs'] })

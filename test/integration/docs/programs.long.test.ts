@@ -2,23 +2,24 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
+import { copyOfExamples } from './guide-examples.js'
 import { cleanUp, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
 describe('documentation samples', () => {
   it('the linearizability checker sample detects a stale read', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['stale.mjs'])
+    const { code, printed } = await run(copyOfExamples('testing'), ['stale.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^illegal\n[^]*get/)])
   })
 
   it('the model checker sample finds an election safety violation when a message is sent before its state is durable', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['model-check.mjs'])
+    const { code, printed } = await run(copyOfExamples('testing'), ['model-check.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^true null\nelection safety\n/)])
   }, 180_000)
 
-  it("the fc.scheduler code sample in the testing reference commits a proposal however fast-check orders the nodes' log writes", async () => {
-    expect(await run(samplesOf('docs/reference/testing.md'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
+  it("the fc.scheduler example commits a proposal however fast-check orders the nodes' log writes", async () => {
+    expect(await run(copyOfExamples('testing'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
   }, 180_000)
 
   it("the code samples in the tuning guide lower a running node's command size limit, and switch the node to WAN timeouts and back", async () => {
@@ -32,8 +33,8 @@ describe('documentation samples', () => {
     ])
   })
 
-  it('the state machine in the guide to deploying a new version returns a different digest after its state changes', async () => {
-    const directory = samplesOf('docs/how-to/deploy-a-new-version.md')
+  it('the example of a new state machine version returns a different digest after its state changes', async () => {
+    const directory = copyOfExamples('new-version')
     writeFileSync(join(directory, 'main.mjs'), DIGESTED)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '0 then 30\n' })
   })

@@ -7,7 +7,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/free-addresses.js'
-import { recordRun } from '../../unit/docs/check-report.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
@@ -38,7 +37,6 @@ describe('the shortest program with a state machine', () => {
     }
     expect(counts.slice(0, 3).sort()).toEqual([1, 2, 3])
     expect(counts.slice(3).sort()).toEqual([4, 5, 6])
-    recordRun('docs/how-to/embed.md', example())
   })
 
   it('the counter sample prints the error and exits with 1 when apply throws and the application handles no error', async () => {
@@ -55,7 +53,7 @@ describe('the shortest program with a state machine', () => {
     expect(stderr).toMatch(/^ {2}TypeError: .*\n +at apply .*main\.mjs:11/m)
   })
 
-  it('the replicated counter program in the embedding guide is at most 40 lines long', () => {
+  it('the replicated counter program that the embedding guide links to is at most 40 lines long', () => {
     expect(example().split('\n').length).toBeLessThanOrEqual(40)
   })
 })
@@ -91,9 +89,7 @@ async function runToEnd(id: string): Promise<{ code: number | null; stdout: stri
 }
 
 function example(): string {
-  const match = /```js\n(?=\/\/ counter\.mjs)([^]*?)```/.exec(readFileSync(join(root, 'docs/how-to/embed.md'), 'utf8'))
-  if (match?.[1] === undefined) throw new Error('the guide to embedding has no counter.mjs')
-  return match[1]
+  return readFileSync(join(root, 'examples/guides/embed/counter.mjs'), 'utf8')
 }
 
 async function exampleWithFreePorts(): Promise<string> {

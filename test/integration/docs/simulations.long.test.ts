@@ -2,13 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
+import { copyOfExamples } from './guide-examples.js'
 import { cleanUp, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
 describe('documentation samples', () => {
   it('the simulator sample passes, and fails once its apply is made nondeterministic', async () => {
-    const directory = samplesOf('docs/how-to/run-the-simulator.md', samplesOf('docs/tutorial/first-cluster.md'))
+    const directory = samplesOf('docs/how-to/test-your-state-machine.md', samplesOf('docs/tutorial/first-cluster.md'))
     const good = await run(directory, ['stock-simulation.mjs'])
     expect([good.code, good.printed.split('\n').length]).toEqual([0, 21])
     const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
@@ -27,9 +28,11 @@ describe('documentation samples', () => {
     const suite = await run(directory, ['--test', 'stock.test.mjs'])
     expect(suite.printed).toMatch(/^# fail 0$/m)
     expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 28])
-    expect((await run(directory, ['faults.mjs'])).printed).toBe('the stock survives\n')
-    expect((await run(directory, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
-    expect((await run(directory, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
+    const examples = copyOfExamples('testing')
+    expect(codeOf(join(examples, 'stock.mjs'))).toBe(codeOf(join(directory, 'stock.mjs')))
+    expect((await run(examples, ['faults.mjs'])).printed).toBe('the stock survives\n')
+    expect((await run(examples, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
+    expect((await run(examples, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
     writeFileSync(join(directory, 'stock.mjs'), LAZY_STOCK)
     const once = readFileSync(join(directory, 'stock.test.mjs'), 'utf8')
       .replace("import test from 'node:test'\n", '')
@@ -41,6 +44,11 @@ describe('documentation samples', () => {
     expect((await run(directory, ['once.mjs'])).printed).toBe(failure)
   }, 360_000)
 })
+
+/** Returns a file's text without its opening comment. */
+function codeOf(file: string): string {
+  return readFileSync(file, 'utf8').replace(/^(\/\/.*\n)+/, '')
+}
 
 /** Its snapshot reads the items while later commands change them. */
 const LAZY_STOCK = `

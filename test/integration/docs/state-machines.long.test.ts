@@ -1,5 +1,5 @@
-// Every state machine in the documentation passes `testStateMachine`. They are found by parsing the code blocks, so a
-// new one fails here until its commands are described.
+// Every state machine in the documentation and in examples/guides passes `testStateMachine`. They are found by parsing
+// the code, so a new one fails here until its commands are described.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -8,6 +8,7 @@ import { type AnyStateMachine, testStateMachine } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { pages } from '../../unit/docs/pages.js'
+import { filesIn } from '../../unit/docs/references.js'
 import { findStateMachines } from './find-state-machines.js'
 import { root } from './samples.js'
 
@@ -22,11 +23,17 @@ const order = record({ cents: fc.nat(20_000) })
 /** The commands of each page's state machines, in the order of the page. Placeholders aren't listed. */
 const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
-  'docs/how-to/deploy-a-new-version.md': [order, order],
-  'docs/how-to/embed.md': [amount, record({ account: name, amount })],
-  'docs/how-to/exactly-once-clients.md': [record({ amount, fingerprint: name })],
-  'docs/how-to/use-a-replicated-level.md': [record({ item: name, count: small })],
-  'docs/how-to/write-a-lock-or-scheduler.md': [
+  'docs/how-to/embed.md': [record({ account: name, amount })],
+  'docs/reference/api/abstract-level.md': [name],
+  'docs/reference/api/helios-raft.md': [amount],
+  'docs/reference/api/raft-node.md': [amount],
+  'docs/tutorial/first-cluster.md': [stock],
+  'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
+  'examples/guides/combine/combined.mjs': [record({ by: amount })],
+  'examples/guides/embed/counter.mjs': [amount],
+  'examples/guides/expiry/offers.mjs': [record({ type: oneOf('offer', 'tick'), name, forMs: fc.nat(10_000) })],
+  'examples/guides/level/stock.mjs': [record({ item: name, count: small })],
+  'examples/guides/lock/locks.mjs': [
     record({
       type: oneOf('acquire', 'renew', 'release'),
       lock: name,
@@ -34,6 +41,10 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
       token: small,
       ttlMs: fc.nat(10_000),
     }),
+  ],
+  'examples/guides/new-version/orders-1.mjs': [order],
+  'examples/guides/new-version/orders-2.mjs': [order],
+  'examples/guides/scheduler/schedule.mjs': [
     record({
       type: oneOf('add', 'begin', 'end'),
       job: name,
@@ -41,24 +52,20 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
       run: fc.integer({ min: 1, max: 2 }),
     }),
   ],
-  'docs/reference/api/abstract-level.md': [name],
-  'docs/reference/api/helios-raft.md': [amount],
-  'docs/reference/api/raft-node.md': [amount],
-  'docs/reference/state-machine.md': [
-    record({ by: amount }),
-    record({ type: oneOf('offer', 'tick'), name, forMs: fc.nat(10_000) }),
-  ],
-  'docs/tutorial/first-cluster.md': [stock],
-  'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
+  'examples/guides/sessions/payments.mjs': [record({ amount, fingerprint: name })],
+  'examples/guides/testing/stock.mjs': [stock],
 }
 
-const found = pages.flatMap(findStateMachines)
+const found = [...pages, ...filesIn('examples/guides', /\.mjs$/)].flatMap(findStateMachines)
 const samples = found.filter(({ isQuote }) => !isQuote)
 
-it('finds a state machine in the README, and quotes only the two banks that test/integration/state-on-disk covers', () => {
+it('the search for state machines finds the one in the README, and the docs quote only state machines whose source files are tested', () => {
   expect(samples.map(({ page }) => page)).toContain('README.md')
-  const quoted = found.filter(({ isQuote }) => isQuote).map(({ module }) => /class (\w+)/.exec(module)?.[1])
-  expect(quoted).toEqual(['LevelBank', 'SqliteBank'])
+  const quoted = found
+    .filter(({ isQuote }) => isQuote)
+    .map(({ module }) => /(?:class|const) (?!machine\b)(\w+)/.exec(module)?.[1])
+  // test/integration/state-on-disk covers the bank, and `orders` is checked below.
+  expect(quoted).toEqual(['LevelBank', 'orders'])
 })
 
 it.each(samples)(

@@ -20,13 +20,13 @@ const compilerOptions = {
 }
 
 /**
- * Returns the `code` group of each match of `pattern` in the pages of these folders, with a file name that identifies
+ * Returns the `code` group of each match of `pattern` in the pages and programs of these folders, with a file name that identifies
  * its page and line.
  */
 function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: string, code: string])[] {
   return folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).flatMap((page) => {
-      const text = page.endsWith('.md') ? readFileSync(join(root, folder, page), 'utf8') : ''
+      const text = /\.(md|mjs)$/.test(page) ? readFileSync(join(root, folder, page), 'utf8') : ''
       return [...text.matchAll(pattern)].map(({ index, groups }) => {
         const line = text.slice(0, index).split('\n').length
         const code = groups?.['code'] ?? ''
@@ -51,7 +51,10 @@ export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Pro
 it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests all compile', async () => {
   // A quote is compiled in the project that it comes from.
   const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
-  const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
+  const restores = partsOf(
+    ['docs', 'examples/guides'],
+    /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm,
+  )
   expect(samples.length).toBeGreaterThan(0)
   expect(restores.length).toBeGreaterThan(0)
 

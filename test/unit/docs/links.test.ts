@@ -94,13 +94,13 @@ describe('reference pages', () => {
     expect([...rowsOf('src/testing/checkers/README.md')].sort()).toEqual(checks.sort())
   })
 
-  it('testing.md has a row for each fault', () => {
+  it('the guide to testing a state machine has a row for each fault', () => {
     const source = read('src/testing/cluster/fault-plan.ts')
     const union = source.slice(source.indexOf('export type FaultKind'), source.indexOf('export type Fault ='))
     const types = [...union.matchAll(/readonly type: ([^\n;]+);/g), ...union.matchAll(/readonly type: ('\w+')\n/g)]
     const faults = types.flatMap(([, text]) => [...(text ?? '').matchAll(/'(\w+)'/g)].map(([, fault]) => fault ?? ''))
     expect(faults).toContain('link')
-    const rows = rowsOf('docs/reference/testing.md')
+    const rows = rowsOf('docs/how-to/test-your-state-machine.md')
     expect(faults.filter((fault) => !rows.includes(fault))).toEqual([])
   })
 

@@ -1,14 +1,14 @@
-// Tests `proposeWithKey` exactly as printed in exactly-once-clients.md, on three nodes in virtual time.
+// Tests `proposeWithKey` of examples/guides/sessions, on three nodes in virtual time.
 import { type AnyRaftNode, msgpackCodec, type PlainStateMachine } from 'helios-raft'
 import { SimulatedCluster } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { answersBytes, recordBytes } from '../../../src/node/replicated/session-record.js'
 import { MAX_TABLE_BYTES } from '../../../src/node/replicated/session-table.js'
 import { read } from './references.js'
-import { importSample } from '../../integration/docs/samples.js'
+import { importExample } from '../../integration/docs/guide-examples.js'
 
 const PAGE = 'docs/how-to/exactly-once-clients.md'
-const { createPayments, proposeWithKey } = (await importSample(PAGE, 'payments.mjs')) as {
+const { createPayments, proposeWithKey } = (await importExample('sessions/payments.mjs')) as {
   readonly createPayments: () => PlainStateMachine<{ total: number }, object, object>
   readonly proposeWithKey: (node: AnyRaftNode, key: string, command: object) => Promise<unknown>
 }
@@ -60,7 +60,7 @@ describe('the idempotency key sample', () => {
     expect(await pay('n1', 'k'.repeat(124), 5)).toEqual({ total: 5 })
   })
 
-  it('has the costs that the guide states', async () => {
+  it('a request with an idempotency key costs the log entries and bytes that the guide states', async () => {
     const { cluster, pay } = await payments()
     const before = cluster.leader!.status().commitIndex
     await pay(cluster.leader!.id, 'k', 5)

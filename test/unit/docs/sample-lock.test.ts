@@ -1,7 +1,7 @@
-// Tests the lock state machine exactly as printed in write-a-lock-or-scheduler.md.
+// Tests the lock state machine in examples/guides/lock.
 import type { StateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { importSample } from '../../integration/docs/samples.js'
+import { importExample } from '../../integration/docs/guide-examples.js'
 
 type Command =
   | { readonly type: 'acquire'; readonly lock: string; readonly owner: string; readonly ttlMs: number }
@@ -15,7 +15,7 @@ interface Locks extends StateMachine<Command, Answer> {
   readonly apply: (...args: Parameters<StateMachine<Command, Answer>['apply']>) => Answer
 }
 
-const sample = await importSample('docs/how-to/write-a-lock-or-scheduler.md', 'locks.mjs')
+const sample = await importExample('lock/locks.mjs')
 const { createLocks, MAX_LOCKS } = sample as { readonly createLocks: () => Locks; readonly MAX_LOCKS: number }
 
 const START = 1_000

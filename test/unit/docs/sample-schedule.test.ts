@@ -1,7 +1,7 @@
-// Tests the scheduler state machine exactly as printed in write-a-lock-or-scheduler.md.
+// Tests the scheduler state machine in examples/guides/scheduler.
 import type { StateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { importSample } from '../../integration/docs/samples.js'
+import { importExample } from '../../integration/docs/guide-examples.js'
 
 type Command =
   | { readonly type: 'add'; readonly job: string; readonly everyMs: number }
@@ -12,7 +12,7 @@ interface Schedule extends StateMachine<Command, Answer> {
   readonly apply: (...args: Parameters<StateMachine<Command, Answer>['apply']>) => Answer
 }
 
-const sample = await importSample('docs/how-to/write-a-lock-or-scheduler.md', 'schedule.mjs')
+const sample = await importExample('scheduler/schedule.mjs')
 const { createSchedule, MAX_JOBS } = sample as { readonly createSchedule: () => Schedule; readonly MAX_JOBS: number }
 
 const START = 1_000

@@ -1,0 +1,13 @@
+// Version 2 of orders-1.mjs. It discounts large orders, and keeps the old rule for commands from before the switch.
+import { createStateMachine } from 'helios-raft'
+
+export const orders = createStateMachine({
+  initialState: { total: 0 },
+  version: 2,
+  apply(state, { cents }, { version = 1 }) {
+    const due = version >= 2 && cents >= 10_000 ? Math.round(cents * 0.9) : cents
+    state.total += due
+    return due
+  },
+  digest: (state) => String(state.total),
+})

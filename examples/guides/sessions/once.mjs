@@ -1,0 +1,14 @@
+// Retries a command of a session under the same sequence number, so that it is applied only once.
+import { isRaftError } from 'helios-raft'
+
+/** For a session with one command at a time. Retries until answered or aborted. */
+export async function proposeOnce(session, command, { sequence, signal } = {}) {
+  for (let number = sequence; ; ) {
+    try {
+      return await session.propose(command, { sequence: number, signal })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER')) throw error
+      number = error.sequence
+    }
+  }
+}

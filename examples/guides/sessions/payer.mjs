@@ -1,0 +1,41 @@
+// A client that survives its own restart. Before it sends a command, it saves the session's `id` and `openedAt`, the
+// sequence number and the command. After a restart it sends that command again.
+import { note, noted } from './notes.mjs'
+import { proposeOnce } from './once.mjs'
+
+/** Make one `pay` call at a time. */
+export class Payer {
+  static async open(node, file, { ttlMs = 7 * 86_400_000 } = {}) {
+    const notes = noted(file)
+    const session = await node.openSession({ id: notes?.id, openedAt: notes?.openedAt, ttlMs })
+    const { id, openedAt } = session
+    const payer = new Payer(session, file, notes ?? { id, openedAt, answered: 0, pending: null })
+    // Let the cluster forget the answers received before the restart.
+    session.acknowledge(payer.notes.answered)
+    if (payer.notes.pending !== null) await payer.finish()
+    return payer
+  }
+
+  constructor(session, file, notes) {
+    Object.assign(this, { session, file, notes })
+    note(file, notes)
+  }
+
+  async pay(command) {
+    this.write({ pending: { sequence: this.notes.answered + 1, command } })
+    return this.finish()
+  }
+
+  async finish() {
+    const { sequence, command } = this.notes.pending
+    const { result } = await proposeOnce(this.session, command, { sequence })
+    // If you store the result, do it in this same write.
+    this.write({ answered: sequence, pending: null })
+    return result
+  }
+
+  write(changes) {
+    this.notes = { ...this.notes, ...changes }
+    note(this.file, this.notes)
+  }
+}
