@@ -1,8 +1,7 @@
 // Checks the troubleshooting guide: everything that it refers to exists, and each symptom leads to findings.
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { filesIn, read } from './references.js'
 
-const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
 const page = read('docs/how-to/find-what-is-wrong.md')
 const [bySymptom = '', byCause = ''] = page.slice(page.indexOf('## By symptom')).split('## By cause')
 const source = read('src/node/diagnosis/finding.ts')
@@ -21,10 +20,11 @@ it('the troubleshooting guide has a section for each common symptom', () => {
   ])
 })
 
-it('the troubleshooting guide lists exactly the kinds of problem that the diagnostic tools report, each with its symptoms and a fix', () => {
-  // The last two are reported by atlasctl only.
+it('the troubleshooting guides list exactly the kinds of problem that the diagnostic tools report, each with its symptoms and a fix', () => {
+  // The last two are reported by atlasctl only, so Atlas KV's guide lists them.
   const known = [...kinds, 'unanswered', 'crowded'].map((kind) => `\`${kind}\``)
-  const rows = rowsOf(byCause)
+  const [ofAtlas = ''] = read('examples/atlas-kv/docs/find-what-is-wrong.md').split('\n## ')
+  const rows = [...rowsOf(byCause), ...rowsOf(ofAtlas)]
   expect(rows.map(([kind]) => kind).sort()).toEqual(known.sort())
   expect(rows.filter((row) => row.length !== 3 || row.some((cell) => cell.trim() === ''))).toEqual([])
 })
@@ -41,6 +41,6 @@ it('the symptom sections of the troubleshooting guide refer only to kinds of pro
 it('the troubleshooting guide mentions only log lines that exist', () => {
   const lines = [...page.matchAll(/`([A-Z][a-z-]+(?: [a-z]+)+)`/g)].map(([, line]) => line ?? '')
   expect(lines.length).toBeGreaterThan(10)
-  const log = read('docs/reference/events-and-status.md')
-  expect(lines.filter((line) => !log.includes(`\`${line}`))).toEqual([])
+  const code = filesIn('src/node', /\.ts$/).map(read).join('\n')
+  expect(lines.filter((line) => !code.includes(line))).toEqual([])
 })

@@ -2,7 +2,7 @@
 #   kubectl create secret generic atlas-raft --from-literal=raft="$(openssl rand -base64 32)"
 #   kubectl apply -f atlas.yaml
 # Redis clients of the namespace connect to atlas-clients:6379. The image is made by ../Dockerfile.
-# They need no password and have no TLS until you add both: docs/how-to/secure-a-cluster.md, "Secrets as files".
+# They need no password and have no TLS until you add both: examples/atlas-kv/docs/secure-a-cluster.md, "Secrets as files".
 
 # The nodes find each other through this service, even before they are ready: they need each other to become ready.
 apiVersion: v1

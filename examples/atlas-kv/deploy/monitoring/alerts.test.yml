@@ -166,7 +166,7 @@ tests:
             exp_annotations:
               summary: "node-2 of atlas has lost entries that it had acknowledged: its disk was rolled back or loses writes."
               fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
-              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
+              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-rolled-back
       - eval_time: 70m
         alertname: RaftMemberLostEntries
         exp_alerts:
@@ -174,7 +174,7 @@ tests:
             exp_annotations:
               summary: "node-3 of atlas has lost entries that it had acknowledged: its disk was rolled back or loses writes."
               fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
-              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
+              page: docs/how-to/change-the-members.md#a-member-whose-disk-was-rolled-back
       - eval_time: 70m
         alertname: RaftMemberBehind
         exp_alerts: []
@@ -252,7 +252,7 @@ tests:
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
               fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
-              page: docs/how-to/deploy-a-new-version.md#notice-rules-that-differ
+              page: docs/reference/state-machine.md#detect-divergence
       - eval_time: 7m
         alertname: RaftDiverged
         exp_alerts: []
@@ -269,7 +269,7 @@ tests:
             exp_annotations:
               summary: "10.0.0.1:8080 returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
               fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
-              page: docs/how-to/watch-a-cluster.md#prometheus
+              page: examples/atlas-kv/docs/metrics.md#prometheus
       - eval_time: 7m
         alertname: AtlasNodeAway
         exp_alerts: []
@@ -292,7 +292,7 @@ tests:
             exp_annotations:
               summary: "A certificate of node-1 of atlas expires in 9d 23h 59m 0s (--tls-cert): after that, peers and clients reject it."
               fix: "Write a new one into the same file: it is reloaded within seconds, without a restart."
-              page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
+              page: docs/how-to/secure-a-cluster.md#rotate-credentials
       - eval_time: 7m
         alertname: AtlasCertificateEnds
         exp_alerts: []

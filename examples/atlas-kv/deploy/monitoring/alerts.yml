@@ -78,7 +78,7 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} of {{ $labels.job }} has lost entries that it had acknowledged: its disk was rolled back or loses writes."
           fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
-          page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
+          page: docs/how-to/change-the-members.md#a-member-whose-disk-was-rolled-back
 
       - alert: RaftSlowDisk
         expr: raft_slowest_write_seconds >= 0.5
@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
           fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
-          page: docs/how-to/deploy-a-new-version.md#notice-rules-that-differ
+          page: docs/reference/state-machine.md#detect-divergence
 
       - alert: RaftBudgetNearlyFull
         # Caches and done jobs are meant to be full.
@@ -152,7 +152,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
           fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
-          page: docs/how-to/watch-a-cluster.md#prometheus
+          page: examples/atlas-kv/docs/metrics.md#prometheus
 
       - alert: AtlasCertificateEnds
         # Lower this for certificates that last only days.
@@ -161,7 +161,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.node }} of {{ $labels.job }} expires in {{ humanizeDuration $value }} (--{{ $labels.file }}): after that, peers and clients reject it."
           fix: "Write a new one into the same file: it is reloaded within seconds, without a restart."
-          page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
+          page: docs/how-to/secure-a-cluster.md#rotate-credentials
 
       - alert: AtlasMemoryFull
         # 0 means no limit.

@@ -9,7 +9,8 @@ import { afterEach, expect, it } from 'vitest'
 import { cleanUp, commandsOf, root, runShell } from '../../../../test/integration/docs/samples.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
-const PAGE = 'docs/how-to/secure-a-cluster.md'
+const PAGE = 'examples/atlas-kv/docs/secure-a-cluster.md'
+const LIBRARY_PAGE = 'docs/how-to/secure-a-cluster.md'
 const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
 const hasClients = /--tls/.test(`${stdout}${stderr}`) && spawnSync('curl', ['--version']).status === 0
 if (!hasClients)
@@ -44,9 +45,10 @@ it("the server accepts the security guide's flags for systemd and Kubernetes", {
 
 it("the security guide's commands to renew and replace certificates succeed", { timeout: 180_000 }, async () => {
   const directory = tempDirectory('helios-docs-')
-  const within = [...readFileSync(join(root, PAGE), 'utf8').matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
+  const text = [LIBRARY_PAGE, PAGE].map((page) => readFileSync(join(root, page), 'utf8')).join('\n')
+  const within = [...text.matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
   expect(within.length).toBeGreaterThan(2)
-  for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, text = '']) => text)]) {
+  for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, line = '']) => line)]) {
     expect([command, await once(runShell(command, directory), 'exit')]).toEqual([command, [0, null]])
   }
 })

@@ -1,5 +1,5 @@
 // Atlas KV's status page in a browser, while real nodes crash, lag and are refused. Running this file with
-// `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of docs/how-to/see-the-cluster.md.
+// `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of docs/images.
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'

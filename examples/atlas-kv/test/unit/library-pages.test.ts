@@ -1,7 +1,6 @@
-// Library pages that mention Atlas KV flags and metrics: these exist, and each flag sets the option it is listed with.
+// The guides to tuning and troubleshooting mention flags and metrics: these exist, and each flag sets the option it is listed with.
 import { describe, expect, it } from 'vitest'
 import { read } from '../../../../test/unit/docs/references.js'
-import { rows } from '../../../../test/unit/docs/tune-rows.js'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { SETTINGS } from '../../src/config/settings.js'
 import { nodeMetrics } from '../../src/metrics/registry.js'
@@ -25,17 +24,18 @@ function optionsOf(line: readonly string[]): Readonly<Record<string, unknown>> {
   return { electionTimeoutMs, heartbeatIntervalMs, ...Object.fromEntries(groups) }
 }
 
-describe('docs/how-to/tune.md', () => {
-  const page = read('docs/how-to/tune.md')
+describe('flags for tuning', () => {
+  const page = read('examples/atlas-kv/docs/find-what-is-wrong.md')
+  const rows = [...page.matchAll(/^\| `([\w.]+)` \| `--([a-z-]+)` \|$/gm)].map(([, option, flag]) => ({ option, flag }))
 
-  it('every flag in the tuning guide exists in Atlas KV', () => {
+  it('every server flag in the troubleshooting guide exists in Atlas KV', () => {
     const flags = [...page.matchAll(/`--([a-z-]+)/g)].map(([, flag]) => flag)
-    expect(flags.length).toBeGreaterThan(5)
+    expect(rows.length).toBeGreaterThan(5)
     expect(flags.filter((flag) => !SETTINGS.some(({ name }) => name === flag))).toEqual([])
   })
 
-  it.each(rows.filter(({ option, flag }) => option !== '' && flag !== ''))(
-    'as the tuning guide says, the server flag --$flag sets the Raft node option $option and no other option',
+  it.each(rows)(
+    'as the troubleshooting guide says, the server flag --$flag sets the Raft node option $option and no other option',
     ({ option, flag }) => {
       const { placeholder = '' } = SETTINGS.find(({ name }) => name === flag) ?? {}
       const value = flag === 'election-timeout' ? '7s' : (VALUES.get(placeholder) ?? '')
@@ -46,7 +46,8 @@ describe('docs/how-to/tune.md', () => {
 })
 
 it.each([
-  ['docs/how-to/tune.md', 9],
+  ['docs/how-to/run-in-production.md', 5],
+  ['examples/atlas-kv/docs/find-what-is-wrong.md', 2],
   ['docs/how-to/find-what-is-wrong.md', 15],
 ])('%s mentions only metrics that exist', async (page, fewest) => {
   const listed = ['docs/how-to/watch-a-cluster.md', 'examples/atlas-kv/docs/metrics.md'].map((each) => read(each))

@@ -104,10 +104,12 @@ describe('alerts', () => {
     }
   })
 
-  it('every alert has a row in the monitoring guide', () => {
+  it('every metric that the monitoring guide says to alert on is used by an alert rule', () => {
     const guide = readFileSync(new URL('../../../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
-    const rows = [...guide.matchAll(/^\| `((?:Raft|Atlas)\w+)` \|/gm)].map(([, name = '']) => name)
-    expect(rows).toEqual(rules.map(({ alert }) => alert))
+    const section = guide.slice(guide.indexOf('## Alerts'), guide.indexOf('## Metrics'))
+    const metrics = [...section.matchAll(/`(raft_\w+)`/g)].map(([, name = '']) => name)
+    expect(metrics.length).toBeGreaterThan(5)
+    expect(metrics.filter((name) => !rules.some(({ expr }) => expr.includes(name)))).toEqual([])
   })
 
   it.skipIf(!hasPrometheus('alerts of Atlas KV'))('every alert fires and resolves in its promtool unit tests', () => {
