@@ -35,7 +35,7 @@ describe('documentation samples', () => {
   })
 
   it("the monitoring sample prints its node's metrics", async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/watch-a-cluster.md'), ['metrics.mjs'])
+    const { code, printed } = await run(copyOfExamples('operations'), ['metrics.mjs'])
     expect(code).toBe(0)
     expect(printed).toContain('raft_state{node="a",cluster="orders"} 2\n')
     expect(printed).toContain('raft_leader_elections_total{node="a",cluster="orders"} 1\n')
@@ -43,7 +43,7 @@ describe('documentation samples', () => {
   })
 
   it("the tracing sample prints the spans of a write within the caller's trace", async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/trace-a-write.md'), ['traced.mjs'])
+    const { code, printed } = await run(copyOfExamples('operations'), ['traced.mjs'])
     const spans = [...printed.matchAll(/^ {2}traceId: '(\w+)',$[^]*?^ {2}name: '(.+)',$/gm)]
     const [, order] = spans.find(([, , name]) => name === 'order') ?? []
     const names = spans.filter(([, trace]) => trace === order).map(([, , name]) => name)
@@ -54,7 +54,7 @@ describe('documentation samples', () => {
   })
 
   it('the status page sample shows the whole cluster from one node', async () => {
-    const directory = samplesOf('docs/how-to/see-the-cluster.md')
+    const directory = copyOfExamples('operations')
     writeFileSync(join(directory, 'main.mjs'), PAGES)
     const ports = (await freePorts(3)).map(String)
     expect(await run(directory, ['main.mjs', ...ports])).toEqual({ code: 0, printed: 'all 3 members take part\n' })
@@ -124,7 +124,7 @@ describe('documentation samples', () => {
   })
 
   it('the check-log.mjs script in the backup guide lists the entries of a write-ahead log on disk', async () => {
-    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    const directory = copyOfExamples('operations')
     expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
     writeFileSync(join(directory, 'write.mjs'), WRITTEN)
     expect(await run(directory, ['write.mjs'])).toEqual({ code: 0, printed: '' })
