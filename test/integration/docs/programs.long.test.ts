@@ -22,8 +22,8 @@ describe('documentation samples', () => {
     expect(await run(copyOfExamples('testing'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
   }, 180_000)
 
-  it("the code samples in the tuning guide lower a running node's command size limit, and switch the node to WAN timeouts and back", async () => {
-    const directory = samplesOf('docs/how-to/tune.md')
+  it("the code samples in the production guide lower a running node's command size limit, and switch the node to WAN timeouts and back", async () => {
+    const directory = samplesOf('docs/how-to/run-in-production.md')
     writeFileSync(join(directory, 'main.mjs'), CHANGED)
     const { code, printed } = await run(directory, ['main.mjs'])
     expect([code, printed.match(/Options changed/g)?.length, printed.split('\n').at(-2)]).toEqual([
