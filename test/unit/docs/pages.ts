@@ -18,6 +18,7 @@ export const pages: readonly string[] = [
     'src/testing/model-checker/README.md',
     'src/testing/trace/README.md',
     'test/README.md',
+    'test/failure-map.md',
     'test/hazards-map.md',
     'test/tools/README.md',
     'test/tools/porcupine.md',
