@@ -1,4 +1,4 @@
-// Tests docs/how-to/next-js.md against a real Next.js. Run `node scripts/next-js-guide.mjs VERSION` on a built package.
+// Tests examples/guides/next-js against a real Next.js. Run `node scripts/next-js-guide.mjs VERSION` on a built package.
 // It installs into a temporary folder, builds an application with and without `cacheComponents`, and runs three servers
 // of each build on loopback.
 import assert from 'node:assert/strict'
@@ -65,9 +65,12 @@ function write(name, text) {
 
 /** Writes the guide's files, with loopback addresses and with `extra` added to the configuration. */
 function writeGuide(extra) {
-  const pages = ['docs/reference/cluster.md', 'docs/how-to/next-js.md']
-  const text = pages.map((page) => readFileSync(join(root, page), 'utf8')).join('\n')
-  for (const [, code, name] of text.matchAll(/```js\n(\/\/ (\S+)\n[^]*?)```/g)) {
+  const page = readFileSync(join(root, 'docs/reference/cluster.md'), 'utf8')
+  const files = { 'cluster-options.mjs': /```js\n(\/\/ cluster-options\.mjs\n[^]*?)```/.exec(page)[1] }
+  for (const name of ['shared-cache.mjs', 'next.config.mjs']) {
+    files[name] = readFileSync(join(root, 'examples/guides/next-js', name), 'utf8')
+  }
+  for (const [name, code] of Object.entries(files)) {
     const local = code.replaceAll(/10\.0\.0\.(\d):7100/g, (_, number) => `127.0.0.1:${ports[2 + Number(number)]}`)
     write(name, local.replace('export default {', `export default { ${extra},`))
   }

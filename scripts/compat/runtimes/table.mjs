@@ -1,7 +1,7 @@
 // Formats results as a Markdown table and inserts it into the compatibility page.
 import { readFileSync, writeFileSync } from 'node:fs'
 
-const PAGE = new URL('../../../docs/reference/compatibility.md', import.meta.url)
+const PAGE = new URL('../README.md', import.meta.url)
 const END = '<!-- end -->'
 
 /**
@@ -35,7 +35,7 @@ export function putIntoPage(table, { script, isCheck }) {
   if (!isCheck) return writeFileSync(PAGE, renewed)
   if (renewed === page) return
   console.error(
-    `docs/reference/compatibility.md says something else: look why, and run \`npm run ${script}\` if this is meant`,
+    `scripts/compat/README.md says something else: look why, and run \`npm run ${script}\` if this is meant`,
   )
   process.exitCode = 1
 }

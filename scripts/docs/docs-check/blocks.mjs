@@ -3,10 +3,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Samples that are run by separate tests because they need extra setup: other machines, Redis clients or Next.js. */
+/** Samples that are run by separate tests because they need extra setup, such as Redis clients. */
 const ELSEWHERE = [
-  ['docs/how-to/run-on-kubernetes.md', '// app.mjs', 'test/integration/docs/kubernetes.long.test.ts'],
-  ['docs/how-to/next-js.md', 'shared-cache.mjs', 'scripts/next-js-guide.mjs'],
   ['examples/atlas-kv/README.md', 'new Cluster([', 'examples/atlas-kv/test/integration/clients.long.test.ts'],
 ]
 

@@ -8,7 +8,8 @@ import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { cleanUp, killOnCleanUp, importSample } from './samples.js'
+import { importExample } from './guide-examples.js'
+import { cleanUp, killOnCleanUp } from './samples.js'
 
 const HOUR_MS = 3_600_000
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0
@@ -42,7 +43,7 @@ describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
     setDefaultBackendFactory(bullmqBackend(cluster))
     from = new Queue('mails', { connection }, createRedisBackend)
     to = new Queue('mails', { connection })
-    const { moveJobs } = (await importSample('docs/how-to/bullmq-without-redis.md', 'move-jobs.mjs')) as {
+    const { moveJobs } = (await importExample('bullmq/move-jobs.mjs')) as {
       moveJobs: MoveJobs
     }
     move = () => moveJobs('mails', connection)

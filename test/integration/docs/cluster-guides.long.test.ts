@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { createInterface, type Interface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
+import { copyOfExamples } from './guide-examples.js'
 import { cleanUp, clusterSamplesOf, killOnCleanUp, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
@@ -17,9 +18,9 @@ interface Trial {
   end(): Promise<number>
 }
 
-function tryOut(page: string, program: string): Trial {
+function tryOut(directory: string, program: string): Trial {
   const args = [join(root, 'dist/try-out/try-main.js'), 'try', program]
-  const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(page), stdio: ['pipe', 'pipe', 'ignore'] })
+  const child = spawn(process.execPath, args, { cwd: directory, stdio: ['pipe', 'pipe', 'ignore'] })
   killOnCleanUp(child)
   const lines: Interface = createInterface({ input: child.stdout })
   const all = lines[Symbol.asyncIterator]()
@@ -47,7 +48,7 @@ describe('cluster guides', () => {
   it.each(['node-cron.mjs', 'croner.mjs'])(
     'the cron example %s never runs a tick twice, even when the process that ran the job is killed',
     async (program) => {
-      const trial = tryOut('docs/how-to/run-a-cron-job-once.md', program)
+      const trial = tryOut(copyOfExamples('cron'), program)
       const runs: string[] = []
       for (let count = 0; count < 4; count++) {
         const [id = '', at = ''] = await trial.next(/^bill (.+)$/)
@@ -61,7 +62,7 @@ describe('cluster guides', () => {
   )
 
   it('the queue example runs each job in one process, and continues when that process is killed', async () => {
-    const trial = tryOut('docs/how-to/run-jobs-in-the-background.md', 'mails.mjs')
+    const trial = tryOut(clusterSamplesOf('docs/how-to/run-jobs-in-the-background.md'), 'mails.mjs')
     const said = /^(\S+) goes to /
     const [first = '', ...jobs] = await trial.next(said)
     const [, second = ''] = await trial.next(said)
@@ -72,7 +73,7 @@ describe('cluster guides', () => {
   }, 270_000)
 
   it('the BullMQ example keeps running scheduled jobs after the process that ran them is killed', async () => {
-    const trial = tryOut('docs/how-to/bullmq-without-redis.md', 'mails.mjs')
+    const trial = tryOut(clusterSamplesOf('docs/how-to/bullmq-without-redis.md'), 'mails.mjs')
     const said = /^digest goes to team@example\.com$/
     await trial.next(said)
     const [first = ''] = await trial.next(said)
@@ -83,14 +84,14 @@ describe('cluster guides', () => {
   }, 270_000)
 
   it("when the README's app.mjs runs as three processes, only one process takes on the task of sending mail", async () => {
-    const trial = tryOut('README.md', 'app.mjs')
+    const trial = tryOut(clusterSamplesOf('README.md'), 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
     expect(await trial.next(/this one sends the mail$/)).toEqual([first])
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('in the code sample of the locking guide, three processes acquire the lock in turn, with increasing fencing tokens', async () => {
-    const trial = tryOut('docs/how-to/lock-without-redis.md', 'report.mjs')
+  it('in the lock sample of the cluster reference, three processes acquire the lock in turn, with increasing fencing tokens', async () => {
+    const trial = tryOut(samplesOf('docs/reference/cluster.md'), 'report.mjs')
     const said = /^([abc]) writes the report, with token (\d+)$/
     const reports = [await trial.next(said), await trial.next(said), await trial.next(said)]
     expect(reports.map(([id]) => id).sort()).toEqual(['a', 'b', 'c'])
@@ -99,13 +100,13 @@ describe('cluster guides', () => {
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('the sample in the limits reference lowers the limit of jobs', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/limits.md'), ['limited.mjs'])
+  it('the example limited.mjs lowers the limit of jobs', async () => {
+    const { code, printed } = await run(copyOfExamples('maps'), ['limited.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^50000$/m)])
   })
 
   it("the status page example serves the cluster's status from every process", async () => {
-    const trial = tryOut('docs/how-to/see-the-cluster.md', 'web.mjs')
+    const trial = tryOut(copyOfExamples('operations', { into: samplesOf('docs/reference/cluster.md') }), 'web.mjs')
     const pages = [await trial.next(/^(http.+)$/), await trial.next(/^(http.+)$/), await trial.next(/^(http.+)$/)]
     for (const [id, address = ''] of pages) {
       const text = await (await fetch(address, { headers: { Accept: 'text/html' } })).text()

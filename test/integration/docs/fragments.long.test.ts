@@ -56,7 +56,7 @@ await Promise.all(nodes.map((each) => each.ready()))`,
     printed: /^advice: There are two voters/,
   },
   {
-    page: 'docs/how-to/lock-without-redis.md',
+    page: 'docs/reference/cluster.md',
     part: 'tryAcquire()',
     before: CLUSTER,
     after: "console.log('was free', held !== null, 'is free', cluster.lock('report').holder === null)",

@@ -61,7 +61,7 @@ describe('documentation samples', () => {
   })
 
   it('the code samples in the guide to sharing settings run, and replicate a setting to all three processes', async () => {
-    const directory = clusterSamplesOf('docs/how-to/share-settings.md')
+    const directory = copyOfExamples('maps', { into: clusterSamplesOf('docs/how-to/share-settings.md') })
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
     const main = join(root, 'dist/try-out/try-main.js')
@@ -94,8 +94,8 @@ describe('documentation samples', () => {
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
 
-  it('the sample tests in the application testing guide pass', async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/test-an-application.md'), ['--test'])
+  it('the example tests of an application on a cluster in memory pass', async () => {
+    const { code, printed } = await run(copyOfExamples('application-test'), ['--test'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
   })
 

@@ -44,9 +44,8 @@ interface Container {
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
 }
 
-const page = readFileSync(join(root, 'docs/how-to/run-on-kubernetes.md'), 'utf8')
-const blockOf = (language: string): string => new RegExp(`\`\`\`${language}\\n([^]*?)\`\`\``).exec(page)?.[1] ?? ''
-const manifests = parseAllDocuments(blockOf('yaml')).map((document) => document.toJS() as Manifest)
+const exampleFile = (name: string): string => readFileSync(join(root, 'examples/guides/kubernetes', name), 'utf8')
+const manifests = parseAllDocuments(exampleFile('app.yaml')).map((document) => document.toJS() as Manifest)
 const [headless, budget, set, service, deployment] = manifests as [Manifest, Manifest, Manifest, Manifest, Manifest]
 
 let network: Network
@@ -79,7 +78,7 @@ class Pod {
     }
     this.machine = new Machine({ network, name, folders, environment: this.#environment })
     // The program hard-codes its directory paths.
-    writeFileSync(join(program, name, 'app.mjs'), this.machine.withLocalPaths(blockOf('js')))
+    writeFileSync(join(program, name, 'app.mjs'), this.machine.withLocalPaths(exampleFile('app.mjs')))
   }
 
   start(): void {

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
 import { threeMembers } from '../cluster/web/site.js'
-import { cleanUp, importSample, run, samplesOf } from './samples.js'
+import { copyOfExamples, importExample } from './guide-examples.js'
+import { cleanUp, run } from './samples.js'
 
-const PAGE = 'docs/how-to/nest-js.md'
 /** BullMQ isn't installed, so that Nest and the recipe share the project's copy. */
 const PACKAGES = [
   ...['@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', '@nestjs/bullmq@12.0.0'],
@@ -17,7 +17,7 @@ const members = threeMembers()
 afterEach(cleanUp)
 
 it("the module's providers open and close the cluster", async () => {
-  const { clusterModule }: any = await importSample(PAGE, 'cluster-module.mjs')
+  const { clusterModule }: any = await importExample('nest-js/cluster-module.mjs')
   const node = { logger: consoleLogger('silent') }
   const place = { id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a'), node }
   const [opener, closer] = clusterModule(place).providers
@@ -28,7 +28,7 @@ it("the module's providers open and close the cluster", async () => {
 })
 
 it("the throttler's storage counts across processes, and blocks for blockDuration", async () => {
-  const { throttlerStorage }: any = await importSample(PAGE, 'throttler-storage.mjs')
+  const { throttlerStorage }: any = await importExample('nest-js/throttler-storage.mjs')
   const stores = members.map((cluster) => throttlerStorage(cluster))
   const records = []
   for (const store of stores) records.push(await store.increment('ada', 600_000, 2, 3_600_000))
@@ -41,7 +41,7 @@ it("the throttler's storage counts across processes, and blocks for blockDuratio
 })
 
 it("Better Auth's storage gives a one-time token to one caller, and counts exactly", async () => {
-  const { authStorage }: any = await importSample(PAGE, 'auth-storage.mjs')
+  const { authStorage }: any = await importExample('nest-js/auth-storage.mjs')
   const stores = members.map((cluster) => authStorage(cluster))
   await stores[0].set('token', 'once', 600)
   expect(await stores[1].get('token')).toBe('once')
@@ -55,7 +55,7 @@ it("Better Auth's storage gives a one-time token to one caller, and counts exact
 it.runIf(process.env['WITH_NEST'] === '1')(
   'the recipes work in NestJS and Better Auth',
   async () => {
-    const directory = samplesOf(PAGE)
+    const directory = copyOfExamples('nest-js')
     writeFileSync(join(directory, 'package.json'), '{ "private": true }')
     execFileSync('npm', ['install', '--legacy-peer-deps', '--ignore-scripts', '--silent', ...PACKAGES], {
       cwd: directory,

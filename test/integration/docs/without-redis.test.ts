@@ -4,10 +4,10 @@ import { fastify } from 'fastify'
 import type { Cluster } from 'helios-raft/cluster'
 import { afterEach, expect, it } from 'vitest'
 import { read } from '../../unit/docs/references.js'
-import { cleanUp, importSample } from './samples.js'
+import { importExample } from './guide-examples.js'
+import { cleanUp } from './samples.js'
 import { serveExpress, serveFastify, threeMembers, times, Visitor } from '../cluster/web/site.js'
 
-const PAGE = 'docs/how-to/without-redis.md'
 const members = threeMembers()
 afterEach(cleanUp)
 
@@ -33,12 +33,12 @@ async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
 }
 
 it("the session code sample in the guide to replacing Redis keeps a visitor's session across requests", async () => {
-  for (const url of await sitesWith((await importSample(PAGE, 'sessions.mjs')) as Sample))
+  for (const url of await sitesWith((await importExample('web/sessions.mjs')) as Sample))
     expect(await new Visitor([url]).read('/', '/')).toEqual(['1', '2'])
 })
 
 it("the rate limit code sample in the guide to replacing Redis counts requests, and blocks a user's sixth login attempt", async () => {
-  const sample = (await importSample(PAGE, 'limits.mjs')) as Sample
+  const sample = (await importExample('web/limits.mjs')) as Sample
   for (const url of await sitesWith(sample))
     expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')
   const mayTry = sample.loginGuard(members[2]!)

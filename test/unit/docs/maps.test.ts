@@ -4,17 +4,17 @@ import { expect, it } from 'vitest'
 import { HISTORY_BYTES } from '../../../src/cluster/state/maps/history.js'
 import { MAP_LIMITS, MAX_EXPIRIES_PER_ENTRY } from '../../../src/cluster/state/maps/limits.js'
 
-const page = readFileSync(new URL('../../../docs/how-to/share-settings.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8')
 const count = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (bytes: number): string => `${bytes / 1024 ** 2} MiB`
 
-it('share-settings.md lists the actual limits of replicated maps', () => {
+it('limits.md lists the actual limits of replicated maps', () => {
   const { maps, keys, bytes, keysOfProcess, valueBytes } = MAP_LIMITS
   const expected = {
     'one value': `${count(valueBytes)} bytes as MessagePack`,
-    keys: count(keys),
-    'total size': `${mebibytes(bytes)}, or less with \`limits.mapBytes\` or \`limits.memoryBytes\``,
-    maps: `${count(maps)}, including empty ones`,
+    'keys of all maps': count(keys),
+    '`maps`': `\`mapBytes\` | ${mebibytes(bytes)}`,
+    '`mapNames`, `queues`, `rateLimiters`': `${count(maps)} each`,
     '`ephemeral` keys per process': count(keysOfProcess),
     expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
     'history for watchers': `${mebibytes(HISTORY_BYTES)}, or an eighth of \`limits.memoryBytes\` if that is less, split evenly among maps`,

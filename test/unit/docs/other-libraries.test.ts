@@ -22,14 +22,15 @@ function exists(name: string): boolean {
   return sectionOf(name) !== undefined || hasMember('RaftNodeOptions', name) || hasMember('ReadOptions', name)
 }
 
-it('every name that from-other-libraries.md gives for helios-raft is in its public API', () => {
-  const lastCells = read('docs/reference/from-other-libraries.md').match(/[^|\n]+\|$/gm) ?? []
+it('every name that comparison.md gives for helios-raft is in its public API', () => {
+  const [, tables = ''] = read('docs/reference/comparison.md').split('\n## Coming from ')
+  const lastCells = tables.match(/[^|\n]+\|$/gm) ?? []
   const names = lastCells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name))
   expect(names.length).toBeGreaterThan(30)
   expect(names.filter((name) => !exists(name))).toEqual([])
 })
 
 it.each(['FSM', 'node.barrier', 'limits.everyEntries', 'StateMachine.persist'])(
-  'the check of from-other-libraries.md rejects %s, which is not in the public API',
+  'the check of comparison.md rejects %s, which is not in the public API',
   (name) => expect(exists(name)).toBe(false),
 )

@@ -10,6 +10,7 @@ export const pages: readonly string[] = [
     'SECURITY.md',
     'benchmarks/README.md',
     'benchmarks/measurements.md',
+    'scripts/compat/README.md',
     'src/core/README.md',
     'src/node/README.md',
     'src/testing/README.md',
@@ -25,7 +26,7 @@ export const pages: readonly string[] = [
     'test/tools/seeded-bugs.md',
     'test/tools/soak.md',
   ],
-  ...['atlas-kv', 'leader-election', 'ledger', 'lock', 'shop', 'state-on-disk'].map(
+  ...['atlas-kv', 'guides', 'leader-election', 'ledger', 'lock', 'shop', 'state-on-disk'].map(
     (name) => `examples/${name}/README.md`,
   ),
   ...['docs', 'examples/atlas-kv/docs'].flatMap((folder) => filesIn(folder, /\.md$/)),

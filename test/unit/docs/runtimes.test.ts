@@ -15,7 +15,7 @@ it('the compatibility table has a row for each tested runtime and a column for e
     FEATURES: readonly Tried[]
     RUNTIMES: readonly Tried[]
   }
-  const page = readFileSync(file('docs/reference/compatibility.md'), 'utf8')
+  const page = readFileSync(file('scripts/compat/README.md'), 'utf8')
   const [head = [], , ...rows] = page
     .slice(page.indexOf('<!-- by npm run runtimes -->'), page.indexOf('<!-- end -->'))
     .split('\n')

@@ -1,0 +1,12 @@
+// Runs each tick of a node-cron 4 task on one server. Try it with `npx helios-raft try node-cron.mjs`, then type `kill a`.
+// The task needs a `name` and `distributed: true`. With `tasks`, the coordinator applies `noOverlap` across servers and
+// detects missed runs. A run may outlast `distributedLease`.
+import { runCoordinator } from 'helios-raft/cluster'
+import cron from 'node-cron'
+import { cluster } from './cluster.mjs'
+
+cron.setRunCoordinator(runCoordinator(cluster, { tasks: cron.getTasks }))
+cron.schedule('* * * * * *', ({ date }) => console.log('bill', date.toISOString()), {
+  name: 'billing',
+  distributed: true,
+})
