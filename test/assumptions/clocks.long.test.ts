@@ -1,4 +1,4 @@
-// Clocks that run too slowly or stop, and tasks that ignore their abort signal. See docs/explanation/assumptions.md.
+// Clocks that run too slowly or stop, and tasks that ignore their abort signal. See test/failure-map.md.
 import type { ReadOptions } from 'helios-raft'
 import type { Grant } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-// Two real processes that share one log, using the built package. See docs/explanation/assumptions.md.
+// Two real processes that share one log, using the built package. See test/failure-map.md.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { link, mkdir, readdir } from 'node:fs/promises'

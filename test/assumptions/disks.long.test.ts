@@ -1,4 +1,4 @@
-// Disks that lose or alter acknowledged writes. See docs/explanation/assumptions.md.
+// Disks that lose or alter acknowledged writes. See test/failure-map.md.
 import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'

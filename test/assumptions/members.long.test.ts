@@ -1,5 +1,5 @@
 // Members that are cloned, lie, diverge or are down at the same time, and corrupt messages. See
-// docs/explanation/assumptions.md.
+// test/failure-map.md.
 import type { Message } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { SETTLE_MS, ListWithDigest, IDS, List, WalCluster } from './wal-cluster.js'

@@ -1,4 +1,4 @@
-// Measures the effect of timeouts, batching and snapshots, for docs/how-to/tune.md. `failovers` runs real nodes in
+// Measures the effect of timeouts, batching and snapshots, for docs/how-to/run-in-production.md. `failovers` runs real nodes in
 // virtual time, so its figures are the same on every machine.
 import { join } from 'node:path'
 import { SimulatedCluster } from 'helios-raft/testing'

@@ -1,4 +1,4 @@
-// Channel limits. docs/reference/channels.md says what happens when each is exceeded.
+// Channel limits. docs/how-to/without-redis.md#channels says what happens when each is exceeded.
 
 interface ChannelLimits {
   /** Maximum size of a message; the same limit as for a map value. */

@@ -85,7 +85,10 @@ export function randomId(): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** Number of trailing digits that the nonce of a bootstrapped cluster shares with the store that created it. */
+/**
+ * Number of trailing digits that the nonce of a bootstrapped cluster shares with the store that created it. Two nodes
+ * that each created a cluster recognize each other by these digits.
+ */
 const CREATOR_DIGITS = 8
 
 function makeNonce(storeId: string, random: string): string {

@@ -266,6 +266,7 @@ export class SessionQueue implements SessionStepOwner {
     }
     const isTooLarge = isRaftError(failure, 'RAFT_TOO_LARGE') && steps.length > 1
     const parts = isRaftError(failure, 'RAFT_TOO_LARGE') && !isTooLarge ? steps[0]?.split() : null
+    // A leader with lower `limits` refused the proposal, so halve the proposal size for the rest of its term.
     if (parts || isTooLarge) {
       const bytes = steps.reduce((sum, { plan }) => sum + plan.sizeBytes, 0) / 2
       this.#leaderLimit = { term: this.#runtime.state.currentTerm, bytes: Math.min(bytes, this.#proposalBytes) }

@@ -1,5 +1,5 @@
 // Rolls disks back to an earlier state (H131). The library tolerates a rollback, but not in combination with certain
-// other failures: see "A disk that goes back in time" in docs/explanation/durability.md. To avoid those combinations,
+// other failures: see "A disk that goes back in time" in docs/explanation/failure-model.md. To avoid those combinations,
 // this module skips some rollbacks and makes the network drop some messages. Messages that the core is required to
 // reject by itself are still delivered.
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'

@@ -1,4 +1,4 @@
-// The format of a recording (docs/how-to/record-an-incident.md): frames with a length and a CRC. The first frame of
+// The format of a recording (docs/reference/on-disk-format.md): frames with a length and a CRC. The first frame of
 // each segment identifies the writer. Segments are self-contained and never refer to earlier ones.
 import { crc32 } from '../../codec/crc32.js'
 import type { CoreEvent, CoreOptions, CoreView, NodeId } from '../../core/index.js'

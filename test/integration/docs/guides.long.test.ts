@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './drills.js'
+import { copyOfExamples } from './guide-examples.js'
 import { cleanUp, clusterSamplesOf, killOnCleanUp, freePorts, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
@@ -18,18 +19,14 @@ describe('documentation samples', () => {
     expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the samples in the state machine reference print the documented output', async () => {
-    const page = 'docs/reference/state-machine.md'
-    const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)]
-    const directory = samplesOf(page)
-    const runs = [await run(directory, ['combined.mjs']), await run(directory, ['offers.mjs'])]
-    expect(runs).toEqual(expected.map(([, printed]) => ({ code: 0, printed })))
+  it('the combine example counts each part separately, and the expiry example removes an offer without a write', async () => {
+    expect(await run(copyOfExamples('combine'), ['combined.mjs'])).toEqual({ code: 0, printed: '5 3\n' })
+    expect(await run(copyOfExamples('expiry'), ['offers.mjs'])).toEqual({ code: 0, printed: "[ 'bolts' ]\n[]\n" })
   })
 
   it('the lock sample rejects a write with a stale token, and the scheduler sample never runs a job twice', async () => {
-    const page = 'docs/how-to/write-a-lock-or-scheduler.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    const directory = samplesOf(page)
+    const expected = 'bob writes: true\nann writes: false\n'
+    const directory = copyOfExamples('scheduler', { into: copyOfExamples('lock') })
     writeFileSync(join(directory, 'lock-drill.mjs'), LOCK_DRILL)
     writeFileSync(join(directory, 'scheduler-drill.mjs'), SCHEDULER_DRILL)
     expect(await run(directory, ['late.mjs'])).toEqual({ code: 0, printed: expected })
@@ -38,7 +35,7 @@ describe('documentation samples', () => {
   })
 
   it("the monitoring sample prints its node's metrics", async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/watch-a-cluster.md'), ['metrics.mjs'])
+    const { code, printed } = await run(copyOfExamples('operations'), ['metrics.mjs'])
     expect(code).toBe(0)
     expect(printed).toContain('raft_state{node="a",cluster="orders"} 2\n')
     expect(printed).toContain('raft_leader_elections_total{node="a",cluster="orders"} 1\n')
@@ -46,7 +43,7 @@ describe('documentation samples', () => {
   })
 
   it("the tracing sample prints the spans of a write within the caller's trace", async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/trace-a-write.md'), ['traced.mjs'])
+    const { code, printed } = await run(copyOfExamples('operations'), ['traced.mjs'])
     const spans = [...printed.matchAll(/^ {2}traceId: '(\w+)',$[^]*?^ {2}name: '(.+)',$/gm)]
     const [, order] = spans.find(([, , name]) => name === 'order') ?? []
     const names = spans.filter(([, trace]) => trace === order).map(([, , name]) => name)
@@ -57,14 +54,14 @@ describe('documentation samples', () => {
   })
 
   it('the status page sample shows the whole cluster from one node', async () => {
-    const directory = samplesOf('docs/how-to/see-the-cluster.md')
+    const directory = copyOfExamples('operations')
     writeFileSync(join(directory, 'main.mjs'), PAGES)
     const ports = (await freePorts(3)).map(String)
     expect(await run(directory, ['main.mjs', ...ports])).toEqual({ code: 0, printed: 'all 3 members take part\n' })
   })
 
   it('the code samples in the guide to sharing settings run, and replicate a setting to all three processes', async () => {
-    const directory = clusterSamplesOf('docs/how-to/share-settings.md')
+    const directory = copyOfExamples('maps', { into: clusterSamplesOf('docs/how-to/share-settings.md') })
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
     const main = join(root, 'dist/try-out/try-main.js')
@@ -83,27 +80,27 @@ describe('documentation samples', () => {
   })
 
   it('the SimulatedCluster sample inspects all nodes before and after an election', async () => {
-    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['moments.mjs'])
+    const { code, printed } = await run(copyOfExamples('testing'), ['moments.mjs'])
     expect([code, printed]).toEqual([
       0,
       expect.stringMatching(/^Set\(2\) \{ 'n\d in term 2', 'n\d in term 3' \} null\n$/),
     ])
   })
 
-  it('the example log store in the guide to writing a log store passes the log store conformance suite', async () => {
-    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+  it('the example log store passes the log store conformance suite', async () => {
+    const directory = copyOfExamples('log-store')
     const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
 
-  it('the sample tests in the application testing guide pass', async () => {
-    const { code, printed } = await run(samplesOf('docs/how-to/test-an-application.md'), ['--test'])
+  it('the example tests of an application on a cluster in memory pass', async () => {
+    const { code, printed } = await run(copyOfExamples('application-test'), ['--test'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
   })
 
   it('the sample transport passes the conformance suite', async () => {
-    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const directory = copyOfExamples('transport')
     const { code, printed } = await run(directory, ['--test', 'socket-transport.test.mjs'])
     expect(printed).toMatch(/^# fail 0$/m)
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
@@ -111,7 +108,7 @@ describe('documentation samples', () => {
 
   it("the code sample in the embedding guide can write and read, with both the built-in and the guides' custom log store and transport", async () => {
     const directory = samplesOf('docs/how-to/embed.md')
-    samplesOf('docs/how-to/write-a-log-store.md', directory)
+    for (const folder of ['embed', 'log-store', 'transport']) copyOfExamples(folder, { into: directory })
     writeFileSync(join(directory, 'main.mjs'), CLUSTER)
     const { code, printed } = await run(directory, ['main.mjs'])
     // Filter out the log lines that nodes write when their peers stop.
@@ -127,7 +124,7 @@ describe('documentation samples', () => {
   })
 
   it('the check-log.mjs script in the backup guide lists the entries of a write-ahead log on disk', async () => {
-    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    const directory = copyOfExamples('operations')
     expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
     writeFileSync(join(directory, 'write.mjs'), WRITTEN)
     expect(await run(directory, ['write.mjs'])).toEqual({ code: 0, printed: '' })
@@ -136,15 +133,13 @@ describe('documentation samples', () => {
   })
 
   it('the exactly-once sample completes an in-doubt request on another node, applying it once', async () => {
-    const page = 'docs/how-to/exactly-once-clients.md'
-    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    expect(await run(samplesOf(page), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
+    const expected = 'paid { total: 5 }\nresumed after 2 payments\npaid { total: 13 }\n'
+    expect(await run(copyOfExamples('sessions'), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
   it('the incident recording sample replays what a node did', async () => {
-    const page = 'docs/how-to/record-an-incident.md'
-    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(root, page), 'utf8'))?.[1]
-    const directory = samplesOf(page)
+    const directory = copyOfExamples('testing')
+    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(directory, 'recorded.mjs'), 'utf8'))?.[1]
     expect(await run(directory, ['recorded.mjs'])).toEqual({ code: 0, printed: expected })
     expect(await run(directory, ['recorded.mjs', 'a.flight'])).toEqual({ code: 0, printed: expected })
   })

@@ -86,21 +86,21 @@ describe('reference pages', () => {
     expect(kinds.filter((kind) => !rows.includes(kind))).toEqual([])
   })
 
-  it('checks.md has a row for each simulator check, and no others', () => {
+  it('the README of the checkers has a row for each simulator check, and no others', () => {
     const source = read('src/testing/checkers/checks.ts')
     const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
     const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
     expect(checks.length).toBeGreaterThan(70)
-    expect([...rowsOf('docs/reference/checks.md')].sort()).toEqual(checks.sort())
+    expect([...rowsOf('src/testing/checkers/README.md')].sort()).toEqual(checks.sort())
   })
 
-  it('testing.md has a row for each fault', () => {
+  it('the guide to testing a state machine has a row for each fault', () => {
     const source = read('src/testing/cluster/fault-plan.ts')
     const union = source.slice(source.indexOf('export type FaultKind'), source.indexOf('export type Fault ='))
     const types = [...union.matchAll(/readonly type: ([^\n;]+);/g), ...union.matchAll(/readonly type: ('\w+')\n/g)]
     const faults = types.flatMap(([, text]) => [...(text ?? '').matchAll(/'(\w+)'/g)].map(([, fault]) => fault ?? ''))
     expect(faults).toContain('link')
-    const rows = rowsOf('docs/reference/testing.md')
+    const rows = rowsOf('docs/how-to/test-your-state-machine.md')
     expect(faults.filter((fault) => !rows.includes(fault))).toEqual([])
   })
 

@@ -2,7 +2,7 @@
 //
 // ANY CHANGE to the interpreter, to how its steps are counted, or to the Lua code around it changes the meaning of
 // existing log entries on nodes that apply them afterwards. Such a change needs a new state machine version, and a new
-// edition (edition.ts) alongside the old ones: see docs/how-to/deploy-a-new-version.md.
+// edition (edition.ts) alongside the old ones: see docs/reference/state-machine.md.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
