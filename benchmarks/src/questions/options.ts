@@ -12,7 +12,7 @@ const COMMON = { directory: 'data/bench', idleSeconds: 20 }
 const WARM = { warmUpSeconds: 25 }
 const ROUNDS = { rounds: 5, seconds: 2, ...WARM }
 const CHECKOUTS = { checkouts: [] as readonly string[] }
-/** For the benchmarks that start every system afresh in each round. */
+/** The default options of the benchmarks that restart every system in each round. */
 const APPLICATIONS = { ...COMMON, ...CHECKOUTS, packages: '' }
 const QUEUE_SYSTEMS = ['queue1', 'queue3', 'bullmq1', 'bullmq3', 'redis', 'everysec', 'postgres'] as const
 const QUEUE_ROWS = ['adds', 'jobs', 'start', 'memory', 'idle'] as const
@@ -24,7 +24,7 @@ const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
-/** Types a default as any selection of its words. */
+/** Gives a default list of words a type that also accepts any subset of those words. */
 const someOf = <Word extends string>(words: readonly Word[]): readonly Word[] => words
 
 /** The question that each benchmark answers, and its defaults. */

@@ -171,8 +171,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * The time by which every straggler has arrived, and every message on an order-preserving link, which later messages
-   * can't overtake. Until then, delays from before `heal` still affect the nodes.
+   * The time by which all delayed messages have arrived, including those that hold up an order-preserving link. Until
+   * then, delays from before `heal` still affect the nodes.
    */
   get clearAtMs(): number {
     return Math.max(this.#options.timeline.nowMs, this.#lastStragglerAtMs, ...this.#lastArrivalMs.values())

@@ -23,7 +23,7 @@ export interface SearchResult extends BugSearch {
 }
 
 /** The result of a seed. */
-export interface SeedResult {
+export interface SeedVerdict {
   readonly check: Check | null
   readonly violation: string | null
 }
@@ -33,7 +33,7 @@ interface Progress {
   /** The first attempt that found a violation, or `maxSeeds` if none has yet. Only earlier attempts still matter. */
   end: number
   running: number
-  found: SeedResult | null
+  found: SeedVerdict | null
   isReported: boolean
 }
 
@@ -61,7 +61,7 @@ export class SearchPlan {
     return { search, attempt: progress.next - 1 }
   }
 
-  done({ search, attempt }: SearchTask, { violation, check }: SeedResult): void {
+  done({ search, attempt }: SearchTask, { violation, check }: SeedVerdict): void {
     const progress = this.#progress[search]
     if (progress === undefined) return
     progress.running -= 1

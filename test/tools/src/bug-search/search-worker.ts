@@ -1,7 +1,7 @@
 // A worker thread of `npm run bugs`. It runs one seed against one bug per message, and exits on a null message.
 import { parentPort } from 'node:worker_threads'
 import { runSeedGuarded } from '../sim/guarded-run.js'
-import type { SeedResult } from './search-plan.js'
+import type { SeedVerdict } from './search-plan.js'
 import { BUGS } from '../bugs/index.js'
 
 export interface SearchRequest {
@@ -9,7 +9,7 @@ export interface SearchRequest {
   readonly seed: bigint
 }
 
-export type SearchResponse = SeedResult
+export type SearchResponse = SeedVerdict
 
 parentPort?.on('message', (order: SearchRequest | null) => {
   if (order === null) {

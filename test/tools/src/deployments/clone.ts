@@ -1,7 +1,7 @@
 // A clone: a second machine that starts from a copy of a running process's disk (H19). It runs a production node and
 // handshakes with production nodes. No member may accept it, so that its vote is never counted in addition to the
 // original's. That works only if some node can reach the original, so a clone that can't reach its original connects
-// only to members that can: see "A cloned machine" in durability.md.
+// only to members that can: see "A cloned machine" in docs/explanation/failure-model.md.
 import { findMember } from '../../../../dist/core/configuration.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'

@@ -43,7 +43,10 @@ export class LoneNode {
     return this.#current.node.status().role === 'failed'
   }
 
-  /** Resolves with the number of writes that the cluster holds after this one; null if it isn't acknowledged. */
+  /**
+   * Makes a write, and resolves with the number of writes that the cluster then holds; null if the write isn't
+   * acknowledged.
+   */
   async write(): Promise<number | null> {
     const { node } = this.#current
     let count: number | null = null
@@ -87,7 +90,9 @@ export class LoneNode {
   }
 }
 
-/** Delivers a hello as a transport would. Returns the hint for its sender, if it is refused with one. */
+/**
+ * Delivers a hello as a transport would. Returns the refusal hint for the sender, if the receiver refuses with a hint.
+ */
 export function greet(receiver: TransportLocal | null, hello: Uint8Array): string | undefined {
   try {
     receiver?.accept(hello)
@@ -98,7 +103,7 @@ export function greet(receiver: TransportLocal | null, hello: Uint8Array): strin
   }
 }
 
-/** Has `from` dial `to`, and passes the refusal back. */
+/** Makes `from` dial `to`, and passes any refusal hint back to `from`. */
 export function dial({ from, to }: Readonly<Record<'from' | 'to', TransportLocal | null>>): void {
   const hint = from === null ? undefined : greet(to, from.hello)
   if (hint !== undefined) from?.receiveRefusalHint?.(hint)

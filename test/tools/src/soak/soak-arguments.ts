@@ -5,20 +5,20 @@ import { bugNames } from '../bugs/index.js'
 import { SEEDS_PER_PART } from './part.js'
 
 export interface SoakArguments {
-  /** The part number, or null to only write the page. */
+  /** The number of the part of the search to run, or null to only write the results page. */
   readonly number: number | null
   readonly forMs: number
   readonly maxRuns: number
   readonly threadCount: number
   readonly bug: string | null
-  /** Where saved parts are looked for. A new part is saved in the first. */
+  /** The directories that are searched for saved parts. A new part is saved in the first directory. */
   readonly directories: readonly [string, ...string[]]
   readonly pageFile: string
   readonly wantsHelp: boolean
 }
 
 const DIRECTORY = 'data/soak'
-/** Where the command saves parts under its alias, `npm run years`. */
+/** The directory in which `npm run years`, an alias of `npm run soak`, saves its parts. */
 const ALIAS_DIRECTORY = 'data/years'
 const PAGE = 'test/tools/soak.md'
 const MAX_PART = 1_000_000

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import {
-  type SeedResult,
+  type SeedVerdict,
   SearchPlan,
   type SearchResult,
   type SearchTask,
 } from '../../../tools/src/bug-search/search-plan.js'
 
-const NOTHING: SeedResult = { check: null, violation: null }
-const VIOLATION: SeedResult = { check: 'liveness', violation: 'it stood still' }
+const NOTHING: SeedVerdict = { check: null, violation: null }
+const VIOLATION: SeedVerdict = { check: 'liveness', violation: 'it stood still' }
 
 /** For each bug search, the attempts that end in a violation. */
 type Truth = Readonly<Record<number, readonly number[]>>

@@ -89,7 +89,7 @@ describe('a part of the soak run', () => {
     expect(resumed).toEqual(part)
   })
 
-  it('the soak test continues a shard in the directory where it was saved, and saves a new one in the first', () => {
+  it('the soak test continues a shard in the directory where it was saved, and saves a new shard in the first of its directories', () => {
     const directories = [join(directory, 'missing'), directory] as const
     savePart(fileOf(directory, fresh(5)), fresh(5))
     expect(findFile(directories, fresh(5))).toBe(join(directory, 'part-5.ndjson'))
@@ -161,7 +161,7 @@ it.each([
   expect(parseSoakArguments(['--part', '1', ...argv])).toMatchObject({ forMs, threadCount })
 })
 
-it('npm run years is npm run soak with its parts in data/years, where npm run soak finds them too', () => {
+it('npm run years is an alias of npm run soak that saves its shards in data/years, where npm run soak also finds them', () => {
   const { scripts } = JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'))
   const [before, added] = scripts.years.split(`${scripts.soak} `)
   const directoriesOf = (...argv: string[]) => parseSoakArguments([...argv, '--sum']).directories
