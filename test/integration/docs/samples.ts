@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
 import { recordCheck } from '../../unit/docs/check-report.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -54,13 +54,6 @@ export function samplesOf(page: string, into?: string): string {
 /** Like `samplesOf`, for a guide whose samples import `cluster-options.mjs`. */
 export function clusterSamplesOf(page: string): string {
   return samplesOf(page, samplesOf('docs/reference/cluster.md'))
-}
-
-/** Imports one sample of a page, so that tests can use its exports. */
-export async function importSample(page: string, name: string): Promise<unknown> {
-  const sample = pathToFileURL(join(samplesOf(page), name)).href
-  recordCheck({ loaded: sample })
-  return import(sample)
 }
 
 export async function run(cwd: string, args: readonly string[]): Promise<{ code: number | null; printed: string }> {

@@ -1,5 +1,6 @@
-// The final phase of some runs: the run's cluster is given up, and its first process starts again alone on an empty disk.
-// Once that cluster is established, old members return with their disks. It must keep serving its writes (H49).
+// The final phase of some runs: the run's cluster is given up, and its first process starts a new cluster alone on an
+// empty disk. Once the new cluster is established, old members return with their disks. The new cluster must keep
+// serving its writes (H49).
 import { encodeHint } from '../../../../dist/node/identity/refusal-hint.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
