@@ -2,11 +2,13 @@
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
 /**
- * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. A threshold that you set is an
- * upper limit: so that the members don't all snapshot at once, each lowers it by up to half, unless `everyEntries` is below 100 or
- * `everyBytes` below 64 KiB. The defaults also wait until the log since the last snapshot is about as large as that snapshot (§7:
- * "significantly larger"). For up to 10 s after the start of the last snapshot, the default for `everyEntries` is ten times higher, so that
- * a small, fast-changing state isn't written over and over.
+ * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. The defaults also wait until the
+ * log since the last snapshot is about as large as that snapshot (§7: "significantly larger"). For up to 10 s after the start of the last
+ * snapshot, the default for `everyEntries` is ten times higher, so that a small, fast-changing state isn't written over and over.
+ *
+ * So that the members don't all snapshot at once, each lowers these limits by up to half, unless it is the only voter, `everyEntries` is
+ * below 100 or `everyBytes` is below 64 KiB. A threshold that you set is therefore an upper limit. A leader whose snapshots block the event
+ * loop exceeds it while it transfers leadership.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */
@@ -14,8 +16,8 @@ export interface SnapshotPolicy {
   /** Payload applied since the last snapshot, in bytes; `Infinity` turns it off. @defaultValue 64 MiB, more for a large state */
   everyBytes?: number | undefined
   /**
-   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t], so that the nodes don't
-   * all take theirs at the same time.
+   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait lasts from 0.75 t to 1.25 t, so that the nodes don't
+   * all snapshot at the same time. If nothing was applied in the first 0.75 t, the snapshot follows within 0.5 t of the next entry.
    * @defaultValue none
    */
   everyMs?: number | undefined
@@ -61,7 +63,7 @@ export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
  */
 const SOON = { ms: 10_000, times: 10 }
 
-/** Longest interval that a timer of the platform can wait for, jitter included, ms (H107). */
+/** Longest interval that a timer of the platform can wait for, staggering included, ms (H107). */
 const MAX_INTERVAL_MS = 2 ** 30
 
 const NOTHING_GIVEN: ResolvedSnapshotPolicy = Object.freeze({
@@ -112,36 +114,23 @@ interface SinceSnapshot {
   readonly ms: number
 }
 
-/** Whether an explicitly set threshold is reached. Those apply immediately, regardless of the size of the state. */
-export function isDueImmediately(
-  { everyEntries, everyBytes, isGiven }: ResolvedSnapshotPolicy,
-  { entries, bytes }: Pick<SinceSnapshot, 'entries' | 'bytes'>,
-): boolean {
-  return (isGiven.everyEntries && entries >= everyEntries) || (isGiven.everyBytes && bytes >= everyBytes)
-}
-
 /**
  * Whether the policy asks for a snapshot by entries or bytes. With the defaults, a node writes at most about as much for its snapshots as
  * for its log, however large the state is.
  */
 export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
-  if (isDueImmediately(policy, since)) return true
   const { entries, bytes, ms } = since
-  const enough = ms < SOON.ms && !policy.isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries
+  const { isGiven } = policy
+  // Explicit thresholds apply regardless of the size of the state.
+  if ((isGiven.everyEntries && entries >= policy.everyEntries) || (isGiven.everyBytes && bytes >= policy.everyBytes))
+    return true
+  const enough = ms < SOON.ms && !isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries
   return isLogAsLarge(since) && (entries >= enough || bytes >= policy.everyBytes)
 }
 
 /** Whether replaying the log since the last snapshot costs as much as restoring that snapshot. */
 export function isLogAsLarge({ entries, bytes, snapshotBytes }: Omit<SinceSnapshot, 'ms'>): boolean {
   return bytes + entries * ENTRY_COST_BYTES >= snapshotBytes
-}
-
-/**
- * Whether a snapshot that is due may still wait for other voters. It may not once it has reached a threshold of
- * `policy`, where the default `everyEntries` counts at its highest.
- */
-export function canWait(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
-  return !isDueBySize(policy, { ...since, ms: 0 })
 }
 
 /** Validates `everyMs`. Returns null if the interval is disabled. */

@@ -62,9 +62,9 @@ export class StateCommits {
     return disks.committing === null && this.#runtime.rules.maySnapshotAt(this.#log.appliedIndex, disks.index)
   }
 
-  /** Whether the receipts since the last snapshot hold so many results that the next one is due. */
-  get hasLargeReceipts(): boolean {
-    return this.#disks.resultBytes - this.#resultBytesAtSnapshot >= MAX_RESULT_BYTES_IN_RECEIPTS
+  /** Size of the results in the receipts since the last snapshot, relative to their limit. A snapshot is due at 1. */
+  get receiptsRatio(): number {
+    return (this.#disks.resultBytes - this.#resultBytesAtSnapshot) / MAX_RESULT_BYTES_IN_RECEIPTS
   }
 
   /** Commits every state in use at the applied index, for a snapshot. @throws RaftError if a commit fails */

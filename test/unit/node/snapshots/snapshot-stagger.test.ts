@@ -2,9 +2,13 @@
 // snapshot blocks the event loop.
 import type { SnapshotPolicy } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
-import { bytes, TestCluster, type TestNode } from '../../../support/test-cluster.js'
+import { resolveSnapshotPolicy } from '../../../../src/node/options/snapshot-policy.js'
+import type { NodeRuntime } from '../../../../src/node/runtime/runtime.js'
+import { SnapshotSchedule } from '../../../../src/node/snapshots/snapshot-schedule.js'
+import { bytes, TestClock, TestCluster, type TestNode } from '../../../support/test-cluster.js'
 
 const TIMEOUT_MS = 150
+const STARTS_AT = new TestClock().now()
 
 interface Taken {
   readonly id: string
@@ -13,7 +17,7 @@ interface Taken {
   readonly wasLeader: boolean
 }
 
-let cluster: TestCluster
+let cluster = new TestCluster()
 let taken: Taken[]
 afterEach(() => cluster.stop())
 
@@ -44,7 +48,7 @@ const takenBy = (node: { readonly id: string }): Taken[] => taken.filter(({ id }
 const gapsOf = (values: readonly number[]): number[] => values.slice(1).map((value, at) => value - values[at]!)
 
 describe('staggered thresholds', () => {
-  test('each member snapshots after half to all of everyEntries, at indexes that stay a third of it apart', async () => {
+  test('each member snapshots after half to all of everyEntries, at indexes that stay a sixth of everyEntries apart', async () => {
     const { leader, nodes } = await begin({ everyEntries: 120 })
     await write(leader, 1_200)
     for (const node of nodes.values()) {
@@ -52,8 +56,9 @@ describe('staggered thresholds', () => {
       expect(Math.min(...gaps)).toBeGreaterThanOrEqual(60)
       expect(Math.max(...gaps)).toBeLessThanOrEqual(120)
     }
-    const later = taken.map(({ index }) => index).filter((index) => index > 360)
-    expect(new Set(gapsOf(later.toSorted((one, other) => one - other)))).toEqual(new Set([40]))
+    const indexes = taken.map(({ index }) => index).toSorted((one, other) => one - other)
+    expect(indexes).toHaveLength(30)
+    expect(Math.min(...gapsOf(indexes))).toBe(20)
   })
 
   test('members that all took a snapshot at one index take their next ones at different indexes', async () => {
@@ -74,22 +79,57 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(taken.length)
   })
 
-  test('with everyMs, the leader takes its first snapshot last, and within 1.25 times the interval', async () => {
-    const { leader, clock } = await begin({ everyMs: 2_000 })
-    await clock.run(2_500)
-    expect(taken).toHaveLength(3)
-    expect(taken.at(-1)?.id).toBe(leader.id)
+  test('with everyMs, each voter snapshots after 0.75 to 1.25 intervals, a sixth of an interval after another', async () => {
+    const { clock } = await begin({ everyMs: 6_000 })
+    await clock.run(7_500)
+    const sinceStart = taken.map(({ at }) => at - STARTS_AT)
+    expect(Math.min(...sinceStart)).toBeGreaterThanOrEqual(4_500)
+    expect(Math.max(...sinceStart)).toBeLessThanOrEqual(7_500)
+    expect(gapsOf(sinceStart)).toEqual([1_000, 1_000])
+  })
+
+  test('voters with states on disk snapshot at different indexes before their receipts reach the size limit', () => {
+    const limitIndex = 1_000
+    const dueAt = ['a', 'b', 'c'].map((id) => {
+      const log = { appliedIndex: 0, appliedBytes: 0, appliedWeight: 0 }
+      const commits = { receiptsRatio: 0 }
+      const runtime = {
+        options: { id, seed: 1 },
+        settings: { snapshot: resolveSnapshotPolicy({}) },
+        state: { now: 0, quorum: { incoming: ['a', 'b', 'c'] } },
+        clock: new TestClock(),
+      } as unknown as NodeRuntime
+      const latest = { snapshotIndex: 0, snapshotTerm: 0, latestBytes: 0 }
+      const schedule = new SnapshotSchedule(runtime, {
+        log,
+        latest,
+        commits,
+        transfers: { offer: async () => undefined },
+      })
+      while (!schedule.isDue(0)) {
+        log.appliedWeight = ++log.appliedIndex
+        commits.receiptsRatio = log.appliedIndex / limitIndex
+      }
+      return log.appliedIndex
+    })
+    const sorted = dueAt.toSorted((one, other) => one - other)
+    expect(Math.min(...gapsOf(sorted))).toBeGreaterThanOrEqual(limitIndex / 12)
+    expect(sorted[0]).toBeGreaterThanOrEqual(limitIndex / 2)
+    expect(sorted[2]).toBeLessThanOrEqual(limitIndex)
   })
 
   test.each([
     [99, [99, 99, 99]],
-    [100, [50, 75, 100]],
-  ])('with everyEntries %i, the first snapshots are at %j', async (everyEntries, indexes) => {
-    const { leader } = await begin({ everyEntries })
-    await write(leader, 99, { batch: 11 })
-    expect(taken.map(({ index }) => index).toSorted((one, other) => one - other)).toEqual(indexes)
-    expect(leader.isLeader).toBe(true)
-  })
+    [100, [58, 75, 91]],
+  ])(
+    'with everyEntries %i, three voters take their first snapshots at the indexes %j',
+    async (everyEntries, indexes) => {
+      const { leader } = await begin({ everyEntries })
+      await write(leader, 99, { batch: 11 })
+      expect(taken.map(({ index }) => index).toSorted((one, other) => one - other)).toEqual(indexes)
+      expect(leader.isLeader).toBe(true)
+    },
+  )
 })
 
 describe('snapshots that block the event loop', () => {
@@ -101,7 +141,7 @@ describe('snapshots that block the event loop', () => {
   })
 
   test.each([{ everyMs: 2_000 }, { everyEntries: 1 }])(
-    'with %j, leadership comes to rest in an idle cluster whose snapshots block',
+    'with %j, leadership stops changing in an idle cluster whose snapshots block',
     async (policy) => {
       const { leader, nodes, clock } = await begin(policy, 0.8 * TIMEOUT_MS)
       for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
@@ -114,7 +154,7 @@ describe('snapshots that block the event loop', () => {
     },
   )
 
-  test('a leader whose snapshots block takes them as the leader if the others are no quorum without it', async () => {
+  test('a leader whose snapshots block keeps its leadership for a snapshot if the other voters cannot form a quorum', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     await followers[0]!.stop()
@@ -123,7 +163,7 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, true])
   })
 
-  test('a leader whose snapshots block waits for a follower that has just gone silent', async () => {
+  test('a leader whose snapshots block delays its snapshot until a follower that has just gone silent responds', async () => {
     const { leader, followers, network, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     network.isolate(followers[0]!.id)
@@ -134,7 +174,7 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
-  test('a leader whose snapshots block still takes them if every voter declines leadership', async () => {
+  test('a leader whose snapshots block still takes a snapshot if every voter declines leadership', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 500 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     for (const { id } of followers) cluster.machine(id).onApply = () => new Promise(() => undefined)
@@ -142,27 +182,5 @@ describe('snapshots that block the event loop', () => {
     await clock.run(2 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, true])
-  })
-
-  test('a leader that saw a follower pause around its snapshot transfers leadership before its own first one', async () => {
-    const { leader, followers, network, clock } = await begin({ everyEntries: 200 })
-    await write(leader, 100)
-    network.isolate(followers[0]!.id)
-    await clock.run(3 * TIMEOUT_MS)
-    network.heal()
-    await clock.run(TIMEOUT_MS)
-    await write(leader, 110)
-    expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([false])
-  })
-
-  test('with the default policy, voters whose snapshots block start them at least four seconds apart', async () => {
-    const { leader, nodes, clock } = await begin({}, 0.8 * TIMEOUT_MS)
-    for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
-    await clock.run(10_000)
-    taken = []
-    await write(leader, 10_000, { batch: 1_000 })
-    await clock.run(16_000)
-    expect(taken.map(({ wasLeader }) => wasLeader)).toEqual([false, false, false])
-    expect(Math.min(...gapsOf(taken.map(({ at }) => at)))).toBeGreaterThanOrEqual(4_000)
   })
 })

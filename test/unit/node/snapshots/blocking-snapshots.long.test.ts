@@ -1,0 +1,91 @@
+// Under write load, snapshots that block the event loop for four election timeouts never block a majority of the voters
+// at once, from the first snapshot on, and a leader that knows that its snapshots block hands over before the next one.
+import { afterEach, expect, test } from 'vitest'
+import { BlockingCluster, type BlockingClusterOptions, type Load } from './blocking-cluster.js'
+
+const BLOCK_MS = 600
+const SEEDS = [1, 2, 3]
+
+interface Case extends Partial<BlockingClusterOptions> {
+  readonly name: string
+  readonly load: Load
+  readonly run?: (cluster: BlockingCluster, load: Load) => Promise<void>
+}
+
+/** Each of these reaches its threshold about every ten seconds. */
+const BY_ENTRIES = { policy: { everyEntries: 1_000 }, load: { perSecond: 100, forMs: 35_000 } }
+const BY_BYTES = { policy: { everyBytes: 200_000 }, load: { perSecond: 100, commandBytes: 200, forMs: 35_000 } }
+const BY_TIME = { policy: { everyMs: 10_000 }, load: { perSecond: 10, forMs: 35_000 } }
+const BY_DEFAULT = { policy: {}, load: { perSecond: 1_000, forMs: 35_000 } }
+
+const CASES: readonly Case[] = [
+  ...[3, 5].flatMap((voterCount) => [
+    { name: `${voterCount} voters and everyEntries`, voterCount, ...BY_ENTRIES },
+    { name: `${voterCount} voters and everyBytes`, voterCount, ...BY_BYTES },
+    { name: `${voterCount} voters and everyMs`, voterCount, ...BY_TIME },
+    { name: `${voterCount} voters and the default policy`, voterCount, ...BY_DEFAULT },
+  ]),
+  { name: 'everyMs and wall clocks that differ by up to 500 ms', ...BY_TIME, skewMs: 500 },
+  { name: 'everyMs and writes that are several intervals apart', ...BY_TIME, run: writeRarely },
+  { name: 'everyBytes and commands that suddenly grow', ...BY_BYTES, run: growCommands },
+  { name: 'everyEntries and a restarted follower', ...BY_ENTRIES, run: restartFollower },
+  { name: 'everyMs and a restarted follower', ...BY_TIME, run: restartFollower },
+  { name: 'one of 5 voters down', voterCount: 5, ...BY_ENTRIES, run: stopFollower },
+  { name: 'a learner', ...BY_ENTRIES, run: addLearner },
+]
+
+let cluster: BlockingCluster
+afterEach(() => cluster.stop())
+
+test.each(CASES.flatMap((each) => SEEDS.map((seed) => [each.name, seed, each] as const)))(
+  'with %s, blocking snapshots never stop a majority, and a leader blocks only in its first snapshot (seed %i)',
+  { timeout: 60_000 },
+  async (_, seed, { load, run, ...options }) => {
+    cluster = await new BlockingCluster({ voterCount: 3, policy: {}, blockMs: BLOCK_MS, seed, ...options }).start()
+    await (run === undefined ? cluster.write(load) : run(cluster, load))
+
+    expect(cluster.longestOverlapMs).toBe(0)
+    for (const id of cluster.nodes.keys()) {
+      const later = cluster.snapshots.filter((snapshot) => snapshot.id === id).slice(1)
+      expect(later.length).toBeGreaterThanOrEqual(1)
+      // A restarted node has to learn again that its snapshots block.
+      expect(later.filter(({ wasLeader, isFirstSinceStart }) => wasLeader && !isFirstSinceStart)).toEqual([])
+    }
+  },
+)
+
+function followerOf({ voters, leader }: BlockingCluster): string {
+  return voters.find((id) => id !== leader.id)!
+}
+
+async function writeRarely(target: BlockingCluster, load: Load): Promise<void> {
+  for (let round = 0; round < 3; round++) {
+    await target.write({ ...load, forMs: 100 })
+    await target.clock.run(27_000)
+  }
+}
+
+async function growCommands(target: BlockingCluster): Promise<void> {
+  await target.write({ perSecond: 100, commandBytes: 1, forMs: 8_000 })
+  await target.write({ perSecond: 10, commandBytes: 2_000, forMs: 25_000 })
+}
+
+async function restartFollower(target: BlockingCluster, load: Load): Promise<void> {
+  await target.write({ ...load, forMs: 14_000 })
+  const id = followerOf(target)
+  await target.stopNode(id)
+  await target.write({ ...load, forMs: 2_000 })
+  await target.startNode(id)
+  await target.write({ ...load, forMs: 24_000 })
+}
+
+async function stopFollower(target: BlockingCluster, load: Load): Promise<void> {
+  await target.stopNode(followerOf(target))
+  await target.write(load)
+}
+
+async function addLearner(target: BlockingCluster, load: Load): Promise<void> {
+  await target.startNode('x')
+  await target.settled(target.leader.addMember({ id: 'x', address: 'x:1', suffrage: 'learner' }))
+  await target.write(load)
+}
