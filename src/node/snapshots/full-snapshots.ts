@@ -1,6 +1,6 @@
-// Decides whether a node with states on disk holds a checkpoint or a full snapshot. Only a full one may leave the node.
-// It is a second copy of the state, so it is written when a transfer or a backup needs it, and replaced by a checkpoint
-// soon afterwards. While no state on disk is in use, every snapshot is full.
+// Decides whether a node with states on disk holds a checkpoint or a full snapshot. Only a full snapshot may leave the
+// node. A full snapshot is a second copy of the state, so it is written when a transfer or a backup needs it, and
+// replaced by a checkpoint soon afterwards. While no state on disk is in use, every snapshot is full.
 import { heardAt } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -13,7 +13,7 @@ export class FullSnapshots {
   /** Whether the last snapshot that is known to be stored is full. */
   #isStoredFull: boolean
   #fullBytes = 0
-  /** Transfers and backups in progress. */
+  /** Number of snapshot transfers and backups in progress. */
   #userCount = 0
   #keptUntil = Number.NEGATIVE_INFINITY
 
@@ -43,7 +43,7 @@ export class FullSnapshots {
     return this.#isStoredFull && this.#hasDiskStates
   }
 
-  /** Whether that copy may still be needed. The log after it is kept for as long. */
+  /** Whether a peer or a backup may still need the stored full snapshot, and the log that follows it. */
   get isCopyNeeded(): boolean {
     return this.#userCount > 0 || this.#runtime.state.now < this.#keptUntil || this.#isPeerCatchingUp
   }
@@ -62,7 +62,7 @@ export class FullSnapshots {
     if (!isFull) this.#isLatestFull = false
   }
 
-  /** Called when a full snapshot has been stored. A received one has served its purpose once it is restored. */
+  /** Called when a full snapshot has been stored. A snapshot from the leader needn't be kept once it is restored. */
   stored(sizeBytes: number, origin: 'local' | 'leader'): void {
     this.#isLatestFull = true
     this.#isStoredFull = true

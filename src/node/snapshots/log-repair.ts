@@ -9,7 +9,7 @@ import { damageText } from '../failures/failures.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { Snapshotter } from './snapshotter.js'
 
-/** How long a repair waits for a snapshot, in ms. The snapshotter abandons a hung one much sooner. */
+/** How long a repair waits for a snapshot, in ms. The snapshotter abandons a hung snapshot much sooner. */
 const SNAPSHOT_TIMEOUT_MS = 3_600_000
 
 export class LogRepair {
@@ -53,7 +53,7 @@ export class LogRepair {
     runtime.push({ type: 'snapshotTaken', lastIncludedIndex: index, compactableIndex: index, expendableIndex: index })
   }
 
-  /** Returns an index from `first` on that an intact snapshot covers, unless the node has closed. */
+  /** Returns the last index of an intact snapshot that covers `first`. If the node has closed, the snapshot is unverified. */
   async #coveredIndex(first: LogIndex): Promise<LogIndex> {
     for (let attempt = 0; attempt < 2; attempt++) {
       if (attempt > 0) this.#snapshotter.replace()
@@ -68,7 +68,7 @@ export class LogRepair {
     throw new Error('the new snapshot is damaged too')
   }
 
-  /** Verifies the latest snapshot, again if a newer one replaced it before it could be opened. */
+  /** Verifies the latest snapshot. Retries if a newer snapshot replaced it before it could be opened. */
   async #isIntact(index: LogIndex): Promise<boolean> {
     const { options, state } = this.#runtime
     for (;;) {

@@ -23,7 +23,7 @@ interface Applied {
   readonly appliedIndex: LogIndex
   /** Total payload of the entries applied since startup, in bytes. */
   readonly appliedBytes: number
-  /** Counts each command of a batch as an entry. @defaultValue `appliedIndex` */
+  /** Number of entries applied, counting each command of a batch as an entry. @defaultValue `appliedIndex` */
   readonly appliedWeight?: number
 }
 
@@ -42,12 +42,12 @@ interface Beginning {
 }
 
 export class LogRetention {
-  /** Size of the snapshot that a peer would get, if that isn't the latest one. Infinity while it is being written. */
+  /** Size of the snapshot that a peer would get, if that differs from the latest snapshot. Infinity while it is being written. */
   bytesForPeers = 0
   readonly #runtime: RetentionRuntime
   readonly #trailing: LogTail
   readonly #forPeers: LogTail
-  /** Samples since the first batch. The log has the weight of `trailingEntries` after the first one. Never empty. */
+  /** Samples of the applied weight, taken once a batch was applied. About `trailingEntries` commands follow the oldest. Never empty. */
   readonly #weights: { readonly index: LogIndex; readonly weight: number }[] = [{ index: 0, weight: 0 }]
 
   constructor(runtime: RetentionRuntime, beginning: Beginning) {
@@ -67,7 +67,7 @@ export class LogRetention {
   }
 
   /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
-  forgettable(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
+  compactionLimits(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
     this.onApplied(applied, snapshotBytes)
     const { settings, rules } = this.#runtime
     const { appliedIndex: lastIncludedIndex } = applied

@@ -1,4 +1,4 @@
-// Fits the fields that every chunk of a snapshot repeats to what the receiver supports.
+// Adapts the header that every InstallSnapshot message repeats to the receiver's protocol version and message size limit.
 import { encodedSize, messageOverheadBytes } from '../../codec/message-codec.js'
 import { EXTENSIONS_SINCE } from '../../codec/message-layout.js'
 import { TERM_START_BYTES } from '../../codec/snapshot-field.js'
@@ -8,9 +8,9 @@ import type { InstallSnapshot } from '../../core/messages.js'
 export type SnapshotHead = Omit<InstallSnapshot, 'offset' | 'chunk' | 'chunkCrc'>
 
 interface Receiver {
-  /** The newest protocol version that it supports. */
+  /** The newest protocol version that the receiver supports. */
   readonly protocol: number
-  /** The largest message that can be sent to it, in bytes. */
+  /** The largest message that can be sent to the receiver, in bytes. */
   readonly messageBytes: number
 }
 
@@ -18,11 +18,11 @@ interface FittedHead {
   readonly head: SnapshotHead
   /** Bytes of the head beyond the standard message overhead, without the term history. */
   readonly extraBytes: number
-  /** Bytes that the largest message has left for a chunk. */
+  /** Space for a chunk in a message of the maximum size, in bytes. */
   readonly spareBytes: number
 }
 
-/** Omits the term history for an older release, and drops its oldest terms if it would take half of a message. */
+/** Omits the term history for a receiver of an older release. Drops the oldest terms if the history would fill half a message. */
 export function snapshotHead(whole: SnapshotHead, { protocol, messageBytes }: Receiver): FittedHead {
   const { termHistory = [], ...meta } = whole.meta
   const plain = { ...whole, meta }

@@ -1,9 +1,9 @@
-// How far a node has come with a snapshot, for `status()`.
+// The progress of writing, sending, receiving or restoring a snapshot, for `status()`.
 import type { LogIndex } from '../../core/types.js'
 
 /** The progress of the snapshot that a node is working on. */
 export interface SnapshotProgress {
-  /** `writing` its own state, `receiving` the leader's, or `restoring` one into the state machine, also during `start`. */
+  /** Whether the node is `writing` its own snapshot, `receiving` the leader's, or `restoring` a snapshot, also during `start`. */
   readonly activity: 'writing' | 'receiving' | 'restoring'
   /** The last log index that the snapshot covers. */
   readonly index: LogIndex
@@ -17,7 +17,7 @@ export interface SnapshotProgress {
 export interface SnapshotTransfer {
   /**
    * `preparing`: the leader is writing a full snapshot, because its state is on disk. `sending`: chunks are on their way.
-   * `installing`: the peer is verifying and restoring a snapshot; only its own status says how far it has come.
+   * `installing`: the peer is verifying and restoring a snapshot; only the peer's own status shows that progress.
    */
   readonly activity: 'preparing' | 'sending' | 'installing'
   /** Bytes written while `preparing`; afterwards, bytes that the peer has. */

@@ -5,7 +5,7 @@ import { ignore } from '../platform/promises.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { StateCommits } from './state-commits.js'
 
-/** Call `snapshot` on the result in the same turn, before another entry is applied. */
+/** Returns the source of the next local snapshot. Call its `snapshot` in the same turn, before another entry is applied. */
 export function snapshotSource(
   { options, rules }: NodeRuntime,
   commits: StateCommits | null,
@@ -18,7 +18,7 @@ export function snapshotSource(
       const committed = commits.commitAll()
       if (isFull) {
         return committed.then(() => {
-          // Applying resumes when a snapshot is abandoned, so the state may no longer be that of its index.
+          // Applying resumes when a snapshot is abandoned, so the state may no longer be the state at the snapshot's index.
           context.signal.throwIfAborted()
           return state.snapshot(context)
         })

@@ -1,6 +1,6 @@
 // Decides when the states on disk commit. A commit begins only between two applies, so a disk always holds exactly the
-// entries up to one index. Applying continues during a commit, up to a limit. No proposal waits for one, because the log
-// makes it durable. A failed commit or a damaged state stops the node.
+// entries up to one index. Applying continues during a commit, up to a limit. No proposal waits for a commit,
+// because the log makes the proposal durable. A failed commit or a damaged state stops the node.
 import { termAt } from '../../core/log-trail.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -14,9 +14,9 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 export interface DiskStateStatus {
   /** The name of the part in `combine` or in `states` of `openCluster`, such as `shop/orders` if nested; otherwise `main`. */
   readonly name: string
-  /** Index of its last commit; 0 if there was none. It stays behind `lastApplied` while no command is for this state. */
+  /** Log index of the state's last commit; 0 if there was none. The index trails `lastApplied` while no command is for this state. */
   readonly committedIndex: LogIndex
-  /** How long the last round of commits took, or the one in progress if that has taken longer, in ms. */
+  /** How long the last round of commits took, or the current round if that has already taken longer, in ms. */
   readonly commitMs: number
 }
 
@@ -50,13 +50,13 @@ export class StateCommits {
   begin(): void {
     this.#disks.onFailure((error) => {
       if (!this.#runtime.isClosed) return this.#runtime.fail(error)
-      // A closed node ignores failures, such as that of its last commit.
+      // A closed node ignores failures, so a failure of its final commit is only logged.
       const { id, logger } = this.#runtime.options
       logger.error({ node: id, code: error.code, reason: error.message }, 'Raft node failed while it stopped')
     })
   }
 
-  /** Whether a snapshot may begin now. It begins with a commit, and needs all parts at the applied index. */
+  /** Whether a snapshot may begin now. A snapshot begins with a commit, and needs every state at the applied index. */
   get maySnapshot(): boolean {
     const disks = this.#disks
     return disks.committing === null && this.#runtime.rules.maySnapshotAt(this.#log.appliedIndex, disks.index)
@@ -87,7 +87,7 @@ export class StateCommits {
     return null
   }
 
-  /** Reports a commit that takes as long as a stalled apply. Applying may still continue, so nothing else would. */
+  /** Warns of a commit that exceeds `applyStallMs`. Applying may continue meanwhile, so no apply stall would be reported. */
   endTurn(): void {
     const { options, settings, state } = this.#runtime
     const round = this.#round
@@ -97,26 +97,26 @@ export class StateCommits {
     options.logger.warn({ node: options.id, tookMs }, 'Slow commit of a state on disk, still in progress')
   }
 
-  /** After a regular stop, commits what is left, so that the next start has nothing to apply again. */
+  /** After a regular stop, commits the remaining changes, so that the next start has no entries to replay. */
   close(failure: unknown): void {
     if (failure !== undefined || this.#disks.isRestoring) return
     this.#closing = this.#commitLast()
   }
 
-  /** Never rejects. */
+  /** Resolves when no commit is in progress. Never rejects. */
   async idle(): Promise<void> {
     await this.#closing
     await this.#disks.committing
   }
 
   async #commitLast(): Promise<void> {
-    // Always wait, because the node may have been stopped from within `apply` or `commit`.
+    // Wait even if no commit is in progress, because the node may have been stopped from within `apply` or `commit`.
     await this.#disks.committing
     await this.#disks.committing
     if (this.#disks.isDirty) await this.#timed((position) => this.#disks.commitChanges(position))
   }
 
-  /** Results count too, because they stay in memory until the commit. */
+  /** Size of the entries applied since startup, plus their results, which stay in memory until a commit. */
   get #appliedBytes(): number {
     return this.#log.appliedBytes + this.#log.appliedIndex * ENTRY_COST_BYTES + this.#disks.resultBytes
   }
@@ -138,7 +138,7 @@ export class StateCommits {
     const onEnd = (): void => {
       if (this.#round === round) this.#round = null
       this.#lastCommitMs = clock.now() - round.beganAt
-      // A snapshot or the next commit may be waiting for this one.
+      // A snapshot or the next commit may be waiting for this commit to end.
       if (!this.#runtime.isClosed) this.#runtime.wake()
     }
     committed.then(onEnd, onEnd)

@@ -1,11 +1,11 @@
-// A leader that can't read the old entries that a follower needs.
+// Tests how a leader repairs its log when it can't read old entries that a follower needs.
 import { type Logger, memoryStorage, RaftError, type RaftStorage } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 
 const DAMAGED_INDEX = 4
 
-/** 'c' was away for all writes, and 'b' is down. 'a' restarts and applies its log, then one entry in it goes bad. */
+/** Creates a cluster in which 'c' missed all writes and 'b' is down. 'a' restarts, and then one of its entries is corrupted. */
 async function damagedLeader(snapshotAfter: number) {
   const warnings: string[] = []
   const logger: Logger = { debug() {}, info() {}, warn: (_, text) => void warnings.push(text), error() {} }
@@ -65,7 +65,7 @@ describe('a leader with a damaged entry that a follower needs', () => {
     expect(repairs()).not.toEqual([])
   })
 
-  test('a leader with a damaged entry takes a new snapshot if the one that covers it is damaged too', async () => {
+  test('a leader with a damaged entry takes a new snapshot if the snapshot that covers the entry is damaged too', async () => {
     const { cluster, a, disk, startFollower } = await damagedLeader(6)
     const { snapshotIndex } = a.status()
     await damageSnapshot(disk, false)

@@ -29,7 +29,7 @@ function kept(scenario: Scenario): { trailing: number; forPeers: number } {
   const retention = new LogRetention(runtime, beginning)
   const after = (count: number) => ({ appliedIndex: beginning.snapshotIndex + count, appliedBytes: count * entryBytes })
   for (let count = 1; count <= entryCount; count++) retention.onApplied(after(count), snapshotBytes)
-  const { lastIncludedIndex, compactableIndex, expendableIndex } = retention.forgettable(
+  const { lastIncludedIndex, compactableIndex, expendableIndex } = retention.compactionLimits(
     after(entryCount),
     snapshotBytes,
   )
@@ -94,14 +94,14 @@ describe('LogRetention', () => {
   )
 })
 
-test('LogRetention keeps the log for peers from the start of a full snapshot, and then by its size', () => {
+test('LogRetention keeps all entries for peers while a full snapshot is written, and afterwards limits them by the snapshot size', () => {
   const MIB = 1024 * 1024
   const runtime = { settings: { snapshot: resolveSnapshotPolicy({}) }, rules: NODE_RULES }
   const retention = new LogRetention(runtime, { snapshotIndex: 0, logBytes: 0 })
   const after = (count: number) => ({ appliedIndex: count, appliedBytes: count * 4 * MIB })
   retention.bytesForPeers = Number.POSITIVE_INFINITY
   for (let count = 1; count <= 200; count++) retention.onApplied(after(count), 1_000)
-  expect(retention.forgettable(after(200), 1_000).expendableIndex).toBe(0)
+  expect(retention.compactionLimits(after(200), 1_000).expendableIndex).toBe(0)
   retention.bytesForPeers = 200 * MIB
-  expect(retention.forgettable(after(200), 1_000).expendableIndex).toBe(100)
+  expect(retention.compactionLimits(after(200), 1_000).expendableIndex).toBe(100)
 })

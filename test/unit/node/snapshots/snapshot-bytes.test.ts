@@ -9,7 +9,7 @@ import { TestClock, TestNetwork } from '../../../support/test-cluster.js'
 
 const member = { id: 'a', address: 'a:1' }
 
-/** Its snapshot is its live state, which spans three chunks. */
+/** Returns a state machine whose snapshot is its live state, which spans three chunks. */
 function filler(extra: { readonly disk?: StateDisk; readonly isAsync?: boolean } = {}) {
   const bytes = new Uint8Array(2 * SNAPSHOT_CHUNK_BYTES + 1)
   return {
@@ -39,14 +39,17 @@ describe('a snapshot given as bytes', () => {
     [size - 1, [size - 1]],
     [size, [size]],
     [size + 1, [size, 1]],
-  ])('is copied, and cut into chunks if it has %i bytes', async (length, lengths) => {
-    const live = Buffer.alloc(length, 1)
-    const chunks = snapshotChunks(live)
-    live.fill(2)
-    const seen: [number, boolean][] = []
-    for await (const chunk of chunks) seen.push([chunk.length, chunk.includes(2)])
-    expect(seen).toEqual(lengths.map((each) => [each, false]))
-  })
+  ])(
+    'a snapshot that the state machine returns as %i bytes is copied and split into chunks',
+    async (length, lengths) => {
+      const live = Buffer.alloc(length, 1)
+      const chunks = snapshotChunks(live)
+      live.fill(2)
+      const seen: [number, boolean][] = []
+      for await (const chunk of chunks) seen.push([chunk.length, chunk.includes(2)])
+      expect(seen).toEqual(lengths.map((each) => [each, false]))
+    },
+  )
 
   const disk: StateDisk = { open: () => [], commit() {}, close() {} }
   it.each([
@@ -56,20 +59,23 @@ describe('a snapshot given as bytes', () => {
     ['in a promise from a part', { isAsync: true }, true],
     ['from a state on disk', { disk }, false],
     ['in a promise from a part on disk', { disk, isAsync: true }, true],
-  ])('is backed up and restored, %s', async (_, extra, isPart) => {
-    const wrap = (part: AnyStateMachine): AnyStateMachine => (isPart ? combine({ part }) : part)
-    const { node, settled } = await start(wrap(filler(extra)))
-    const session = await settled(node.openSession())
-    await settled(session.propose(isPart ? { part: 'part', command: 7 } : 7))
+  ])(
+    'a snapshot that the state machine returns as bytes (%s) can be backed up and restored',
+    async (_, extra, isPart) => {
+      const wrap = (part: AnyStateMachine): AnyStateMachine => (isPart ? combine({ part }) : part)
+      const { node, settled } = await start(wrap(filler(extra)))
+      const session = await settled(node.openSession())
+      await settled(session.propose(isPart ? { part: 'part', command: 7 } : 7))
 
-    const [storage, restored] = [memoryStorage(), filler(extra)]
-    await settled(restoreBackup({ backup: node.backup(), member, ...storage }))
-    await start(wrap(restored), storage)
-    expect(restored.ends()).toEqual([7, 7])
-  })
+      const [storage, restored] = [memoryStorage(), filler(extra)]
+      await settled(restoreBackup({ backup: node.backup(), member, ...storage }))
+      await start(wrap(restored), storage)
+      expect(restored.ends()).toEqual([7, 7])
+    },
+  )
 })
 
-it('a node whose plain state holds a class instance reports the path at each snapshot, and keeps running', async () => {
+it('a node whose plain state holds a class instance reports the path of that instance at each snapshot, and keeps running', async () => {
   const stateMachine = createStateMachine({
     initialState: { links: [] as URL[] },
     apply: ({ links }, link: string) => links.push(new URL(link)),
