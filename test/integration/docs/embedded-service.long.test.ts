@@ -17,7 +17,7 @@ async function service() {
   const page = read('docs/how-to/embed.md').replace(/\b(711|800)([1-4])\b/g, (_, kind: string, number: string) =>
     String(ports[(kind === '711' ? 0 : 4) + Number(number) - 1]),
   )
-  // Inside the package, so that importing its name resolves to the built package.
+  // The directory is inside the package, so that `helios-raft` resolves to the built package.
   const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
   for (const [, code = '', name = ''] of page.matchAll(/```ts\n(\/\/ (\S+)\.mts\n[^]*?)```/g))
     writeFileSync(join(cwd, `${name}.mjs`), toJavaScript(code))

@@ -10,7 +10,7 @@ export interface FoundMachine {
   readonly isQuote: boolean
   /** Whether its `snapshot` has an empty body, as in samples that are about something else. */
   readonly isPlaceholder: boolean
-  /** JavaScript. */
+  /** The source of the module, as JavaScript. */
   readonly module: string
 }
 
@@ -66,7 +66,7 @@ function moduleOf(machine: ts.Node): string {
   const needed = [...declarationsUsedBy(machine)].sort((one, other) => one.pos - other.pos)
   const textOf = (node: ts.Node): string => node.getText().replace(/^export /, '')
   const imports = needed.filter(ts.isImportDeclaration).map(textOf)
-  // Inside the function, so that instances share no variables.
+  // The declarations go inside the factory function, so that instances share no variables.
   const locals = needed.filter((statement) => !ts.isImportDeclaration(statement)).map(textOf)
   const instance = ts.isClassLike(machine) ? `new (${textOf(machine)})()` : textOf(machine)
   const [own = 'machine'] = ts.isVariableDeclaration(machine.parent) ? namesOf(machine.parent) : []

@@ -225,13 +225,16 @@ it('the Kubernetes manifest requires core pods to be spread over machines and zo
   })
 })
 
-it.each([set, deployment])('the $kind allows ten minutes for a start, and more memory than its heap', ({ spec }) => {
-  const { startupProbe, livenessProbe, command, resources } = spec.template.spec.containers[0]!
-  expect(startupProbe.httpGet).toEqual(livenessProbe.httpGet)
-  expect(startupProbe.periodSeconds * startupProbe.failureThreshold).toBe(600)
-  const heapMiB = Number(/--max-old-space-size=(\d+)/.exec(command.join(' '))?.[1])
-  expect(Number(resources.limits.memory.replace(/Gi$/, '')) * 1024).toBeGreaterThan(heapMiB)
-})
+it.each([set, deployment])(
+  "the Kubernetes manifest's $kind allows ten minutes for a start, and more memory than its heap limit",
+  ({ spec }) => {
+    const { startupProbe, livenessProbe, command, resources } = spec.template.spec.containers[0]!
+    expect(startupProbe.httpGet).toEqual(livenessProbe.httpGet)
+    expect(startupProbe.periodSeconds * startupProbe.failureThreshold).toBe(600)
+    const heapMiB = Number(/--max-old-space-size=(\d+)/.exec(command.join(' '))?.[1])
+    expect(Number(resources.limits.memory.replace(/Gi$/, '')) * 1024).toBeGreaterThan(heapMiB)
+  },
+)
 
 it.runIf(hasMachines)(
   'no write is lost and no request fails while the Deployment and StatefulSet are rolled and the StatefulSet is scaled, and an outage fails no liveness probe',

@@ -1,5 +1,5 @@
-// Runs the ledger example, which exits with 0 only if every process has the expected books, and tests what that run
-// reaches only by chance.
+// Runs the ledger example, which exits with 0 only if every process has the expected books. Separate tests cover the
+// cases that such a run reaches only by chance.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ import { root } from './samples.js'
 
 const TIMEOUT_MS = 270_000
 
-/** Replaces what differs between runs: ports, who leads, the number of repeats, and the order of the payments. */
+/** Masks what differs between runs: ports, the leader, the number of repeats, and the order of the payments. */
 function storyOf(printed: string): string {
   return printed
     .replaceAll(/:\d+$/gm, ':PORT')
@@ -42,7 +42,7 @@ async function openLedger() {
 
 describe('the ledger example', () => {
   it(
-    'prints the story of its README, in which the books balance after a kill and a join, and leaves no files',
+    'the ledger example prints the output in its README, with balanced books after a kill and a join, and leaves no files',
     async ({ signal }) => {
       const directory = tempDirectory()
       const options = { env: { ...process.env, TMPDIR: directory }, signal }
@@ -60,7 +60,7 @@ describe('the ledger example', () => {
     TIMEOUT_MS,
   )
 
-  it('books a repeated transfer once, and nothing for one that is refused', async () => {
+  it('the ledger books a repeated transfer once, and nothing for a refused one', async () => {
     const { pay, books } = await openLedger()
     const results = [await pay('one', 60), await pay('one', 60), await pay('two', 41), await pay('three', 1, 'bob')]
     expect(results).toEqual(['done', 'done', 'insufficient funds', 'no such account'])
@@ -69,7 +69,7 @@ describe('the ledger example', () => {
     expect(await books.audit()).toEqual({ entryCount: 2, balanceCents: { ann: 60, bank: -60 }, problems: [] })
   })
 
-  it('yields each entry once to a follower that falls behind the change feed', async () => {
+  it('the ledger yields each entry once to a reader that falls behind the change feed', async () => {
     const { state, pay, books } = await openLedger()
     await pay('one', 1)
     const entries = books.follow('ann')
@@ -83,7 +83,7 @@ describe('the ledger example', () => {
     expect(state.stats()).toMatchObject({ feedGaps: 1, openViews: 0 })
   })
 
-  it('reports in its audit a balance that was changed without a transfer', async () => {
+  it("the ledger's audit reports a balance that was changed without a transfer", async () => {
     const { ledger, books } = await openLedger()
     await new ReplicatedLevel<string, object>(ledger, 'accounts', AS_JSON).put('ann', { balanceCents: 5 })
     expect((await books.audit()).problems).toEqual(['ann has 5, but entries for 0', 'the balances add up to 5'])

@@ -58,7 +58,7 @@ async function oldDatabase(): Promise<{ folder: string; entries: [Buffer, Buffer
 }
 
 describe('the guide to the replicated Level database', () => {
-  it('shop.mjs runs as three processes, of which the last to write lists the keys of all', async () => {
+  it('when shop.mjs runs as three processes, the last one to write lists the keys of all three', async () => {
     const args = [join(root, 'dist/try-out/try-main.js'), 'try', 'shop.mjs']
     const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(PAGE), stdio: ['pipe', 'pipe', 'ignore'] })
     killOnCleanUp(child)
@@ -138,7 +138,7 @@ describe('the guide to the replicated Level database', () => {
     expect([...copy.keys()]).toEqual(['old'])
   })
 
-  it('stock.mjs takes from the stock that a ReplicatedLevel reads, and refuses too much or a bad count', async () => {
+  it('the commands of stock.mjs lower the stock that a ReplicatedLevel reads, and refuse an excessive or invalid count', async () => {
     const { Stock, take } = await sample('stock.mjs')
     const { cluster, db } = await openShop(new Stock())
     await db.put('stock/bolts', 3)

@@ -8,7 +8,7 @@ import { threeMembers } from '../cluster/web/site.js'
 import { copyOfExamples, importExample } from './guide-examples.js'
 import { cleanUp, run } from './samples.js'
 
-/** BullMQ isn't installed, so that Nest and the recipe share the project's copy. */
+/** BullMQ is left out of the install, so that Nest and the recipe both use this repository's copy. */
 const PACKAGES = [
   ...['@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', '@nestjs/bullmq@12.0.0'],
   ...['@nestjs/throttler@6.8.0', 'better-auth@1.7.30', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
@@ -16,7 +16,7 @@ const PACKAGES = [
 const members = threeMembers()
 afterEach(cleanUp)
 
-it("the module's providers open and close the cluster", async () => {
+it('the providers of the NestJS recipe open and close the cluster', async () => {
   const { clusterModule }: any = await importExample('nest-js/cluster-module.mjs')
   const node = { logger: consoleLogger('silent') }
   const place = { id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a'), node }
@@ -27,7 +27,7 @@ it("the module's providers open and close the cluster", async () => {
   expect(cluster.node.status().role).toBe('stopped')
 })
 
-it("the throttler's storage counts across processes, and blocks for blockDuration", async () => {
+it('the NestJS throttler storage counts across processes, and blocks for blockDuration', async () => {
   const { throttlerStorage }: any = await importExample('nest-js/throttler-storage.mjs')
   const stores = members.map((cluster) => throttlerStorage(cluster))
   const records = []

@@ -50,7 +50,7 @@ function codeOf(file: string): string {
   return readFileSync(file, 'utf8').replace(/^(\/\/.*\n)+/, '')
 }
 
-/** Its snapshot reads the items while later commands change them. */
+/** A faulty state machine, whose snapshot reads the items while later commands change them. */
 const LAZY_STOCK = `
 import { text } from 'node:stream/consumers'
 

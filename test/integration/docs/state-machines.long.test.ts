@@ -20,7 +20,7 @@ const small = fc.integer({ min: 1, max: 5 })
 const stock = record({ item: name, by: amount })
 const order = record({ cents: fc.nat(20_000) })
 
-/** The commands of each page's state machines, in the order of the page. Placeholders aren't listed. */
+/** Command generators for the state machines of each page, in order of appearance. Placeholders aren't listed. */
 const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],

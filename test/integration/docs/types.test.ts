@@ -30,7 +30,7 @@ function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: 
       return [...text.matchAll(pattern)].map(({ index, groups }) => {
         const line = text.slice(0, index).split('\n').length
         const code = groups?.['code'] ?? ''
-        // Samples with such a name import each other.
+        // A sample that names its file keeps that name, because other samples import it.
         const [, name] = /^\/\/ (\S+\.mts)\n/.exec(code) ?? []
         return [name ?? `${page.replaceAll(/\W/g, '-')}-${line}.ts`, code] as const
       })

@@ -8,6 +8,7 @@ import { describe, expect, it } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
 import { expectNoFaults } from './check-report.js'
 import { pages, locationOf } from './pages.js'
+import { filesIn, read } from './references.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 describe('documentation links', () => {
@@ -23,6 +24,17 @@ describe('documentation links', () => {
     expect(isAlive('README.md', 'docs/reference/options.md#limits')).toBe(true)
     expect(isAlive('README.md', 'docs/reference/options.md#no-such-heading')).toBe(false)
     expect(isAlive('README.md', 'docs/reference/no-such-page.md')).toBe(false)
+  })
+
+  it('every page and heading that a comment or message in src names exists', () => {
+    const mentions = filesIn('src', /\.ts$/).flatMap((file) =>
+      [...read(file).matchAll(/[\w/-]*\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([link]) => ({ file, link })),
+    )
+    const faults = mentions
+      .filter(({ link }) => !isAlive('README.md', link))
+      .map(({ file, link }) => `${locationOf(file, link)} leads nowhere: ${link}`)
+    expect(mentions.length).toBeGreaterThan(5)
+    expectNoFaults('links resolve', mentions.length, faults)
   })
 
   it('every page under docs is linked from another page', () => {
@@ -113,10 +125,6 @@ describe('reference pages', () => {
     }
   })
 })
-
-function read(path: string): string {
-  return readFileSync(join(root, path), 'utf8')
-}
 
 /** Returns the page's relative links, ignoring code blocks. */
 function linksOf(page: string): readonly string[] {
