@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** The simulator's entire source, in which seeded bugs, profiles and checks appear as strings or keys. */
-const simulator = filesIn('src/testing', /\.ts$/)
+const simulator = ['src/testing', 'test/tools/src/bugs']
+  .flatMap((folder) => filesIn(folder, /\.ts$/))
   .map((file) => read(file))
   .join('\n')
 

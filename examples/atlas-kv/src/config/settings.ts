@@ -61,7 +61,7 @@ export const SETTINGS: readonly Setting[] = [
     keys: ['raft.snapshot_threshold', 'atlas.snapshot_interval_cmds'],
     isLive: true,
   }),
-  setting('snapshot-interval', 'TIME', 'longest time between two snapshots, if anything was written, or off', {
+  setting('snapshot-interval', 'TIME', 'mean time between two snapshots, if anything was written, or off', {
     default: 'off',
     keys: ['atlas.snapshot_interval_time'],
     isLive: true,
