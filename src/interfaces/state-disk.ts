@@ -32,6 +32,10 @@ export interface StateCommit {
 /**
  * Keeps a state machine's state on disk. Nothing that `apply` or `restore` does may survive a crash before `commit`, so
  * they change a write buffer or an open transaction. Queries must see those changes. Each method may be synchronous.
+ *
+ * Uncommitted changes are acknowledged commands. If they may have been lost, as when SQLite rolls back after an error in
+ * a query, then `apply`, queries and `commit` must throw, and store nothing, until the next `open`. The node can't
+ * detect that loss: it trusts a stored receipt to cover every change before it.
  */
 export interface StateDisk {
   /**

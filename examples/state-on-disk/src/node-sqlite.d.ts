@@ -3,8 +3,6 @@ declare module 'node:sqlite' {
   type Value = null | number | string | Uint8Array
 
   export interface StatementSync {
-    run(...values: Value[]): unknown
-    get(...values: Value[]): Record<string, Value> | undefined
     all(...values: Value[]): Record<string, Value>[]
   }
 

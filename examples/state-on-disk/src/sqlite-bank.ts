@@ -20,6 +20,8 @@ const SQLITE_CORRUPT = 11
 export class SqliteBank implements StateMachine<Command, Result> {
   #db: DatabaseSync | undefined
   #path = ''
+  /** SQLite's first error since `open`. */
+  #failure: unknown
   #reportCorruption: StateOpenContext['reportCorruption'] | undefined
   readonly #statements = new Map<string, StatementSync>()
 
@@ -27,16 +29,18 @@ export class SqliteBank implements StateMachine<Command, Result> {
     open: ({ folder, reportCorruption }) => {
       if (folder === undefined) throw new Error('the bank needs a storage with a directory, such as walStorage')
       this.#reportCorruption = reportCorruption
+      this.#failure = undefined
       this.#path = join(folder, 'bank.db')
       this.#db = new DatabaseSync(this.#path)
       this.#db.exec(SETUP)
-      const rows = this.#sql('SELECT receipt FROM receipts').all()
+      const rows = this.#query('SELECT receipt FROM receipts')
       return rows.map(({ receipt }) => receipt as Uint8Array)
     },
     commit: ({ index, receipt, keepAfter }) => {
-      this.#sql('DELETE FROM receipts WHERE at <= ?').run(keepAfter)
-      this.#sql('INSERT INTO receipts VALUES (?, ?)').run(index, receipt)
-      this.#db?.exec('COMMIT; BEGIN')
+      this.#query('DELETE FROM receipts WHERE at <= ?', keepAfter)
+      this.#query('INSERT INTO receipts VALUES (?, ?)', index, receipt)
+      this.#query('COMMIT')
+      this.#query('BEGIN')
     },
     close: () => {
       this.#statements.clear()
@@ -48,17 +52,11 @@ export class SqliteBank implements StateMachine<Command, Result> {
   readonly apply = (command: Command): Result =>
     execute(command, {
       balance: (name) => this.balance(name),
-      setBalance: (name, balance) => this.#sql('REPLACE INTO accounts VALUES (?, ?)').run(name, balance),
+      setBalance: (name, balance) => this.#query('REPLACE INTO accounts VALUES (?, ?)', name, balance),
     })
 
   balance(name: string): number {
-    try {
-      return Number(this.#sql('SELECT balance FROM accounts WHERE name = ?').get(name)?.['balance'] ?? 0)
-    } catch (error) {
-      // The node sees the errors of `apply`, but not those of a query.
-      if ((((error as { errcode?: number }).errcode ?? 0) & 0xff) === SQLITE_CORRUPT) this.#reportCorruption?.(error)
-      throw error
-    }
+    return Number(this.#query('SELECT balance FROM accounts WHERE name = ?', name)[0]?.['balance'] ?? 0)
   }
 
   /** A second connection keeps seeing the commit at which its transaction first read. */
@@ -76,18 +74,35 @@ export class SqliteBank implements StateMachine<Command, Result> {
 
   /** Fills a second table within the open transaction, so a failure or a crash leaves the old accounts. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#sql('DROP TABLE IF EXISTS incoming').run()
-    this.#sql(`CREATE TABLE incoming ${ACCOUNTS}`).run()
+    this.#query('DROP TABLE IF EXISTS incoming')
+    this.#query(`CREATE TABLE incoming ${ACCOUNTS}`)
     for await (const [name, balance] of decodeRecords(chunks))
-      this.#sql('INSERT INTO incoming VALUES (?, ?)').run(name.toString(), Number(balance.toString()))
-    this.#sql('DROP TABLE accounts').run()
-    this.#sql('ALTER TABLE incoming RENAME TO accounts').run()
+      this.#query('INSERT INTO incoming VALUES (?, ?)', name.toString(), Number(balance.toString()))
+    this.#query('DROP TABLE accounts')
+    this.#query('ALTER TABLE incoming RENAME TO accounts')
   }
 
-  #sql(text: string): StatementSync {
+  /**
+   * Runs a statement. After an error such as a full disk, even in a SELECT, SQLite may have rolled back the open
+   * transaction, and with it acknowledged commands. So every later statement fails too: that stops the node, and its
+   * restart applies those commands again.
+   */
+  #query(text: string, ...values: (string | number | Uint8Array)[]): Record<string, unknown>[] {
     if (this.#db === undefined) throw new Error('the bank is not open: start its node first')
-    const statement = this.#statements.get(text) ?? this.#db.prepare(text)
-    this.#statements.set(text, statement)
-    return statement
+    if (this.#failure !== undefined)
+      throw new Error(`SQLite failed earlier (${this.#failure}): restart the bank's node`, { cause: this.#failure })
+    try {
+      const statement = this.#statements.get(text) ?? this.#db.prepare(text)
+      this.#statements.set(text, statement)
+      return statement.all(...values)
+    } catch (error) {
+      // An invalid argument has no `errcode`. It never reaches SQLite, and must not stop the node.
+      const { errcode } = error as { errcode?: number }
+      if (errcode === undefined) throw error
+      this.#failure = error
+      // The node sees the errors of `apply`, but not those of a query.
+      if ((errcode & 0xff) === SQLITE_CORRUPT) this.#reportCorruption?.(error)
+      throw error
+    }
   }
 }
