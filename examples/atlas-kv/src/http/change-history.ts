@@ -1,8 +1,8 @@
 // A bounded history of the data changes that this node has applied, by log entry. Each watcher keeps a cursor into it
 // instead of its own queue, so slow watchers cost no memory. When the history is full, the oldest entries are evicted
 // and watches can no longer start from them.
-import { getHeapStatistics } from 'node:v8'
 import type { LogIndex } from 'helios-raft'
+import { oldGenerationBytes } from '../node/heap-size.js'
 import type { Change, ChangeListener } from '../state-machine/changes.js'
 
 /** Maximum total size of the history. */
@@ -40,7 +40,7 @@ export class ChangeHistory implements ChangeListener {
   readonly #waiting = new Set<() => void>()
   #isWaking = false
 
-  constructor(maxBytes: number = historyBytes(getHeapStatistics().heap_size_limit)) {
+  constructor(maxBytes: number = historyBytes(oldGenerationBytes())) {
     this.#maxBytes = maxBytes
   }
 

@@ -3,9 +3,9 @@
 // even while that member is down. Only writes that haven't been proposed yet are rejected: entries already in the log
 // are applied everywhere.
 import { totalmem } from 'node:os'
-import { getHeapStatistics } from 'node:v8'
 import type { Configuration, Member } from 'helios-raft'
 import type { KvState } from '../state-machine/kv-state.js'
+import { oldGenerationBytes } from './heap-size.js'
 
 /** Memory limits for the data, in bytes. Infinity means no limit. */
 export interface DataLimits {
@@ -16,8 +16,6 @@ export interface DataLimits {
 }
 
 const MIB = 1024 * 1024
-/** Size of V8's new space, which `heap_size_limit` includes but which can't hold long-lived data. */
-const NEW_SPACE_BYTES: number = 48 * MIB
 /** Heap used by the program itself, without any data. */
 const PROGRAM_BYTES: number = 24 * MIB
 /**
@@ -35,9 +33,7 @@ const MIN_BYTES: number = MIB
  */
 export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   if (wantedBytes === 0) return NO_LIMITS
-  const limit = getHeapStatistics().heap_size_limit
-  const oldSpaceBytes = Math.max(limit - NEW_SPACE_BYTES, DATA_SHARE * limit)
-  const heapBytes = Math.max(MIN_BYTES, DATA_SHARE * (oldSpaceBytes - PROGRAM_BYTES))
+  const heapBytes = Math.max(MIN_BYTES, DATA_SHARE * (oldGenerationBytes() - PROGRAM_BYTES))
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
   return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes), heapBytes: inMegabytes(heapBytes) }
 }

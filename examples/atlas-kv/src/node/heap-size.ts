@@ -1,0 +1,19 @@
+// How much long-lived data the JavaScript heap of this process can hold. V8 reports only a limit that includes its young
+// generation. The library makes the same correction for `openCluster`, but doesn't export it; a test keeps both equal.
+import { getHeapStatistics } from 'node:v8'
+
+const MIB = 1024 * 1024
+/** Size of the young generation up to Node 22. Later releases reserve up to four times as much. */
+const YOUNG_BYTES: number = 48 * MIB
+/** V8 shrinks the young generation along with a small heap, so at least this share of the limit is left. */
+const MIN_OLD_SHARE = 0.4
+
+/** Returns the size limit of V8's old generation, in bytes. */
+export function oldGenerationBytes(): number {
+  const limit = getHeapStatistics().heap_size_limit
+  // The flag gives the exact size. As in Node, its last occurrence wins.
+  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
+  const flagMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
+  const estimate = Math.max(limit - YOUNG_BYTES, MIN_OLD_SHARE * limit)
+  return Math.min(estimate, (flagMib || Number.POSITIVE_INFINITY) * MIB)
+}
