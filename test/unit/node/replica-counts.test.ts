@@ -11,7 +11,18 @@ describe('replicas', () => {
     for (const node of [cluster.leader, cluster.followers[0]!]) {
       const { index } = await cluster.settled(node.propose(bytes(1)))
       expect(await cluster.settled(node.replicas(index, 3))).toBe(3)
-      expect(await cluster.settled(node.replicas(index, 0))).toBeGreaterThanOrEqual(0)
+    }
+  })
+
+  it('node.replicas() with a count of 0 resolves with the current number of copies, without waiting for its timeout', async () => {
+    cluster = await new TestCluster().start()
+    const [down, other] = cluster.followers
+    cluster.network.isolate(down!.id)
+    for (const node of [cluster.leader, other!]) {
+      const { index } = await cluster.settled(node.propose(bytes(1)))
+      const began = cluster.clock.now()
+      expect(await cluster.settled(node.replicas(index, 0, { timeoutMs: 300 }))).toBe(2)
+      expect(cluster.clock.now() - began).toBeLessThan(300)
     }
   })
 
