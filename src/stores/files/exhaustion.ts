@@ -4,7 +4,7 @@
 import { statfsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { hasCode } from '../../values.js'
+import { hasCode, isRangeError } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 
 const RETRY_MS = 20
@@ -25,7 +25,16 @@ export const RAISE_LIMIT = 'Raise the limit of open files (ulimit -n) or find ou
 
 /** Returns whether `error` means that descriptors, memory or disk space ran out. */
 export function isExhaustion(error: unknown): boolean {
-  return lacksDescriptors(error) || hasCode(error, 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED', 'ENOSPC', 'EDQUOT')
+  return lacksDescriptors(error) || lacksMemory(error) || hasCode(error, 'ENOSPC', 'EDQUOT')
+}
+
+/**
+ * Returns whether an allocation failed, which a parser's caller must not mistake for invalid data. V8 reports it as a
+ * RangeError without a code.
+ */
+export function lacksMemory(error: unknown): boolean {
+  if (isRangeError(error) && error.message === 'Array buffer allocation failed') return true
+  return hasCode(error, 'ENOMEM', 'ERR_MEMORY_ALLOCATION_FAILED')
 }
 
 /**

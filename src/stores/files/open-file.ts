@@ -58,6 +58,20 @@ export function namesIn(directory: string): Promise<string[]> {
   )
 }
 
+/**
+ * Fills `bytes` from `position` on, and returns how many were read: fewer only at the end of the file. A single read may
+ * also stop short before an I/O error, which only the next one reports.
+ */
+export async function readInto(file: Pick<OpenFile, 'read'>, bytes: Uint8Array, position: number): Promise<number> {
+  let filled = 0
+  while (filled < bytes.length) {
+    const { bytesRead } = await file.read(bytes, filled, bytes.length - filled, position + filled)
+    if (bytesRead === 0) break
+    filled += bytesRead
+  }
+  return filled
+}
+
 function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> {
   return retryOnExhaustion(async () => {
     try {

@@ -9,7 +9,7 @@ import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkOffset } from '../snapshot-rules.js'
 import { fileFailure } from './directory.js'
-import { type OpenFile, openFile } from './open-file.js'
+import { type OpenFile, openFile, readInto } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 import { equalBytes } from '../../values.js'
@@ -196,13 +196,7 @@ class FileSnapshot implements StoredSnapshot {
 /** Reads `length` bytes at `position` into a new buffer. Returns fewer only at the end of the file. */
 export async function readExactly(handle: OpenFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
-  let filled = 0
-  while (filled < length) {
-    const { bytesRead } = await handle.read(bytes, filled, length - filled, position + filled)
-    if (bytesRead === 0) return bytes.subarray(0, filled)
-    filled += bytesRead
-  }
-  return bytes
+  return bytes.subarray(0, await readInto(handle, bytes, position))
 }
 
 /** Reads a file's header and its length in bytes. `damage` builds the error for a file that isn't a valid snapshot. */

@@ -1,4 +1,6 @@
 // Reads the little-endian and variable-length numbers and strings in LevelDB's files.
+import { isRangeError } from '../../values.js'
+import { lacksMemory } from '../files/exhaustion.js'
 
 const ENDS_EARLY = 'it ends too early'
 
@@ -46,4 +48,9 @@ export class LevelReader {
   text(): Uint8Array {
     return this.bytes(this.varint())
   }
+}
+
+/** Returns whether an error from parsing one of LevelDB's files means that the file is invalid. */
+export function isFormatError(error: unknown): error is RangeError {
+  return isRangeError(error) && !lacksMemory(error)
 }

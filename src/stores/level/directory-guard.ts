@@ -6,6 +6,7 @@ import { readdir, readFile, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
+import { isFormatError } from './binary-reader.js'
 import { emptyBlock, lastIndexIn } from './block-repair.js'
 import { countIn } from './counted-batch.js'
 import { fileFailure } from '../files/directory.js'
@@ -16,7 +17,6 @@ import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
-import { isRangeError } from '../../values.js'
 
 const ROOT = 'CURRENT'
 /** Content of CURRENT until the first open completes. A journal is created before that. */
@@ -241,7 +241,7 @@ function parseOrThrow<T>(path: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
-    if (isRangeError(error)) throw damaged(path, error.message)
+    if (isFormatError(error)) throw damaged(path, error.message)
     throw error
   }
 }

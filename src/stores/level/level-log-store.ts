@@ -17,7 +17,7 @@ import type {
 import { damaged, refused } from '../files/failures.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
-import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
+import { BYTES, type LevelBatch, type LevelDatabase, type LevelIterator } from './database.js'
 import { databaseFailure, lacksFiles } from './failures.js'
 import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
 import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
@@ -396,11 +396,11 @@ export class LevelLogStore implements LogStore {
           const page = await iterator.nextv(Math.min(PAGE_ENTRIES, end - expected + 1))
           if (page.length === 0) return null
           for (const [key, record] of page) {
-            if (indexOf(key) !== expected) return null
+            if (indexOf(key) !== expected) return await mismatchIn(iterator)
             const entry = decodeEntry(record, expected, damage)
             // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index,
             // and its CRC would still be valid (H81).
-            if (entry.term !== termAt(this.#shape, expected)) return null
+            if (entry.term !== termAt(this.#shape, expected)) return await mismatchIn(iterator)
             bytes += entry.data.byteLength
             if (bytes > maxBytes && found.length > 0) return found
             found.push(entry)
@@ -415,6 +415,15 @@ export class LevelLogStore implements LogStore {
     }
     return found
   }
+}
+
+/**
+ * Resolves to null, unless an I/O error explains the wrong entry. LevelDB skips a table that it can't open, and reports
+ * the error only at the end of the range.
+ */
+async function mismatchIn(iterator: LevelIterator): Promise<null> {
+  while ((await iterator.nextv(PAGE_ENTRIES)).length > 0);
+  return null
 }
 
 /** Wraps `mayDiscard` to record the highest index that it has allowed to be discarded. */

@@ -4,11 +4,11 @@
 // therefore verifies the blocks with small records and the index blocks that lead to them. LevelDB may crash the
 // process if it finds corruption in any other block.
 import { type FileHandle, open, stat } from 'node:fs/promises'
-import { LevelReader } from './binary-reader.js'
+import { readInto } from '../files/open-file.js'
+import { isFormatError, LevelReader } from './binary-reader.js'
 import { hasCrc32c } from './crc32c.js'
 import { TABLE } from './keys.js'
 import { unpackSnappy } from './snappy.js'
-import { isRangeError } from '../../values.js'
 
 const FOOTER_BYTES = 48
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]
@@ -80,7 +80,7 @@ export async function readingProblem(path: string, sizeBytes: number, scratch: S
   const file = await open(path, 'r')
   try {
     // Ask for one extra byte, to detect a file that is too long.
-    const { bytesRead } = await file.read(scratch.room(sizeBytes + 1), 0, sizeBytes + 1, 0)
+    const bytesRead = await readInto(file, scratch.room(sizeBytes + 1), 0)
     return bytesRead === sizeBytes ? null : wrongSize(bytesRead, sizeBytes)
   } finally {
     await file.close()
@@ -122,7 +122,7 @@ class TableReader {
       await this.#verify()
       return null
     } catch (error) {
-      if (isRangeError(error)) return error.message
+      if (isFormatError(error)) return error.message
       throw error
     }
   }
@@ -142,7 +142,7 @@ class TableReader {
       try {
         await this.#block(handle)
       } catch (error) {
-        if (!isRangeError(error)) throw error
+        if (!isFormatError(error)) throw error
         if ((await this.#repair?.({ ...handle, problem: error.message, afterKey, upToKey: key })) !== true) throw error
       }
       if (!this.#isWhole && (key[0] ?? 0) >= TABLE.entry) break
@@ -168,8 +168,8 @@ class TableReader {
   async #read({ offset, bytes }: BlockHandle, room?: Uint8Array): Promise<Uint8Array> {
     const tailAt = this.#sizeBytes - this.#tail.length
     if (offset >= tailAt) return this.#tail.subarray(offset - tailAt, offset - tailAt + bytes)
-    const { buffer, bytesRead } = await this.#file.read(room ?? new Uint8Array(bytes), 0, bytes, offset)
-    if (bytesRead < bytes) throw new RangeError('it ends too early')
+    const buffer = room ?? new Uint8Array(bytes)
+    if ((await readInto(this.#file, buffer, offset)) < bytes) throw new RangeError('it ends too early')
     return buffer
   }
 }

@@ -5,6 +5,7 @@
 import { RaftError, textOf } from '../../errors.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogOpenOptions, LogPosition } from '../../interfaces/log-store.js'
+import { lacksMemory } from '../files/exhaustion.js'
 import { damaged } from '../files/failures.js'
 import type { Batch } from './batch.js'
 import { Journal, type JournalEnd, segmentName, segmentNumber, type Spare, UNFINISHED } from './journal.js'
@@ -222,7 +223,7 @@ function stateAfterBatch(
     const accepted = { shape: checkedShape(before, change), segment: segment.header.segment }
     return { state: stateAfter(before, change, accepted), isSealed: metadata.isSealed ?? false }
   } catch (error) {
-    throw damage(textOf(error))
+    throw lacksMemory(error) ? error : damage(textOf(error))
   }
 }
 
