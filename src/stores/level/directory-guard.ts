@@ -2,14 +2,14 @@
 // missing, drops corrupt journal records, ignores a missing journal, and verifies no table checksums, so acknowledged
 // writes would be lost silently. A torn last write isn't corruption, because it was never acknowledged; LevelDB
 // truncates it (H81, H85, H88).
-import { readdir, readFile, unlink } from 'node:fs/promises'
+import { readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import { isFormatError } from './binary-reader.js'
 import { emptyBlock, lastIndexIn } from './block-repair.js'
 import { countIn } from './counted-batch.js'
-import { fileFailure } from '../files/directory.js'
+import { fileFailure, syncDirectory } from '../files/directory.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
@@ -19,8 +19,8 @@ import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './h
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
 const ROOT = 'CURRENT'
-/** Content of CURRENT until the first open completes. A journal is created before that. */
-const FIRST_ROOT = 'MANIFEST-000001\n'
+/** The manifest of a new database. The first open replaces and deletes it, before anything can be written. */
+const FIRST_MANIFEST = 'MANIFEST-000001'
 /**
  * Matches files that exist only once the database has been used: LevelDB's tables and journals, and the high-water mark
  * file.
@@ -61,20 +61,34 @@ export class DamagedFile extends RaftError {
 }
 
 /**
- * Returns whether the folder already has a database. Removes the CURRENT file of a database whose creation was
- * interrupted, because a power cut may have emptied its manifest, which LevelDB treats as corruption.
+ * Returns whether the folder already has a database. Removes the remains of an interrupted creation, because a power
+ * cut may have emptied the first manifest, which LevelDB treats as corruption.
  * @throws RaftError RAFT_CORRUPTION for a database without its CURRENT file
  */
 export async function hasDatabase(folder: string): Promise<boolean> {
   const names = await readdir(folder)
-  const orphan = names.find((name) => CONTENT.test(name))
-  if (names.includes(ROOT)) {
-    if (orphan !== undefined || (await readFile(join(folder, ROOT), 'latin1')) !== FIRST_ROOT) return true
-    await unlink(join(folder, ROOT))
+  const content = names.filter((name) => CONTENT.test(name))
+  const hasRoot = names.includes(ROOT)
+  if (await isUnfinished(folder, names, content)) {
+    for (const name of content) await unlink(join(folder, name))
+    // Another power cut must not leave a journal without the files that show it to be unused.
+    if (content.length > 0) await syncDirectory(folder)
+    if (hasRoot) await unlink(join(folder, ROOT))
     return false
   }
-  if (orphan === undefined) return false
-  throw damaged(folder, `its file ${ROOT} is missing although '${orphan}' is there`)
+  if (hasRoot || content.length === 0) return hasRoot
+  throw damaged(folder, `its file ${ROOT} is missing although '${content[0]}' is there`)
+}
+
+/**
+ * Returns whether the database's first open never completed: it is still at its first manifest, and has no content but
+ * empty journals. An empty journal alone proves nothing, because it may have lost its writes.
+ */
+async function isUnfinished(folder: string, names: readonly string[], content: readonly string[]): Promise<boolean> {
+  if (journalsAmong(content).length < content.length) return false
+  for (const name of content) if ((await stat(join(folder, name))).size > 0) return false
+  if (!names.includes(ROOT)) return names.includes(FIRST_MANIFEST)
+  return (await readFile(join(folder, ROOT), 'latin1')) === `${FIRST_MANIFEST}\n`
 }
 
 /**

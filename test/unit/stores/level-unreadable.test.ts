@@ -67,13 +67,36 @@ test.runIf(process.platform === 'linux')(
   },
 )
 
-test('a power cut while LevelDB creates its first files leaves a usable directory', async () => {
+async function logWith(files: Readonly<Record<string, string>>): Promise<string> {
   const folder = join(root, 'log')
   await mkdir(folder)
-  await writeFile(join(folder, 'CURRENT'), 'MANIFEST-000001\n')
-  await writeFile(join(folder, 'MANIFEST-000001'), '')
+  for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content)
+  return folder
+}
+
+const CREATED = { CURRENT: 'MANIFEST-000001\n', 'MANIFEST-000001': '' }
+
+test.each([
+  ['before its first journal', CREATED],
+  ['after its first journal', { ...CREATED, '000003.log': '' }],
+  ['while it writes its second manifest', { ...CREATED, '000003.log': '', 'MANIFEST-000002': 'torn' }],
+  ['before the name CURRENT is durable', { 'MANIFEST-000001': '', '000003.log': '' }],
+])('a power cut while LevelDB creates a log, %s, leaves a usable directory', async (_, files) => {
+  await logWith(files)
   await closedLog()
   const { logStore } = levelStorage({ directory: root })
   expect((await logStore.open()).lastIndex).toBe(18)
   await logStore.close()
+})
+
+test.each([
+  ['a journal with content', { ...CREATED, '000003.log': 'x' }],
+  ['a table', { ...CREATED, '000003.log': '', '000005.ldb': '' }],
+  ['a high-water mark', { ...CREATED, '000003.log': '', reached: '' }],
+  ['CURRENT naming a later manifest', { CURRENT: 'MANIFEST-000002\n', 'MANIFEST-000002': '', '000003.log': '' }],
+  ['only a later manifest and an empty journal', { 'MANIFEST-000002': '', '000003.log': '' }],
+])('a damaged LevelDB log with %s is not taken for an interrupted creation, and keeps its files', async (_, files) => {
+  const folder = await logWith(files)
+  expect(await problemOf(root)).toMatchObject({ code: 'RAFT_CORRUPTION' })
+  expect(await readdir(folder)).toEqual(expect.arrayContaining(Object.keys(files)))
 })
