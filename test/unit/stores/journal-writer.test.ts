@@ -1,11 +1,14 @@
 // The high-water mark that JournalWriter records for a LevelDB log on close, including a retried close and a concurrent
-// compaction.
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+// compaction, and the directory sync for a new journal.
+import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { syncDirectory } from '../../../src/stores/files/directory.js'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+
+vi.mock('../../../src/stores/files/directory.js', { spy: true })
 
 test('retrying JournalWriter.close() after LevelDB has started a new journal file does not record that file as holding the last write', async () => {
   const root = tempDirectory('helios-journal-')
@@ -41,4 +44,29 @@ test('on macOS, the LevelDB journal that holds a write is synced even if a compa
   const synced: string[] = []
   await writeDuringCompaction({ platform: 'darwin', syncFile: async (path) => void synced.push(basename(path)) })
   expect(synced).toContain('000005.log')
+})
+
+test('JournalWriter syncs the directory before it acknowledges the first write to each new LevelDB journal, and for no other write', async () => {
+  const folder = tempDirectory('helios-journal-')
+  const appendTo = (name: string) => () => appendFile(join(folder, name), 'record')
+  await writeFile(join(folder, '000005.log'), '')
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
+  const syncsDuring = async (write: () => Promise<void>): Promise<number> => {
+    vi.mocked(syncDirectory).mockClear()
+    await journal.commit(write)
+    return vi.mocked(syncDirectory).mock.calls.length
+  }
+  // The timer of the high-water mark would sync the directory too.
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+
+  expect(await syncsDuring(appendTo('000005.log'))).toBe(0)
+  expect(await syncsDuring(appendTo('000007.log'))).toBe(1)
+  expect(await syncsDuring(appendTo('000007.log'))).toBe(0)
+  // The old journal grows by an unsynced write, just before the new one begins.
+  await journal.run(appendTo('000007.log'))
+  expect(await syncsDuring(appendTo('000009.log'))).toBe(1)
+  await rm(join(folder, '000009.log'))
+  expect(await syncsDuring(appendTo('000011.log'))).toBe(1)
+  await journal.close()
 })
