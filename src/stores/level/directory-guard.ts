@@ -16,6 +16,7 @@ import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
+import type { VerifiedJournal } from './skipped-journals.js'
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
 const ROOT = 'CURRENT'
@@ -96,6 +97,7 @@ async function isUnfinished(folder: string, names: readonly string[], content: r
  * to end, and in the rest only the data that startup relies on is verified. In a long log, each start picks tables at
  * random, so that damage that makes LevelDB crash the process is found within a few restarts.
  * @param options - `verifiesIndexes` also verifies the index and the filter of every table, which lookups by key rely on
+ * @returns the journals that LevelDB must replay, for `restoreSkippedJournals`
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
 export async function verifyDatabase(
@@ -103,15 +105,16 @@ export async function verifyDatabase(
   verifiedBytes: number = VERIFIED_BYTES,
   repair: BlockRepair = { folder },
   { verifiesIndexes = false }: { readonly verifiesIndexes?: boolean } = {},
-): Promise<void> {
+): Promise<readonly VerifiedJournal[]> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
   const highWaterMark = await readHighWaterMark(folder)
   // Ignore the high-water mark if LevelDB has since flushed the journal that it refers to, which may also have happened
   // under another release of this library.
   const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
-  await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
+  const journals = await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
   await checkTables(folder, names, { ...manifest, verifiedBytes, verifiesIndexes }, repair)
+  return journals
 }
 
 async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
@@ -132,10 +135,8 @@ async function checkedManifest(folder: string, names: ReadonlySet<string>): Prom
 }
 
 /** Returns the journals that LevelDB will replay, in order. Older ones have been flushed to tables. */
-function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readonly string[] {
-  return journalsAmong(names)
-    .filter((number) => number >= logNumber)
-    .map(journalName)
+function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readonly number[] {
+  return journalsAmong(names).filter((number) => number >= logNumber)
 }
 
 /**
@@ -146,16 +147,18 @@ function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readon
  */
 async function checkJournals(
   folder: string,
-  journals: readonly string[],
+  journals: readonly number[],
   highWaterMark: HighWaterMark | null,
-): Promise<void> {
+): Promise<readonly VerifiedJournal[]> {
+  const verified: VerifiedJournal[] = []
   const known = highWaterMark?.write ?? 0
   let count: number | null = null
   let damage: RaftError | null = null
   let hasWriteAfterDamage = false
-  for (const name of journals) {
-    const path = join(folder, name)
+  for (const number of journals) {
+    const path = join(folder, journalName(number))
     const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
+    verified.push({ number, records })
     for (const [at, record] of [...records, ...behind].entries()) {
       const next = countIn(record)
       if (next === null) continue
@@ -173,7 +176,7 @@ async function checkJournals(
     }
     if (damagedAt !== null) damage ??= damaged(path, unreadable(damagedAt))
   }
-  if (highWaterMark === null || (count ?? 0) >= known) return
+  if (highWaterMark === null || (count ?? 0) >= known) return verified
   const reason = `its end is lost: the log had reached write ${known}, but the last one found is write ${count ?? 0}`
   throw damaged(join(folder, journalName(highWaterMark.journal)), reason)
 }

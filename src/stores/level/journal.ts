@@ -11,7 +11,7 @@ const MIDDLE = 3
 const LAST = 4
 
 /** A record, as the list of its fragments' payloads. */
-type JournalRecord = readonly Uint8Array[]
+export type JournalRecord = readonly Uint8Array[]
 
 /** The result of scanning a journal. */
 interface JournalScan {

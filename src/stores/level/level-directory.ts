@@ -10,11 +10,19 @@ import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.j
 import { MarkerFiles } from '../files/marker-files.js'
 import { stateFoldersIn } from '../files/state-folders.js'
 import { CountedBatch } from './counted-batch.js'
-import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
+import {
+  BYTES,
+  type BytesOptions,
+  type LevelBatch,
+  type LevelDatabase,
+  type LevelIterator,
+  type LevelRange,
+} from './database.js'
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
+import { restoreSkippedJournals } from './skipped-journals.js'
 import { hasCode } from '../../values.js'
 
 /** A LevelDatabase stored in `<location>/log`. */
@@ -86,16 +94,19 @@ export class LevelDirectory implements LevelDatabase {
     // Verify the original database even if a copy is opened, so that errors name the original files.
     const original = logFolder(this.location, 'level')
     if (!(await syncDirectory(folder))) throw needsSync(folder)
-    if (await hasDatabase(folder)) {
-      await verifyDatabase(original, undefined, repair).catch(async (error: unknown) => {
-        await refuseIfLocked(folder)
-        throw fileFailure(`The log in '${original}' can't be read`, error)
-      })
-    }
-    // Construct it only now, because a Level opens itself as soon as it is created.
-    const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
+    const isNew = !(await hasDatabase(folder))
+    const journals = isNew
+      ? []
+      : await verifyDatabase(original, undefined, repair).catch(async (error: unknown) => {
+          await refuseIfLocked(folder)
+          throw fileFailure(`The log in '${original}' can't be read`, error)
+        })
+    // Construct it only now, because a Level opens itself as soon as it is created. LevelDB takes any error in accessing
+    // CURRENT for a missing database, and creating one would delete the tables.
+    const level = new Level<Uint8Array, Uint8Array>(folder, { ...BYTES, createIfMissing: isNew })
     await level.open()
     try {
+      await restoreSkippedJournals(level, journals)
       // LevelDB doesn't sync the directory after creating a journal, and `verifyDatabase` treats a missing journal as
       // corruption.
       await syncDirectory(folder)
