@@ -17,9 +17,11 @@ import type {
 import { damaged, refused } from '../files/failures.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
-import { BYTES, type LevelBatch, type LevelDatabase, type LevelIterator } from './database.js'
+import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
+import { PAGE_ENTRIES, readPage, type Taken } from './entry-page.js'
 import { databaseFailure, lacksFiles } from './failures.js'
 import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
+import { ReadFence } from './read-fence.js'
 import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
 import { type Discards, restore } from './restore.js'
 import { Serial } from '../serial.js'
@@ -34,14 +36,13 @@ export interface LevelLogStoreOptions {
   readonly database: LevelDatabase
 }
 
-/** Number of entries deleted per compaction step, so that a write never waits for the whole compaction. */
+/**
+ * Number of entries deleted per compaction step, so that a write never waits for the whole compaction. classic-level's
+ * `clear` deletes this many in a single write, which `ReadFence` relies on.
+ */
 const TRIM_ENTRIES = 1000
 /** Minimum bytes written between two requests to reclaim the space of deleted entries. */
 const RECLAIM_BYTES = 32 * 1024 * 1024
-/** Maximum number of entries per iterator call. */
-const PAGE_ENTRIES = 256
-/** Maximum bytes per iterator call, which always returns at least one entry. */
-const PAGE_BYTES = 256 * 1024
 
 /** Databases that a store in this process has open. A second store on the same database is rejected (H85). */
 const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new WeakSet())
@@ -51,6 +52,7 @@ export class LevelLogStore implements LogStore {
   readonly #database: LevelDatabase
   readonly #location: string
   readonly #serial: Serial = new Serial()
+  readonly #fence: ReadFence = new ReadFence()
   #opened = false
   #failure: RaftError | null = null
   #shape: LogShape = EMPTY_SHAPE
@@ -65,6 +67,8 @@ export class LevelLogStore implements LogStore {
   #isReclaiming = false
   /** First index that the write in progress replaces. Until it resolves, the database may or may not reflect it. */
   #replacedFrom: LogIndex = Number.POSITIVE_INFINITY
+  /** Number of writes begun that replace entries, so that a read of several pages notices one. */
+  #replacementCount = 0
 
   /** Does no I/O. Throws RAFT_INVALID_OPTION if `database` is not a suitable abstract-level database. */
   constructor({ database }: LevelLogStoreOptions) {
@@ -143,12 +147,13 @@ export class LevelLogStore implements LogStore {
       const operations = this.#database.batch()
       let filled = false
       this.#replacedFrom = batch.resetTo === undefined ? (batch.entries?.[0]?.index ?? Number.POSITIVE_INFINITY) : 0
+      if (this.#replacedFrom <= this.#shape.lastIndex) this.#replacementCount += 1
       try {
         if (batch.resetTo !== undefined)
           await retryOnExhaustion(() => this.#deleteAfter(operations, shape.baseIndex), lacksFiles)
         this.#fill(operations, batch, shape)
         filled = true
-        await operations.write({ sync: true })
+        await this.#fence.write(() => operations.write({ sync: true }))
       } catch (error) {
         if (!filled) await operations.close().catch(() => undefined)
         // An invalid value is rejected before anything reaches the database, so the store stays usable.
@@ -168,8 +173,7 @@ export class LevelLogStore implements LogStore {
    */
   async read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.#requireUsable('read')
-    const isReplaced = Math.min(last, this.#shape.lastIndex) >= this.#replacedFrom
-    const found = isReplaced ? null : await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
+    const found = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
     if (found !== null) return found
     // The in-memory log metadata and the database may disagree while a write or compaction is in progress. Retry the
     // read after that operation has finished; a mismatch then means corruption.
@@ -242,7 +246,9 @@ export class LevelLogStore implements LogStore {
     this.#isReclaiming = true
     this.#unreclaimedBytes = 0
     const [first, last] = [keyOf(TABLE.entry, 0), keyOf(TABLE.entry, this.#trimmedIndex)]
-    await this.#database.compactRange?.(first, last, BYTES).catch(() => undefined)
+    await this.#fence
+      .compact(async () => await this.#database.compactRange?.(first, last, BYTES))
+      .catch(() => undefined)
     this.#isReclaiming = false
     await this.#measure()
   }
@@ -273,7 +279,7 @@ export class LevelLogStore implements LogStore {
 
   async #commit(operations: LevelBatch, doing: string, options = { sync: true }): Promise<void> {
     try {
-      await operations.write(options)
+      await this.#fence.write(() => operations.write(options))
     } catch (error) {
       throw this.#fail(databaseFailure(this.#location, doing, error))
     }
@@ -351,8 +357,10 @@ export class LevelLogStore implements LogStore {
       const range = { behind: this.#trimmedIndex, upTo: baseIndex }
       const first = await retryOnExhaustion(() => this.#firstEntry(range), lacksFiles)
       const last = first === null ? baseIndex : Math.min(first + TRIM_ENTRIES - 1, baseIndex)
-      if (first !== null)
-        await this.#database.clear({ ...BYTES, gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, last + 1) })
+      if (first !== null) {
+        const keys = { ...BYTES, gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, last + 1) }
+        await this.#fence.write(() => this.#database.clear(keys))
+      }
       this.#trimmedIndex = last
       return last < baseIndex
     } catch (error) {
@@ -377,53 +385,39 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Reads entries from one LevelDB snapshot. Returns null if an entry is missing, or its term differs from the
-   * in-memory log metadata.
+   * Reads entries, with one iterator per page so that no write waits long. Returns null if a write replaced entries
+   * meanwhile, if an entry is missing, or if its term differs from the in-memory log metadata.
    */
   async #scan(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | null> {
     const { baseIndex, lastIndex } = this.#shape
-    if (first <= baseIndex || first > lastIndex) return []
     const end = Math.min(last, lastIndex)
+    if (end >= this.#replacedFrom) return null
+    if (first <= baseIndex || first > lastIndex) return []
+    const replacementCount = this.#replacementCount
     const found: LogEntry[] = []
     let bytes = 0
-    let expected = first
     const damage = (reason: string, index: LogIndex) => damaged(this.#location, `The entry of index ${index}`, reason)
+    const take = (key: Uint8Array, record: Uint8Array): Taken => {
+      const expected = first + found.length
+      if (indexOf(key) !== expected || this.#replacementCount !== replacementCount) return 'mismatch'
+      const entry = decodeEntry(record, expected, damage)
+      // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index, and
+      // its CRC would still be valid (H81).
+      if (entry.term !== termAt(this.#shape, expected)) return 'mismatch'
+      bytes += entry.data.byteLength
+      if (bytes > maxBytes && found.length > 0) return 'enough'
+      found.push(entry)
+      return 'more'
+    }
     try {
-      const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, end + 1) }
-      const iterator = this.#database.iterator({ ...BYTES, ...range, highWaterMarkBytes: PAGE_BYTES })
-      try {
-        while (expected <= end) {
-          const page = await iterator.nextv(Math.min(PAGE_ENTRIES, end - expected + 1))
-          if (page.length === 0) return null
-          for (const [key, record] of page) {
-            if (indexOf(key) !== expected) return await mismatchIn(iterator)
-            const entry = decodeEntry(record, expected, damage)
-            // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index,
-            // and its CRC would still be valid (H81).
-            if (entry.term !== termAt(this.#shape, expected)) return await mismatchIn(iterator)
-            bytes += entry.data.byteLength
-            if (bytes > maxBytes && found.length > 0) return found
-            found.push(entry)
-            expected++
-          }
-        }
-      } finally {
-        await iterator.close()
-      }
+      let taken: Taken = 'more'
+      while (taken === 'more' && first + found.length <= end)
+        taken = await this.#fence.read(() => readPage(this.#database, { first: first + found.length, last: end }, take))
+      return taken === 'mismatch' ? null : found
     } catch (error) {
       throw databaseFailure(this.#location, `Reading the entries ${first}..${end}`, error)
     }
-    return found
   }
-}
-
-/**
- * Resolves to null, unless an I/O error explains the wrong entry. LevelDB skips a table that it can't open, and reports
- * the error only at the end of the range.
- */
-async function mismatchIn(iterator: LevelIterator): Promise<null> {
-  while ((await iterator.nextv(PAGE_ENTRIES)).length > 0);
-  return null
 }
 
 /** Wraps `mayDiscard` to record the highest index that it has allowed to be discarded. */

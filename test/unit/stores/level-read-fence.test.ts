@@ -1,0 +1,109 @@
+// LevelLogStore avoids google/leveldb#320: no iterator is open when LevelDB may flush a write that is newer than it.
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, test, vi } from 'vitest'
+import { LevelLogStore } from '../../../src/stores/level/index.js'
+import { ALL, command, commands } from '../../../src/testing/suites/log-fixture.js'
+import { WatchedDatabase } from '../../support/watched-database.js'
+
+function gate(): { readonly opened: Promise<void>; open(): void } {
+  let open = (): void => {}
+  const opened = new Promise<void>((resolve) => (open = resolve))
+  return { opened, open }
+}
+
+/** Opens a store with 600 entries, on a database whose `compactRange` never ends. */
+async function filledStore({ firstBytes = 1 } = {}) {
+  const database = Object.assign(new WatchedDatabase(), { compactRange: vi.fn(() => gate().opened) })
+  const store = new LevelLogStore({ database })
+  await store.open()
+  await store.write({ entries: [{ ...command(1, 1), data: new Uint8Array(firstBytes) }, ...commands(2, 600, 1)] })
+  database.writes.length = 0
+  /** Begins a read whose iterator stays open until the returned function is called. */
+  const holdRead = (): (() => Promise<unknown>) => {
+    const page = gate()
+    database.paged = page.opened
+    const read = store.read(2, 3, ALL)
+    return async () => {
+      page.open()
+      expect(await read).toEqual(commands(2, 3, 1))
+    }
+  }
+  return { database, store, holdRead }
+}
+
+/** Compacting an entry of this size makes the store reclaim space. */
+const RECLAIMED = { firstBytes: 32 * 1024 * 1024 }
+
+test.each<[string, (store: LevelLogStore) => Promise<void>]>([
+  ['an append', (store) => store.write({ entries: [command(601, 1)] })],
+  ['a commit position', (store) => store.noteCommitted({ index: 1, term: 1 })],
+  ['a compaction', (store) => store.compact(1)],
+])(
+  'a LevelLogStore read may overlap one write, but %s after that waits until its iterator is closed',
+  async (_, call) => {
+    const { database, store, holdRead } = await filledStore()
+    const endRead = holdRead()
+    await store.write({ hardState: { currentTerm: 2, votedFor: 'b' } })
+
+    const second = call(store)
+    await nextTurn()
+    expect(database.writes).toHaveLength(1)
+
+    await Promise.all([endRead(), second])
+    expect(database.writes).toHaveLength(2)
+  },
+)
+
+test('LevelLogStore begins to reclaim space only once the iterators of its reads are closed', async () => {
+  const { database, store, holdRead } = await filledStore(RECLAIMED)
+  let endRead = async (): Promise<unknown> => undefined
+  const clear = database.clear.bind(database)
+  database.clear = async (range) => {
+    await clear(range)
+    endRead = holdRead()
+  }
+
+  await store.compact(1)
+  await nextTurn()
+  expect(database.compactRange).not.toHaveBeenCalled()
+
+  await endRead()
+  await nextTurn()
+  expect(database.compactRange).toHaveBeenCalledOnce()
+})
+
+test('while LevelLogStore reclaims space, which may flush at any moment, no read overlaps a write', async () => {
+  const { database, store, holdRead } = await filledStore(RECLAIMED)
+  await store.compact(1)
+  expect(database.compactRange).toHaveBeenCalledOnce()
+  database.writes.length = 0
+  const sync = gate()
+  database.synced = sync.opened
+
+  const endRead = holdRead()
+  const write = store.write({ hardState: { currentTerm: 2, votedFor: 'b' } })
+  await nextTurn()
+  expect(database.writes).toHaveLength(0)
+  await endRead()
+
+  const read = store.read(2, 2, ALL)
+  await nextTurn()
+  expect([database.writes.length, database.openIterators]).toEqual([1, 0])
+  sync.open()
+  await write
+  expect(await read).toEqual([command(2, 1)])
+})
+
+test('a LevelLogStore read of several pages returns no mix of old and new entries if a write replaces them between two pages', async () => {
+  const { database, store } = await filledStore()
+  const iterator = database.iterator.bind(database)
+  vi.spyOn(database, 'iterator').mockImplementationOnce((range) => {
+    const firstPage = iterator(range)
+    const close = async () => {
+      await firstPage.close()
+      await store.write({ entries: commands(100, 600, 2) })
+    }
+    return { ...firstPage, close }
+  })
+  expect(await store.read(2, 600, ALL)).toEqual([...commands(2, 99, 1), ...commands(100, 600, 2)])
+})
