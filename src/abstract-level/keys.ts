@@ -81,6 +81,17 @@ export function isEmpty({ gte, lt }: Range): boolean {
   return gte >= lt
 }
 
+/** Returns the position of the first item that is not below `key`. */
+export function lowerBound<T extends string | number>(sorted: readonly T[], key: T): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if ((sorted[middle] as T) < key) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
 function successor(key: string): string {
   return `${key}\0`
 }

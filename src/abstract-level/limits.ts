@@ -7,6 +7,11 @@ interface LevelLimits {
   readonly views: number
   /** Maximum size of the committed write buffers that open iterators and snapshots keep in memory. */
   readonly viewBytes: number
+  /**
+   * Maximum number of long range reads that keep a LevelDB iterator, and with it up to two memtables and a copy of the
+   * tables. For further ones, commits save the values that they replace.
+   */
+  readonly pinnedScans: number
   /** Maximum size of the queued writes of one `ReplicatedLevel`. */
   readonly queuedBytes: number
   /** Concurrent writes share a log entry up to this size. */
@@ -21,6 +26,7 @@ interface LevelLimits {
 export const LEVEL_LIMITS: LevelLimits = {
   views: 10_000,
   viewBytes: 256 * MIB,
+  pinnedScans: 4,
   queuedBytes: 256 * MIB,
   groupBytes: MIB / 2,
   pageEntries: 4_096,

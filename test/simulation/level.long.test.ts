@@ -14,6 +14,7 @@ describe('the level profile', () => {
       'level.crash.switch.kept',
       'level.crash.switch.lost',
       'level.iterator.spansRestore',
+      'level.undoSaved',
       'level.feed.gap.reset',
     ]
     for (let seed = 1n; missing.length > 0 && seed <= MAX_SEED; seed++) {

@@ -1,4 +1,4 @@
-// Iterates over a point-in-time view of the database, a page at a time. No LevelDB iterator stays open between pages.
+// Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
 import { LevelError } from '../errors.js'

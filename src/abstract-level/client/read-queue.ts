@@ -2,6 +2,7 @@
 // that a read doesn't see a later write made through the same object, even if the read isn't awaited. Such a write
 // therefore waits until the read has passed its barrier, which takes one round trip.
 import { Queue } from '../../node/platform/queue.js'
+import type { Direction } from '../state/pinned-scan.js'
 import type { Sealed } from '../state/records.js'
 import type { View } from '../state/view.js'
 import type { Pair } from '../write-command.js'
@@ -21,13 +22,17 @@ interface Waiter<T> {
   readonly reject: (error: unknown) => void
 }
 
+interface ViewWaiter extends Waiter<View> {
+  readonly scan: Direction | undefined
+}
+
 class ReadGroup implements PendingRead {
   /** The group's position in the queue; later groups have higher numbers. */
   readonly number: number
   readonly done: Promise<void>
   readonly keys: string[] = []
   readonly gets: (Waiter<Values> & { readonly count: number })[] = []
-  readonly views: Waiter<View>[] = []
+  readonly views: ViewWaiter[] = []
   isServed = false
   isPending = true
   resolve!: () => void
@@ -73,15 +78,19 @@ export class ReadQueue {
     })
   }
 
-  /** Returns a point-in-time view of the state, which the caller must close. @throws LevelError, only as a rejection */
-  view(): View | Promise<View> {
+  /**
+   * Returns a point-in-time view of the state, which the caller must close.
+   * @param scan - see `LevelStore.view`
+   * @throws LevelError, only as a rejection
+   */
+  view(scan?: Direction): View | Promise<View> {
     if (this.#link.consistency !== 'local') {
       const group = this.#group()
       this.#lastWithView = group
-      return new Promise((resolve, reject) => group.views.push({ resolve, reject }))
+      return new Promise((resolve, reject) => group.views.push({ scan, resolve, reject }))
     }
     try {
-      return this.#link.store.clientView()
+      return this.#link.store.clientView(scan)
     } catch (error) {
       return Promise.reject(error)
     }
@@ -135,9 +144,9 @@ export class ReadQueue {
     group.resolve()
   }
 
-  #pin({ resolve, reject }: Waiter<View>): void {
+  #pin({ scan, resolve, reject }: ViewWaiter): void {
     try {
-      resolve(this.#link.store.clientView())
+      resolve(this.#link.store.clientView(scan))
     } catch (error) {
       reject(error)
     }

@@ -297,8 +297,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     return given === undefined || given === null ? null : Snapshot.of('snapshot', given, this.#link.store)
   }
 
-  #rangeSource({ snapshot }: ReadOptions): RangeSource {
-    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view())
+  #rangeSource({ snapshot, reverse }: ReadOptions & { readonly reverse?: boolean | undefined }): RangeSource {
+    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view({ reverse: reverse === true }))
   }
 
   #keyspaceOf(sublevel: { readonly db: unknown } | undefined): Base<unknown, unknown> {

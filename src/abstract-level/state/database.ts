@@ -19,12 +19,14 @@ export interface Database {
   destroy(): Promise<void>
 }
 
-/** The databases of one state: the current one, and a second one while a snapshot is being restored. */
+/** The databases of one state: the current one, one that a snapshot is being restored into, and scratch databases. */
 export interface Databases {
   /** Opens the database of the last commit, and deletes all others. */
   openCurrent(): Promise<Database>
   /** Creates an empty database. */
   openNext(): Promise<Database>
+  /** Creates an empty database whose writes needn't be durable, and which never becomes the current one. */
+  openScratch(): Promise<Database>
   /** Atomically and durably makes `database` the one that `openCurrent` finds. */
   makeCurrent(database: Database): Promise<void>
 }

@@ -2,17 +2,17 @@
 import { textOf } from '../../errors.js'
 import type { Database } from './database.js'
 
-export class Generations {
+export class Generations<Generation extends Pick<Database, 'close' | 'destroy'>> {
   /** The reference count of each database, which includes the store itself and each open view. */
-  readonly #users = new Map<Database, number>()
+  readonly #users = new Map<Generation, number>()
   readonly #deletions = new Set<Promise<void>>()
 
-  hold(database: Database): Database {
+  hold(database: Generation): Generation {
     this.#users.set(database, (this.#users.get(database) ?? 0) + 1)
     return database
   }
 
-  release(database: Database): void {
+  release(database: Generation): void {
     const users = this.#users.get(database)
     // A view may be closed after its node has stopped and closed all databases.
     if (users === undefined) return
@@ -35,7 +35,7 @@ export class Generations {
   }
 }
 
-function warnOfLeftover(error: unknown): void {
+export function warnOfLeftover(error: unknown): void {
   const text = `A LevelState could not delete a database that it no longer needs, and tries again at its next start: ${textOf(error)}`
   process.emitWarning(text, 'HeliosRaftWarning')
 }

@@ -74,7 +74,7 @@ export class GuardedLevel implements Database {
       if (this.#mustReopen) await this.#reopen()
       try {
         await (this.#journal as JournalWriter).commit((number, options) =>
-          this.#batch([...operations, countOperation(number)], options),
+          writeEncoded(this.reader, [...operations, countOperation(number)], options),
         )
       } catch (error) {
         this.#mustReopen = lacksFiles(error)
@@ -102,16 +102,6 @@ export class GuardedLevel implements Database {
     this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
   }
 
-  /**
-   * Calls classic-level's implementation of `batch`. The public method copies each operation to encode it, which took 40 %
-   * of a follower's processor time, and these are encoded already.
-   */
-  #batch(operations: readonly Operation[], options: object): Promise<void> {
-    // classic-level's native code doesn't check that the database is open.
-    if (this.reader.status !== 'open') throw notOpenError()
-    return (this.reader as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
-  }
-
   async #closeFiles(): Promise<void> {
     try {
       await this.reader.close()
@@ -128,6 +118,20 @@ export class GuardedLevel implements Database {
     await this.#open()
     this.#mustReopen = false
   }
+}
+
+/**
+ * Calls classic-level's implementation of `batch`. The public method copies each operation to encode it, which took 40 %
+ * of a follower's processor time, and these are encoded already.
+ */
+export function writeEncoded(
+  level: Level<string, Buffer>,
+  operations: readonly Operation[],
+  options: object,
+): Promise<void> {
+  // classic-level's native code doesn't check that the database is open.
+  if (level.status !== 'open') throw notOpenError()
+  return (level as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
 }
 
 async function verifyAtStart(folder: string, verifiedBytes: number): Promise<void> {

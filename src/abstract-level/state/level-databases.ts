@@ -9,6 +9,7 @@ import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { namesIn } from '../../stores/files/open-file.js'
 import type { Database, Databases } from './database.js'
 import { GuardedLevel, type GuardedLevelOptions } from './guarded-level.js'
+import { openScratchLevel } from './scratch-level.js'
 
 const CURRENT = 'current-db'
 const NEXT = 'next-db'
@@ -40,7 +41,7 @@ export class LevelDatabases implements Databases {
         'RAFT_CORRUPTION',
         `'${this.#folder}' has lost its current database, or the file '${CURRENT}'`,
       )
-    // Delete the other databases, which are left over from an interrupted restore or were still being read at the last
+    // Delete the other databases, which are left over from an interrupted restore or were kept for views at the last
     // stop.
     for (const name of databases)
       if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
@@ -49,8 +50,11 @@ export class LevelDatabases implements Databases {
   }
 
   openNext(): Promise<Database> {
-    this.#newest += 1
-    return GuardedLevel.open(join(this.#folder, `db-${this.#newest}`), this.#options)
+    return GuardedLevel.open(this.#nextLocation(), this.#options)
+  }
+
+  openScratch(): Promise<Database> {
+    return openScratchLevel(this.#nextLocation())
   }
 
   async makeCurrent(database: Database): Promise<void> {
@@ -58,6 +62,11 @@ export class LevelDatabases implements Databases {
     await retryOnExhaustion(() => writeFile(next, basename((database as GuardedLevel).location), { flush: true }))
     await rename(next, join(this.#folder, CURRENT))
     await syncDirectory(this.#folder)
+  }
+
+  #nextLocation(): string {
+    this.#newest += 1
+    return join(this.#folder, `db-${this.#newest}`)
   }
 
   /**

@@ -12,11 +12,14 @@ import { LEVEL_LIMITS } from '../limits.js'
 import { ChangeLog, type Writes } from './change-log.js'
 import type { Database, Databases, Operation } from './database.js'
 import { Generations } from './generations.js'
+import { type Direction, PinnedScan } from './pinned-scan.js'
+import { failRebuild, rebuild } from './rebuild.js'
 import {
   addRecords,
   corruptionError,
   decodeSummary,
   encodeSummary,
+  FENCED_KEY,
   nextHash,
   receiptKey,
   RECEIPTS,
@@ -25,6 +28,7 @@ import {
   SUMMARY_KEY,
 } from './records.js'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.js'
+import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
 import { WriteBuffer } from './write-buffer.js'
@@ -38,9 +42,9 @@ export interface LevelStoreOptions {
 interface Opened {
   readonly databases: Databases
   readonly reportCorruption: StateOpenContext['reportCorruption']
-  database: Database
+  database: VersionedDatabase
   /** The database that holds the last commit. After a restore, it is the old database until the next commit. */
-  committed: Database
+  committed: VersionedDatabase
   /** The write buffers, newest first: one takes new writes, and another exists while a commit is storing it. */
   layers: readonly [Layer, ...Layer[]]
   receiptKeys: string[]
@@ -60,7 +64,7 @@ export class LevelStore {
     close: () => this.#close(),
   }
   readonly #databasesIn: LevelStoreOptions['databasesIn']
-  readonly #generations = new Generations()
+  readonly #generations = new Generations<VersionedDatabase>()
   readonly #views = new ViewBudget()
   #opened: Opened | null = null
   #summary: Summary = { hash: 0, index: 0 }
@@ -104,7 +108,7 @@ export class LevelStore {
   getSync(key: string): Sealed | undefined {
     const opened = this.#required()
     try {
-      return lookUpSync(opened.database.reader, opened.layers, key)
+      return lookUpSync(opened.database, opened.layers, key)
     } catch (error) {
       throw this.#failure(opened, error)
     }
@@ -118,27 +122,28 @@ export class LevelStore {
     return retryOnExhaustion(async () => {
       const opened = this.#required()
       try {
-        return await lookUpMany(opened.database.reader, opened.layers, keys)
+        return await lookUpMany(opened.database, opened.layers, keys)
       } catch (error) {
         throw this.#failure(opened, error)
       }
     }, isShortage)
   }
 
-  /** Returns a point-in-time view for a client, unless the limits on open views are reached. @throws LevelError */
-  clientView(): View {
+  /** Like `view`, but fails if the limits on open views are reached. @throws LevelError */
+  clientView(scan?: Direction): View {
     const refusal = this.#views.refusal(buffersOf(this.#required().layers))
-    if (refusal === null) return this.view()
+    if (refusal === null) return this.view(scan)
     this.refusals.overloads += 1
     throw refusal
   }
 
   /**
    * Returns a point-in-time view, ignoring the limits on open views, so that clients can't block the state machine.
+   * @param scan - promises that the view reads only ranges, in this direction and one page at a time
    * @param pending - writes that the view shows on top
    * @throws LevelError
    */
-  view(pending?: WriteBuffer): View {
+  view(scan?: Direction, pending?: WriteBuffer): View {
     const opened = this.#required()
     const { database } = opened
     const buffers = [...(pending === undefined ? [] : [pending]), ...buffersOf(opened.layers)]
@@ -149,18 +154,13 @@ export class LevelStore {
       this.#views.remove(buffers)
       this.#generations.release(database)
     }
-    try {
-      const view = new View(database.reader, layers, this.#summary, { failure, release })
-      this.#views.add(buffers)
-      this.#generations.hold(database)
-      return view
-    } catch (error) {
-      throw failure(error)
-    }
+    this.#views.add(buffers)
+    this.#generations.hold(database)
+    return new View(database.pin(scan), layers, this.#summary, { failure, release })
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
-    const view = this.view()
+    const view = this.view(ALL_KEYS)
     try {
       yield* encodeSnapshot(view.pages(ALL_KEYS), this.#summary)
     } finally {
@@ -170,9 +170,9 @@ export class LevelStore {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const opened = this.#required()
-    const next = this.#generations.hold(await opened.databases.openNext().catch(failRestore))
+    const next = this.#hold(await opened.databases.openNext().catch(failRestore), opened.databases)
     try {
-      this.#summary = await fill(next, chunks)
+      this.#summary = await fill(next.database, chunks)
     } catch (error) {
       this.#generations.release(next)
       throw error
@@ -186,19 +186,47 @@ export class LevelStore {
 
   async #open({ folder, reportCorruption }: StateOpenContext): Promise<Uint8Array[]> {
     const databases = this.#databasesIn(folder)
-    const database = this.#generations.hold(await databases.openCurrent())
-    const { reader } = database
-    const [[summary], receipts] = await retryOnExhaustion(
-      async () => [await reader.getMany([SUMMARY_KEY]), await reader.iterator(RECEIPTS).all()] as const,
+    let database = this.#hold(await databases.openCurrent(), databases)
+    const { reader } = database.database
+    // Read the summary with an iterator, because a lookup may be wrong in a database that must be rebuilt.
+    const [records, [fenced]] = await retryOnExhaustion(
+      async () =>
+        [
+          await reader.iterator({ gte: SUMMARY_KEY, lt: RECEIPTS.lt }).all(),
+          await reader.getMany([FENCED_KEY]),
+        ] as const,
       lacksFiles,
     )
+    const summary = records.find(([key]) => key === SUMMARY_KEY)?.[1]
+    const receipts = records.filter(([key]) => key >= RECEIPTS.gte)
     if ((summary === undefined) !== (receipts.length === 0)) throw corruptionError()
     this.#summary = summary === undefined ? { hash: 0, index: 0 } : decodeSummary(summary)
+    const lastReceipt = receipts.at(-1)?.[0]
+    if (lastReceipt !== undefined && lastReceipt !== fenced?.toString()) {
+      const operations = records.map(([key, value]): Operation => ({ type: 'put', key, value }))
+      database = await this.#rebuild(database, databases, [...operations, fencedOperation(lastReceipt)])
+    }
     const layers = [{ buffer: new WriteBuffer() }] as const
     const receiptKeys = receipts.map(([key]) => key)
     this.#opened = { databases, reportCorruption, database, committed: database, layers, receiptKeys }
     this.changes.reset(this.#summary)
     return receipts.map(([, receipt]) => receipt)
+  }
+
+  /** Replaces the current database by a copy of its keys and values, plus `last`. */
+  async #rebuild(old: VersionedDatabase, databases: Databases, last: readonly Operation[]): Promise<VersionedDatabase> {
+    // Pin the tables first, because a background compaction could still undo a deletion.
+    const scan = new PinnedScan(old.database.reader, undefined, ALL_KEYS)
+    const next = this.#hold(await databases.openNext().catch(failRebuild), databases)
+    try {
+      await rebuild(scan, next.database, last)
+    } catch (error) {
+      this.#generations.release(next)
+      throw error
+    }
+    await databases.makeCurrent(next.database)
+    this.#generations.release(old)
+    return next
   }
 
   async #commit({ index, receipt, keepAfter }: StateCommit): Promise<void> {
@@ -213,12 +241,13 @@ export class LevelStore {
     const lastExpendable = receiptKey(keepAfter)
     for (const key of receiptKeys) if (key <= lastExpendable) operations.push({ type: 'del', key })
     opened.receiptKeys = [...receiptKeys.filter((key) => key > lastExpendable), receiptKey(index)]
+    operations.push(fencedOperation(receiptKey(index)))
     operations.push({ type: 'put', key: receiptKey(index), value: Buffer.from(receipt) })
     operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary) })
-    await database.write(operations)
+    await database.commit(operations, stored.buffer.keys())
     opened.layers = [next]
     if (database === committed) return
-    await opened.databases.makeCurrent(database)
+    await opened.databases.makeCurrent(database.database)
     opened.committed = database
     this.#generations.release(committed)
   }
@@ -227,6 +256,10 @@ export class LevelStore {
     this.#opened = null
     this.changes.reset(this.#summary)
     await this.#generations.close()
+  }
+
+  #hold(database: Database, databases: Databases): VersionedDatabase {
+    return this.#generations.hold(new VersionedDatabase(database, databases))
   }
 
   #required(): Opened {
@@ -244,6 +277,10 @@ export class LevelStore {
 
 function buffersOf(layers: readonly Layer[]): WriteBuffer[] {
   return layers.map(({ buffer }) => buffer)
+}
+
+function fencedOperation(lastReceipt: string): Operation {
+  return { type: 'put', key: FENCED_KEY, value: Buffer.from(lastReceipt) }
 }
 
 /** Writes a snapshot's entries into an empty database, a page at a time. */

@@ -12,11 +12,18 @@ export const SUMMARY_KEY = '\x01'
 export const RECEIPTS: { readonly gte: string; readonly lt: string } = { gte: '\x02', lt: '\x03' }
 export const VALUES = '\x05'
 export const WITNESSES = '\x06'
+/** Used only in the scratch database of an `UndoStore`. */
+export const REPLACED_VALUES = '\x07'
+/**
+ * Holds the receipt key of the last commit by a release that avoids google/leveldb#320. It must sort last: a
+ * `PinnedScan` seeks to the end for each page, which would otherwise skip all deleted keys there.
+ */
+export const FENCED_KEY = '\x08'
 
 const FORMAT = 1
 const CHECKSUM_BYTES = 4
 /** Size of a witness record: the value record's checksum (4 bytes) and size (4 bytes). */
-const WITNESS_BYTES = 8
+export const WITNESS_BYTES = 8
 /** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
 
@@ -53,6 +60,12 @@ export function agree(key: string, sealed: Sealed | undefined, witness: Buffer |
   return sizeIn(witness) === sealed.length && isIntact(key, sealed) && witness.readUInt32BE() === sealed.readUInt32BE()
 }
 
+export function witnessOf(sealed: Sealed): Buffer {
+  const witness = Buffer.allocUnsafe(WITNESS_BYTES)
+  witness.writeUInt32BE(sealed.length, witness.writeUInt32BE(sealed.readUInt32BE()))
+  return witness
+}
+
 /** Returns the value record's size as stored in its witness record; -1 if the witness is damaged. */
 export function sizeIn(witness: Buffer): number {
   return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
@@ -64,11 +77,9 @@ export function addRecords(operations: Operation[], key: string, sealed: Sealed 
     operations.push({ type: 'del', key: VALUES + key }, { type: 'del', key: WITNESSES + key })
     return
   }
-  const witness = Buffer.allocUnsafe(WITNESS_BYTES)
-  witness.writeUInt32BE(sealed.length, witness.writeUInt32BE(sealed.readUInt32BE()))
   operations.push(
     { type: 'put', key: VALUES + key, value: sealed },
-    { type: 'put', key: WITNESSES + key, value: witness },
+    { type: 'put', key: WITNESSES + key, value: witnessOf(sealed) },
   )
 }
 

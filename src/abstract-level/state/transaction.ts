@@ -64,7 +64,7 @@ export class Transaction {
       this.#buffer = new WriteBuffer()
       for (const [key, sealed] of this.#writes) this.#buffer.set(key, sealed)
     }
-    const view = this.#store.view(this.#buffer)
+    const view = this.#store.view(range, this.#buffer)
     try {
       const pages: (readonly Entry[])[] = []
       for await (const page of view.pages(range, limit)) pages.push(page)

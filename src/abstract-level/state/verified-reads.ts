@@ -4,14 +4,25 @@ import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { type Range, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Reader } from './database.js'
+import type { Read } from './fenced-database.js'
 import { agree, corruptionError, type Sealed, sizeIn, VALUES, WITNESSES } from './records.js'
 
 export type Entry = readonly [key: string, sealed: Sealed]
+
+/** A key and its value, if it has one. */
+export type Lookup = readonly [key: string, sealed: Sealed | undefined]
 
 /** One page of a range read: `range` is the part of the requested range that `entries` covers. */
 export interface Page {
   readonly entries: readonly Entry[]
   readonly range: Range
+}
+
+/** The LevelDB records of a range, in order. */
+export interface Records {
+  /** Returns up to `size` records; none only at the end. */
+  nextv(size: number): Promise<Entry[]>
+  seek(target: string): void
 }
 
 type Iterator = AbstractIterator<unknown, string, Buffer>
@@ -42,53 +53,107 @@ export async function readMany(
 }
 
 /**
+ * Reads and verifies any number of keys, in pages of bounded size. The keys must not change until the last page is read.
+ * @param run - runs one LevelDB read
+ */
+export async function* readBounded(
+  run: (read: Read<Promise<(Buffer | undefined)[]>>) => Promise<(Buffer | undefined)[]>,
+  keys: readonly string[],
+): AsyncGenerator<readonly Lookup[]> {
+  const { pageEntries, pageBytes } = LEVEL_LIMITS
+  const readTable = (table: string, some: readonly string[]): Promise<(Buffer | undefined)[]> =>
+    run((reader, snapshot) =>
+      reader.getMany(
+        some.map((key) => table + key),
+        { snapshot },
+      ),
+    )
+  for (let first = 0; first < keys.length; first += pageEntries) {
+    const some = keys.slice(first, first + pageEntries)
+    const witnesses = await readTable(WITNESSES, some)
+    let [start, bytes] = [0, 0]
+    for (const [last, witness] of witnesses.entries()) {
+      bytes += witness === undefined ? 0 : sizeIn(witness)
+      if (bytes < pageBytes && last < some.length - 1) continue
+      const page = some.slice(start, last + 1)
+      const values = await readTable(VALUES, page)
+      if (!page.every((key, at) => agree(key, values[at], witnesses[start + at]))) throw corruptionError()
+      yield page.map((key, at) => [key, values[at]])
+      start = last + 1
+      bytes = 0
+    }
+  }
+}
+
+/** Reads up to `count` entries, from the snapshot if one is given and otherwise as of the call. */
+export async function readPage(
+  reader: Reader,
+  given: AbstractSnapshot | undefined,
+  wanted: Range,
+  count: number,
+): Promise<Page> {
+  const snapshot = given ?? reader.snapshot()
+  const iterators: Iterator[] = []
+  const iterate = (records: Range): Iterator => {
+    iterators.push(openIterator(reader, snapshot, records))
+    return iterators.at(-1) as Iterator
+  }
+  try {
+    return await readPageFrom(iterate, wanted, count)
+  } finally {
+    await Promise.all(iterators.map((iterator) => iterator.close()))
+    if (given === undefined) await snapshot.close()
+  }
+}
+
+export function openIterator(reader: Reader, snapshot: AbstractSnapshot, records: Range): Iterator {
+  // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
+  snapshot.ref()
+  snapshot.unref()
+  const options = { ...records, snapshot, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
+  return reader.iterator(options)
+}
+
+/**
  * Reads up to `count` entries. A LevelDB iterator skips an unreadable table, and classic-level reports the error only
  * at the end of the range. So the witness records determine the page's key range, and the values are read to the end of
  * that range.
  */
-export async function readPage(
-  reader: Reader,
-  snapshot: AbstractSnapshot,
-  wanted: Range,
-  count: number,
-): Promise<Page> {
-  const iterators: Iterator[] = []
-  const iterate = (table: string, { gte, lt, reverse }: Range): Iterator => {
-    // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
-    snapshot.ref()
-    snapshot.unref()
-    const options = {
-      gte: table + gte,
-      lt: table + lt,
-      reverse,
-      snapshot,
-      highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes,
-    }
-    iterators.push(reader.iterator(options))
-    return iterators.at(-1) as Iterator
+export async function readPageFrom(iterate: (records: Range) => Records, wanted: Range, count: number): Promise<Page> {
+  const inTable = (table: string, { gte, lt, reverse }: Range): Records =>
+    iterate({ gte: table + gte, lt: table + lt, reverse })
+  const witnessRecords = inTable(WITNESSES, wanted)
+  const { witnesses, isAll } = await readWitnesses(witnessRecords, count)
+  const range = isAll ? wanted : through(wanted, (witnesses.at(-1) as Entry)[0].slice(1))
+  const valueRecords = inTable(VALUES, range)
+  const values = await readAll(valueRecords, witnesses.length + 1)
+  const entries = values.map(([key, sealed]): Entry => [key.slice(1), sealed])
+  const matches = ([key, sealed]: Entry, at: number): boolean => {
+    const [witnessKey, witness] = witnesses[at] as Entry
+    return witnessKey === WITNESSES + key && agree(key, sealed, witness)
   }
-  try {
-    const { witnesses, isAll } = await readWitnesses(iterate(WITNESSES, wanted), count)
-    const range = isAll ? wanted : through(wanted, (witnesses.at(-1) as Entry)[0].slice(1))
-    const values = await readAll(iterate(VALUES, range), witnesses.length + 1)
-    const entries = values.map(([key, sealed]): Entry => [key.slice(1), sealed])
-    const matches = ([key, sealed]: Entry, at: number): boolean => {
-      const [witnessKey, witness] = witnesses[at] as Entry
-      return witnessKey === WITNESSES + key && agree(key, sealed, witness)
-    }
-    if (entries.length === witnesses.length && entries.every(matches)) return { entries, range }
-    for (const iterator of iterators) await throwIfUnreadable(iterator)
-    throw corruptionError()
-  } finally {
-    await Promise.all(iterators.map((iterator) => iterator.close()))
+  if (entries.length === witnesses.length && entries.every(matches)) return { entries, range }
+  for (const records of [witnessRecords, valueRecords]) await throwIfUnreadable(records)
+  throw corruptionError()
+}
+
+/** Returns a page with changes to keys of its range: null deletes a key, and undefined leaves it. */
+export function withChanges(page: Page, changes: ReadonlyMap<string, Sealed | null | undefined>): Page {
+  if (changes.size === 0) return page
+  const merged = new Map(page.entries)
+  for (const [key, sealed] of changes) {
+    if (sealed === null) merged.delete(key)
+    else if (sealed !== undefined) merged.set(key, sealed)
   }
+  const sign = page.range.reverse ? -1 : 1
+  return { entries: [...merged].sort(([one], [other]) => (one < other ? -sign : sign)), range: page.range }
 }
 
 export function sizeOf(entries: readonly Entry[]): number {
   return entries.reduce((sum, [key, { length }]) => sum + key.length + length, 0)
 }
 
-async function readWitnesses(iterator: Iterator, count: number): Promise<{ witnesses: Entry[]; isAll: boolean }> {
+async function readWitnesses(iterator: Records, count: number): Promise<{ witnesses: Entry[]; isAll: boolean }> {
   const witnesses = await iterator.nextv(count)
   let bytes = 0
   const last = witnesses.findIndex(
@@ -100,7 +165,7 @@ async function readWitnesses(iterator: Iterator, count: number): Promise<{ witne
 }
 
 /** Reads to the end of the range, or `limit` entries. */
-async function readAll(iterator: Iterator, limit: number): Promise<Entry[]> {
+async function readAll(iterator: Records, limit: number): Promise<Entry[]> {
   let entries: Entry[] = []
   while (entries.length < limit) {
     const more = await iterator.nextv(limit - entries.length)
@@ -113,7 +178,7 @@ async function readAll(iterator: Iterator, limit: number): Promise<Entry[]> {
 /**
  * Moves the iterator to its end, where it throws if it has skipped an unreadable table. The cause may be an I/O error.
  */
-async function throwIfUnreadable(iterator: Iterator): Promise<void> {
+export async function throwIfUnreadable(iterator: Records): Promise<void> {
   iterator.seek('\0')
   await iterator.nextv(1)
 }

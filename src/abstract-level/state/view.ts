@@ -1,11 +1,10 @@
-// A point-in-time view of the state: a LevelDB snapshot plus the uncommitted write buffers. A view holds no lock, so it
-// never delays a write.
-import type { AbstractSnapshot } from 'abstract-level'
+// A point-in-time view of the state: a version of the database plus the uncommitted write buffers. A view holds no
+// lock, so applies and commits continue while it is open.
 import { contains, isEmpty, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import type { Reader } from './database.js'
 import type { Sealed, Summary } from './records.js'
-import { type Entry, type Page, readMany, readPage, readSync, sizeOf } from './verified-reads.js'
+import { type Entry, type Page, sizeOf, withChanges } from './verified-reads.js'
+import type { Lookups, Version } from './versioned-database.js'
 import type { WriteBuffer } from './write-buffer.js'
 
 /** A write buffer and the version of it to read. Without `epoch`, the newest version is read. */
@@ -23,8 +22,7 @@ export interface ViewOwner {
 
 export class View {
   readonly summary: Summary
-  readonly #reader: Reader
-  readonly #snapshot: AbstractSnapshot
+  readonly #version: Version
   readonly #layers: readonly Layer[]
   readonly #owner: ViewOwner
   #users = 1
@@ -35,24 +33,23 @@ export class View {
   #pageEntries = LEVEL_LIMITS.pageEntries
 
   /** @param layers - the uncommitted write buffers, newest first */
-  constructor(reader: Reader, layers: readonly Layer[], summary: Summary, owner: ViewOwner) {
+  constructor(version: Version, layers: readonly Layer[], summary: Summary, owner: ViewOwner) {
     this.summary = summary
-    this.#reader = reader
-    this.#snapshot = reader.snapshot()
+    this.#version = version
     this.#layers = layers
     this.#owner = owner
   }
 
   getSync(key: string): Sealed | undefined {
     try {
-      return lookUpSync(this.#reader, this.#layers, key, this.#snapshot)
+      return lookUpSync(this.#version, this.#layers, key)
     } catch (error) {
       throw this.#owner.failure(error)
     }
   }
 
   getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]> {
-    return this.#using(() => lookUpMany(this.#reader, this.#layers, keys, this.#snapshot))
+    return this.#using(() => lookUpMany(this.#version, this.#layers, keys))
   }
 
   /**
@@ -83,8 +80,7 @@ export class View {
   close(): void {
     this.#users -= 1
     if (this.#users > 0) return
-    // Releasing a snapshot does no I/O, and can't fail.
-    void this.#snapshot.close()
+    this.#version.close()
     this.#owner.release()
   }
 
@@ -107,42 +103,28 @@ export class View {
       if (keys.length === count) range = through(range, keys.at(-1) as string)
       buffered = buffered.concat(keys)
     }
-    const committed = await readPage(this.#reader, this.#snapshot, range, Math.min(count, this.#pageEntries))
+    const committed = await this.#version.page(range, Math.min(count, this.#pageEntries))
     const isFull = sizeOf(committed.entries) >= LEVEL_LIMITS.pageBytes
     this.#pageEntries = Math.min(2 * (isFull ? committed.entries.length : this.#pageEntries), LEVEL_LIMITS.pageEntries)
     buffered = buffered.filter((key) => contains(committed.range, key))
-    if (buffered.length === 0) return committed
-    const merged = new Map(committed.entries)
-    for (const key of buffered) {
-      const sealed = inLayers(this.#layers, key)
-      if (sealed === null) merged.delete(key)
-      else if (sealed !== undefined) merged.set(key, sealed)
-    }
-    const sign = range.reverse ? -1 : 1
-    return { entries: [...merged].sort(([one], [other]) => (one < other ? -sign : sign)), range: committed.range }
+    return withChanges(committed, new Map(buffered.map((key) => [key, inLayers(this.#layers, key)])))
   }
 }
 
-export function lookUpSync(
-  reader: Reader,
-  layers: readonly Layer[],
-  key: string,
-  snapshot?: AbstractSnapshot,
-): Sealed | undefined {
+export function lookUpSync(database: Lookups, layers: readonly Layer[], key: string): Sealed | undefined {
   const buffered = inLayers(layers, key)
-  return buffered === undefined ? readSync(reader, key, snapshot) : (buffered ?? undefined)
+  return buffered === undefined ? database.getSync(key) : (buffered ?? undefined)
 }
 
 /** Reads all keys at one point in time: the write buffers and LevelDB are both consulted before the first `await`. */
 export async function lookUpMany(
-  reader: Reader,
+  database: Lookups,
   layers: readonly Layer[],
   keys: readonly string[],
-  snapshot?: AbstractSnapshot,
 ): Promise<(Sealed | undefined)[]> {
   const buffered = keys.map((key) => inLayers(layers, key))
   const missing = keys.filter((_, at) => buffered[at] === undefined)
-  const committed = missing.length === 0 ? [] : await readMany(reader, missing, snapshot)
+  const committed = missing.length === 0 ? [] : await database.getMany(missing)
   let next = 0
   return buffered.map((sealed) => (sealed === undefined ? committed[next++] : (sealed ?? undefined)))
 }

@@ -1,6 +1,6 @@
 // Buffers the writes between two commits. A reader pins the buffer instead of copying it, and later writes then keep
 // the values that they replace.
-import { contains, type Range } from '../keys.js'
+import { contains, lowerBound, type Range } from '../keys.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { Sealed } from './records.js'
 
@@ -44,6 +44,10 @@ export class WriteBuffer {
     return this.#epoch++
   }
 
+  keys(): string[] {
+    return [...this.#versions.keys()]
+  }
+
   forEach(visit: (key: string, sealed: Sealed | null) => void): void {
     for (const [key, { sealed }] of this.#versions) visit(key, sealed)
   }
@@ -64,14 +68,4 @@ export class WriteBuffer {
     const keys = sorted.concat(this.#unsorted.filter((key) => contains(range, key))).sort()
     return (range.reverse ? keys.reverse() : keys).slice(0, count)
   }
-}
-
-function lowerBound(sorted: readonly string[], key: string): number {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((sorted[middle] as string) < key) low = middle + 1
-    else high = middle
-  }
-  return low
 }

@@ -1,0 +1,199 @@
+// Keeps the values that commits have replaced, for as long as an open view needs them. They are in a scratch database,
+// so memory stays bounded. Each replaced key has a list of undo entries, stored like a value with its witness record.
+// An entry names a commit, and is the witness of a separate record that holds the key's value before that commit.
+import { ALL_KEYS, isEmpty, lowerBound, type Range, remainder, through } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import type { Database, Operation } from './database.js'
+import { FencedDatabase } from './fenced-database.js'
+import {
+  addRecords,
+  agree,
+  corruptionError,
+  REPLACED_VALUES,
+  seal,
+  type Sealed,
+  sizeIn,
+  valueOf,
+  WITNESS_BYTES,
+  witnessOf,
+} from './records.js'
+import { type Lookup, readBounded, readMany, readPage, readSync } from './verified-reads.js'
+
+/** A key's value in a version: null if the key didn't exist, and undefined if no later commit has replaced it. */
+export type Replaced = Sealed | null | undefined
+
+/** A commit whose replaced values are to be saved. */
+export interface UndoCommit {
+  /** The version that the commit has produced. */
+  readonly version: number
+  readonly keys: readonly string[]
+  /** Reads the values before the commit, like `readBounded`. */
+  readonly readReplaced: (keys: readonly string[]) => AsyncIterable<readonly Lookup[]>
+}
+
+interface UndoEntry {
+  /** The version in which the value was replaced. */
+  readonly version: number
+  readonly witness: Buffer
+}
+
+const VERSION_BYTES = 8
+const ENTRY_BYTES = VERSION_BYTES + WITNESS_BYTES
+/** The witness of a key that didn't exist. No value has size 0, because each includes its checksum. */
+const ABSENT = Buffer.alloc(WITNESS_BYTES)
+
+export class UndoStore {
+  readonly #database: FencedDatabase
+  /** The versions that open views read, in ascending order, as of the last `save`. */
+  #views: readonly number[] = []
+  #unswept: Range = { ...ALL_KEYS, lt: ALL_KEYS.gte }
+  /** Whether a view has closed since the last sweep began. */
+  #hasGarbage = false
+
+  constructor(database: Database) {
+    this.#database = new FencedDatabase(database)
+  }
+
+  getSync(key: string, version: number): Replaced {
+    return this.#database.readSync('latest', (reader) => {
+      // Use a snapshot, because a `save` in progress could change the list between its two records.
+      const snapshot = reader.snapshot()
+      try {
+        const entry = entryFor(readSync(reader, key, snapshot), version)
+        if (entry === undefined) return undefined
+        if (!hasValue(entry)) return null
+        const options = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
+        return verified(key, entry, reader.getSync<Buffer, Buffer>(Buffer.from(recordKey(key, entry)), options))
+      } finally {
+        void snapshot.close()
+      }
+    })
+  }
+
+  async getMany(keys: readonly string[], version: number): Promise<Replaced[]> {
+    const lists = await this.#database.read('latest', (reader) => readMany(reader, keys))
+    return await this.#valuesOf(keys.map((key, at) => [key, entryFor(lists[at], version)]))
+  }
+
+  /** Reads up to `count` keys from the start of a range, and returns the part of the range that they cover. */
+  async page(wanted: Range, count: number, version: number): Promise<{ values: Map<string, Replaced>; range: Range }> {
+    const lists = await this.#database.read('latest', (reader) => readPage(reader, undefined, wanted, count))
+    let { range } = lists
+    const found: [string, UndoEntry][] = []
+    let bytes = 0
+    for (const [key, list] of lists.entries) {
+      const entry = entryFor(list, version)
+      if (entry === undefined) continue
+      found.push([key, entry])
+      bytes += key.length + sizeIn(entry.witness)
+      if (bytes < LEVEL_LIMITS.pageBytes) continue
+      range = through(range, key)
+      break
+    }
+    const values = await this.#valuesOf(found)
+    return { values: new Map(found.map(([key], at) => [key, values[at]])), range }
+  }
+
+  /**
+   * Saves the values that a commit has replaced, unless no view can see them. Calls never overlap.
+   * @param views - the versions that open views read, in ascending order
+   */
+  async save({ version, keys, readReplaced }: UndoCommit, views: readonly number[]): Promise<void> {
+    this.#hasGarbage ||= this.#views.some((view) => !hasViewIn(views, { gte: view, lt: view + 1 }))
+    this.#views = views
+    for await (const lists of readBounded((read) => this.#database.read('latest', read), keys)) {
+      const needed = new Map<string, UndoEntry[]>()
+      for (const [key, list] of lists) {
+        const entries = decodeList(list)
+        if (hasViewIn(views, { gte: entries.at(-1)?.version ?? 0, lt: version })) needed.set(key, entries)
+      }
+      for await (const replaced of readReplaced([...needed.keys()])) {
+        const operations: Operation[] = []
+        for (const [key, sealed] of replaced) {
+          const entry = { version, witness: sealed === undefined ? ABSENT : witnessOf(sealed) }
+          if (sealed !== undefined) operations.push({ type: 'put', key: recordKey(key, entry), value: sealed })
+          addList(operations, key, [...this.#prune(operations, key, needed.get(key) as UndoEntry[]), entry])
+        }
+        await this.#database.write(operations)
+      }
+    }
+    // Sweep more keys than a commit can add, so that the store stays bounded while there is always some view open.
+    await this.#sweep(2 * keys.length)
+  }
+
+  async #valuesOf(found: readonly (readonly [string, UndoEntry | undefined])[]): Promise<Replaced[]> {
+    const keys = found.flatMap(([key, entry]) => (entry !== undefined && hasValue(entry) ? recordKey(key, entry) : []))
+    const values = keys.length === 0 ? [] : await this.#database.read('latest', (reader) => reader.getMany(keys))
+    let next = 0
+    return found.map(([key, entry]) => {
+      if (entry === undefined) return undefined
+      return hasValue(entry) ? verified(key, entry, values[next++]) : null
+    })
+  }
+
+  /** Prunes the lists of the next `count` keys. */
+  async #sweep(count: number): Promise<void> {
+    if (isEmpty(this.#unswept) && this.#hasGarbage) [this.#unswept, this.#hasGarbage] = [ALL_KEYS, false]
+    for (let left = count; left > 0 && !isEmpty(this.#unswept); ) {
+      const size = Math.min(left, LEVEL_LIMITS.pageEntries)
+      const page = await this.#database.read('latest', (reader) => readPage(reader, undefined, this.#unswept, size))
+      const operations: Operation[] = []
+      for (const [key, list] of page.entries) {
+        const entries = decodeList(list)
+        const kept = this.#prune(operations, key, entries)
+        if (kept.length < entries.length) addList(operations, key, kept)
+      }
+      if (operations.length > 0) await this.#database.write(operations)
+      this.#unswept = remainder(this.#unswept, page.range)
+      left -= page.entries.length
+    }
+  }
+
+  /** Returns the entries that a view can see, and appends the operations that delete the values of the others. */
+  #prune(operations: Operation[], key: string, entries: readonly UndoEntry[]): UndoEntry[] {
+    return entries.filter((entry, at) => {
+      if (hasViewIn(this.#views, { gte: entries[at - 1]?.version ?? 0, lt: entry.version })) return true
+      if (hasValue(entry)) operations.push({ type: 'del', key: recordKey(key, entry) })
+      return false
+    })
+  }
+}
+
+/** Returns the entry of the first commit after `version`, which has replaced the value of that version. */
+function entryFor(list: Sealed | undefined, version: number): UndoEntry | undefined {
+  return decodeList(list).find((entry) => entry.version > version)
+}
+
+function hasValue({ witness }: UndoEntry): boolean {
+  return sizeIn(witness) > 0
+}
+
+/** Newer versions sort first, so that a new table doesn't overlap the older values, and LevelDB needn't rewrite them. */
+function recordKey(key: string, { version }: UndoEntry): string {
+  return `${REPLACED_VALUES}${Number.MAX_SAFE_INTEGER - version}${key}`
+}
+
+function verified(key: string, { witness }: UndoEntry, sealed: Sealed | undefined): Sealed {
+  if (!agree(key, sealed, witness)) throw corruptionError()
+  return sealed as Sealed
+}
+
+function hasViewIn(views: readonly number[], { gte, lt }: { readonly gte: number; readonly lt: number }): boolean {
+  return (views[lowerBound(views, gte)] ?? lt) < lt
+}
+
+function decodeList(list: Sealed | undefined): UndoEntry[] {
+  const entries: UndoEntry[] = []
+  if (list === undefined) return entries
+  const bytes = valueOf(list)
+  for (let at = 0; at < bytes.length; at += ENTRY_BYTES)
+    entries.push({ version: bytes.readDoubleBE(at), witness: bytes.subarray(at + VERSION_BYTES, at + ENTRY_BYTES) })
+  return entries
+}
+
+/** Appends the operations that store a key's list, or delete an empty one. */
+function addList(operations: Operation[], key: string, entries: readonly UndoEntry[]): void {
+  const bytes = Buffer.allocUnsafe(entries.length * ENTRY_BYTES)
+  entries.forEach(({ version, witness }, at) => bytes.set(witness, bytes.writeDoubleBE(version, at * ENTRY_BYTES)))
+  addRecords(operations, key, entries.length === 0 ? null : seal(key, bytes))
+}

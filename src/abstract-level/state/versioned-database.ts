@@ -1,0 +1,228 @@
+// Lets views read a database as it was at an earlier commit, without a long-lived LevelDB snapshot (see
+// `fenced-database.ts`). A view that is one commit old reads the state before the last write, so short views cost
+// nothing. An older one gets a `PinnedScan` if it reads only ranges, and one is free. For the rest, each commit first
+// saves what the previous one has replaced in an `UndoStore`.
+import { textOf } from '../../errors.js'
+import { ignore } from '../../node/platform/promises.js'
+import { LevelError } from '../errors.js'
+import { contains, type Range } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import type { Database, Databases, Operation } from './database.js'
+import { FencedDatabase, type ReadPoint } from './fenced-database.js'
+import { warnOfLeftover } from './generations.js'
+import { type Direction, PinnedScan } from './pinned-scan.js'
+import type { Sealed } from './records.js'
+import { type UndoCommit, UndoStore } from './undo-store.js'
+import { type Page, readBounded, readMany, readPage, readSync, withChanges } from './verified-reads.js'
+
+/** Verified reads of committed keys. A commit in progress may or may not show, so its write buffer must be read first. */
+export interface Lookups {
+  getSync(key: string): Sealed | undefined
+  getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]>
+}
+
+/** The committed part of a view. */
+export interface Version extends Lookups {
+  /** Reads up to about `count` entries from the start of a range. */
+  page(range: Range, count: number): Promise<Page>
+  /** Must be called once, after the last read has ended. */
+  close(): void
+}
+
+/** A view that reads only ranges, in one direction. */
+interface Scanner extends Direction {
+  readonly version: number
+}
+
+export class VersionedDatabase implements Lookups {
+  readonly database: Database
+  readonly #fenced: FencedDatabase
+  readonly #databases: Pick<Databases, 'openScratch'>
+  /** The number of open views of each version, in ascending order. A version is the number of `commit` calls so far. */
+  readonly #views = new Map<number, number>()
+  /** The scanners that are too young to need a `PinnedScan`. */
+  readonly #youngScanners = new Set<Scanner>()
+  /** The scanners that have a `PinnedScan`. They aren't counted in `#views`. */
+  readonly #scans = new Map<Scanner, PinnedScan>()
+  #version = 0
+  /** The last commit whose write has begun. Its keys are kept only if an older view was open. */
+  #written: { readonly version: number; readonly keys: readonly string[] } = { version: 0, keys: [] }
+  #undo: { readonly store: UndoStore; readonly scratch: Database } | null = null
+  #saving: Promise<void> | null = null
+  #deleting: Promise<void> = Promise.resolve()
+  /** Set after a failed save: the views before `version` can't be read any more. */
+  #loss: { readonly version: number; readonly error: unknown } = { version: 0, error: null }
+
+  constructor(database: Database, databases: Pick<Databases, 'openScratch'>) {
+    this.database = database
+    this.#fenced = new FencedDatabase(database)
+    this.#databases = databases
+  }
+
+  getSync(key: string, point: ReadPoint = 'latest'): Sealed | undefined {
+    return this.#fenced.readSync(point, (reader, snapshot) => readSync(reader, key, snapshot))
+  }
+
+  getMany(keys: readonly string[], point: ReadPoint = 'latest'): Promise<(Sealed | undefined)[]> {
+    return this.#fenced.read(point, (reader, snapshot) => readMany(reader, keys, snapshot))
+  }
+
+  /**
+   * Returns the present version, which later commits don't change.
+   * @param scan - promises that only `page` is called, in this direction and one call at a time
+   */
+  pin(scan?: Direction): Version {
+    const version = this.#version
+    const scanner = { version, reverse: scan?.reverse === true }
+    this.#views.set(version, (this.#views.get(version) ?? 0) + 1)
+    if (scan !== undefined) this.#youngScanners.add(scanner)
+    return {
+      getSync: (key) => this.#getSyncAt(version, key),
+      getMany: (keys) => this.#getManyAt(version, keys),
+      page: (range, count) => this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(version, range, count),
+      close: () => {
+        // Closing an idle iterator does no I/O, and can't fail.
+        void this.#scans.get(scanner)?.close()
+        this.#youngScanners.delete(scanner)
+        if (!this.#scans.delete(scanner)) this.#unpin(version)
+      },
+    }
+  }
+
+  /**
+   * Writes the operations atomically, and resolves once they are durable. Calls never overlap.
+   * @param keys - the keys whose values the operations change
+   */
+  async commit(operations: readonly Operation[], keys: readonly string[]): Promise<void> {
+    const version = ++this.#version
+    if (this.#hasViewBefore(this.#written.version)) {
+      this.#saving = this.#preserveOldViews()
+      await this.#saving
+      this.#saving = null
+    }
+    const keepsPrevious = this.#hasViewBefore(version)
+    this.#written = { version, keys: keepsPrevious ? keys : [] }
+    this.#deleteUnusedUndo()
+    await this.#fenced.write(operations, { keepsPrevious })
+  }
+
+  close(): Promise<void> {
+    return this.#end(this.database.close())
+  }
+
+  destroy(): Promise<void> {
+    return this.#end(this.database.destroy())
+  }
+
+  async #end(ending: Promise<void>): Promise<void> {
+    await Promise.allSettled([ending, this.#saving])
+    this.#deleteUndo()
+    await this.#deleting
+    await ending
+  }
+
+  #getSyncAt(version: number, key: string): Sealed | undefined {
+    const { point, undo } = this.#sourcesOf(version)
+    let replaced: Sealed | null | undefined
+    try {
+      replaced = undo?.getSync(key, version)
+    } catch (error) {
+      failUndo(error)
+    }
+    return replaced === undefined ? this.getSync(key, point) : (replaced ?? undefined)
+  }
+
+  async #getManyAt(version: number, keys: readonly string[]): Promise<(Sealed | undefined)[]> {
+    const { point, undo } = this.#sourcesOf(version)
+    const values = await this.getMany(keys, point)
+    if (undo === undefined) return values
+    const replaced = await undo.getMany(keys, version).catch(failUndo)
+    return replaced.map((sealed, at) => (sealed === undefined ? values[at] : (sealed ?? undefined)))
+  }
+
+  async #pageAt(version: number, wanted: Range, count: number): Promise<Page> {
+    const { point, undo } = this.#sourcesOf(version)
+    const page = await this.#fenced.read(point, (reader, snapshot) => readPage(reader, snapshot, wanted, count))
+    if (undo === undefined) return page
+    const { values, range } = await undo.page(page.range, count, version).catch(failUndo)
+    return withChanges({ entries: page.entries.filter(([key]) => contains(range, key)), range }, values)
+  }
+
+  /**
+   * Returns where a read that starts now finds a version. The undo store may be read later, because further commits
+   * don't change what it holds for an open view, and add only values that are right for that view.
+   */
+  #sourcesOf(version: number): { readonly point: ReadPoint; readonly undo: UndoStore | undefined } {
+    if (version < this.#loss.version) throw this.#loss.error
+    const age = this.#written.version - version
+    return { point: age > 0 ? 'previous' : 'latest', undo: age > 1 ? this.#undo?.store : undefined }
+  }
+
+  #unpin(version: number): void {
+    const count = (this.#views.get(version) ?? 0) - 1
+    if (count > 0) this.#views.set(version, count)
+    else this.#views.delete(version)
+    if (this.#saving === null) this.#deleteUnusedUndo()
+  }
+
+  #hasViewBefore(version: number): boolean {
+    const [oldest = version] = this.#views.keys()
+    return oldest < version
+  }
+
+  /** Provides for the views that read the state before the last write. A failure ends them, but not the commit. */
+  async #preserveOldViews(): Promise<void> {
+    const { version, keys } = this.#written
+    try {
+      this.#pinScans(version)
+      if (keys.length > 0 && this.#hasViewBefore(version)) await this.#saveReplaced(version, keys)
+    } catch (error) {
+      this.#loss = { version, error: undoError(error) }
+      for (const view of this.#views.keys()) if (view < version) this.#views.delete(view)
+      for (const scanner of this.#youngScanners) if (scanner.version < version) this.#youngScanners.delete(scanner)
+      this.#deleteUndo()
+    }
+  }
+
+  #pinScans(written: number): void {
+    for (const scanner of this.#youngScanners) {
+      if (scanner.version >= written) return
+      this.#youngScanners.delete(scanner)
+      if (this.#scans.size >= LEVEL_LIMITS.pinnedScans) continue
+      const scan = this.#fenced.readSync('previous', (reader, snapshot) => new PinnedScan(reader, snapshot, scanner))
+      this.#scans.set(scanner, scan)
+      this.#unpin(scanner.version)
+    }
+  }
+
+  async #saveReplaced(version: number, keys: readonly string[]): Promise<void> {
+    if (this.#undo === null) {
+      const scratch = await this.#databases.openScratch()
+      this.#undo = { store: new UndoStore(scratch), scratch }
+    }
+    const readReplaced: UndoCommit['readReplaced'] = (some) =>
+      readBounded((read) => this.#fenced.read('previous', read), some)
+    // Sort the keys, so that neighbours are read from the same cached block.
+    await this.#undo.store.save({ version, keys: keys.toSorted(), readReplaced }, [...this.#views.keys()])
+  }
+
+  #deleteUnusedUndo(): void {
+    if (this.#undo !== null && !this.#hasViewBefore(this.#written.version - 1)) this.#deleteUndo()
+  }
+
+  #deleteUndo(): void {
+    const deletion = this.#undo?.scratch.destroy().catch(warnOfLeftover)
+    this.#deleting = Promise.all([this.#deleting, deletion]).then(ignore)
+    this.#undo = null
+  }
+}
+
+function failUndo(error: unknown): never {
+  throw undoError(error)
+}
+
+/** Has no `cause`, because the node would take damage in the scratch database for damage in the state. */
+function undoError(error: unknown): LevelError {
+  const text = `the earlier values that an open iterator or snapshot needs could not be saved or read (${textOf(error)})`
+  return new LevelError('LEVEL_IO_ERROR', `${text}: check the disk, and start the read again`, { retryable: true })
+}

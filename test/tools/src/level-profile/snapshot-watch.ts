@@ -1,0 +1,36 @@
+// Checks that no snapshot of a database spans two writes, which is what exposes real LevelDB to google/leveldb#320.
+import type { Database, Reader } from '../../../../dist/abstract-level/state/database.js'
+
+/** Wraps a database. As in classic-level, `getMany` and iterators count as snapshots unless they are given one. */
+export function watchSnapshots(database: Database, fail: (problem: string) => void): Database {
+  const { reader } = database
+  /** The open snapshots, each with the number of writes that had ended when it was taken. */
+  const open = new Set<{ readonly writes: number }>()
+  let writes = 0
+  const take = (): (() => void) => {
+    const snapshot = { writes }
+    open.add(snapshot)
+    return () => void open.delete(snapshot)
+  }
+  const untilClosed = <T extends { close(): Promise<void> }>(resource: T): T => {
+    const [release, close] = [take(), resource.close.bind(resource)]
+    resource.close = () => close().finally(release)
+    return resource
+  }
+  const getMany = (keys: string[], options = {}): Promise<unknown> => reader.getMany(keys, options).finally(take())
+  return {
+    reader: {
+      getSync: reader.getSync.bind(reader),
+      getMany: getMany as Reader['getMany'],
+      snapshot: () => untilClosed(reader.snapshot()),
+      iterator: (options) => (options.snapshot ? reader.iterator(options) : untilClosed(reader.iterator(options))),
+    },
+    write: async (operations) => {
+      if ([...open].some((snapshot) => snapshot.writes < writes)) fail('a LevelDB snapshot is open across two writes')
+      await database.write(operations)
+      writes += 1
+    },
+    close: () => database.close(),
+    destroy: () => database.destroy(),
+  }
+}
