@@ -20,7 +20,7 @@ import {
 import { type Lookup, readBounded, readMany, readPage, readSync } from './verified-reads.js'
 
 /** A key's value in a version: null if the key didn't exist, and undefined if no later commit has replaced it. */
-export type Replaced = Sealed | null | undefined
+type Replaced = Sealed | null | undefined
 
 /** A commit whose replaced values are to be saved. */
 export interface UndoCommit {

@@ -106,11 +106,11 @@ export async function readPage(
   }
 }
 
-export function openIterator(reader: Reader, snapshot: AbstractSnapshot, records: Range): Iterator {
+export function openIterator(reader: Reader, snapshot: AbstractSnapshot, { gte, lt, reverse }: Range): Iterator {
   // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
   snapshot.ref()
   snapshot.unref()
-  const options = { ...records, snapshot, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
+  const options = { gte, lt, reverse, snapshot, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
   return reader.iterator(options)
 }
 

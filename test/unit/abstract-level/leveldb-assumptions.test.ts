@@ -1,18 +1,32 @@
 // Pins what `fenced-database.ts` and `pinned-scan.ts` assume about classic-level and its LevelDB.
-import { readdirSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { PinnedScan } from '../../../src/abstract-level/state/pinned-scan.js'
 import { ALL_KEYS } from '../../../src/abstract-level/keys.js'
 import type { Operation } from '../../../src/abstract-level/state/database.js'
 import { addRecords, seal } from '../../../src/abstract-level/state/records.js'
-import { compactAll, compactFirstTable, flush, openSmallLevel, tableFiller } from '../../support/split-tables.js'
+import {
+  compactAll,
+  compactFirstTable,
+  flush,
+  openSmallLevel,
+  type SmallLevel,
+  tableFiller,
+} from '../../support/split-tables.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 async function openLevel() {
   const level = await openSmallLevel(tempDirectory())
   onTestFinished(() => level.close())
   return level
+}
+
+function write(level: SmallLevel, key: string, value: string | null): Promise<void> {
+  const operations: Operation[] = []
+  addRecords(operations, key, value === null ? null : seal(key, Buffer.from(value)))
+  return level.batch(operations)
 }
 
 describe('classic-level', () => {
@@ -27,14 +41,14 @@ describe('classic-level', () => {
     ['the new value if only a PinnedScan', 'scan', tableFiller().length],
   ])('a LevelDB lookup returns %s was open while two versions were compacted', async (_, holder, length) => {
     const level = await openLevel()
-    const write = (key: string, value: Buffer) =>
+    const put = (key: string, value: Buffer) =>
       level.batch().put('\x00', Buffer.of()).put(key, value).put('z', Buffer.of()).write()
-    for (const compact of [flush, compactAll]) await write('b', tableFiller()).then(() => compact(level))
+    for (const compact of [flush, compactAll]) await put('b', tableFiller()).then(() => compact(level))
     if (holder === 'held') level.snapshot()
     else if (holder === 'iterator') level.iterator()
     else void new PinnedScan(level, undefined, ALL_KEYS)
-    await write('k', Buffer.from('old')).then(() => flush(level))
-    await write('k', tableFiller()).then(() => compactFirstTable(level))
+    await put('k', Buffer.from('old')).then(() => flush(level))
+    await put('k', tableFiller()).then(() => compactFirstTable(level))
     expect(level.getSync('k')).toHaveLength(length)
     expect((await level.values({ gte: 'k', limit: 1 }).all())[0]).toHaveLength(tableFiller().length)
   })
@@ -51,19 +65,27 @@ describe('classic-level', () => {
 
   it("a LevelDB iterator keeps its snapshot's content after that is closed, and every key is deleted and compacted", async () => {
     const level = await openLevel()
-    const write = (key: string, value: string | null) => {
-      const operations: Operation[] = []
-      addRecords(operations, key, value === null ? null : seal(key, Buffer.from(value)))
-      return level.batch(operations)
-    }
-    await write('in table', 'old').then(() => flush(level))
-    await write('in memtable', 'old')
+    await write(level, 'in table', 'old').then(() => flush(level))
+    await write(level, 'in memtable', 'old')
     const snapshot = level.snapshot()
-    await write('in table', 'new')
+    await write(level, 'in table', 'new')
     const scan = new PinnedScan(level, snapshot, ALL_KEYS)
     await snapshot.close()
-    for (const key of ['in table', 'in memtable']) await write(key, null).then(() => compactAll(level))
+    for (const key of ['in table', 'in memtable']) await write(level, key, null).then(() => compactAll(level))
     const { entries } = await scan.page(ALL_KEYS, 10)
     expect(entries).toEqual(['in memtable', 'in table'].map((key) => [key, seal(key, Buffer.from('old'))]))
+  })
+
+  it('a PinnedScan reports an unreadable table, which the LevelDB iterator skips until the end of its range', async () => {
+    const level = await openLevel()
+    for (const key of ['a', 'b', 'c', 'd']) await write(level, key, 'old')
+    await flush(level)
+    await write(level, 'a', 'new').then(() => flush(level))
+    await level.close()
+    const newest = join(level.location, readdirSync(level.location).findLast((name) => name.endsWith('.ldb'))!)
+    writeFileSync(newest, readFileSync(newest).fill(0))
+    await level.open()
+    const page = new PinnedScan(level, undefined, ALL_KEYS).page(ALL_KEYS, 1)
+    await expect(page).rejects.toMatchObject({ code: 'LEVEL_CORRUPTION' })
   })
 })
