@@ -3,7 +3,6 @@ import type { Engine } from '../cluster/engine/engine.js'
 import type { Stage } from '../cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
 import type { BullTable } from '../cluster/state/bullmq/table.js'
-import { FOURTH_VERSION } from '../cluster/state/versions.js'
 import { TimeSlices } from '../node/platform/time-slices.js'
 
 const PAGE_JOBS = 512
@@ -18,7 +17,7 @@ interface Request {
 
 export async function jobsToClean(engine: Engine, table: BullTable, request: Request): Promise<readonly BullJob[]> {
   const { stage, until, limit } = request
-  const cleansFinished = engine.state.versionInForce >= FOURTH_VERSION
+  const cleansFinished = engine.versions.has('cleanFinished')
   const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
   const [jobs, slices] = [table.stages[stage], new TimeSlices(engine.clock)]
   const found: BullJob[] = []

@@ -28,7 +28,8 @@ function storeIn({ cluster }: Process, options = {}) {
 
 describe.each([3, 4])('a logout under state version %i', (version) => {
   async function twoStores(options = {}) {
-    if (version < 4) for (const { engine } of sim.processes.values()) vi.spyOn(engine.upgrade, 'want').mockReturnValue()
+    if (version < 4)
+      for (const { engine } of sim.processes.values()) vi.spyOn(engine.versions, 'want').mockReturnValue()
     const [here, there] = [storeIn(sim.followers[0]!, options), storeIn(sim.leader, options)]
     await sim.run(3_000)
     expect(sim.leader.state.versionInForce >= 4).toBe(version === 4)

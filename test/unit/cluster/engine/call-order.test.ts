@@ -212,7 +212,7 @@ describe('calls that wait', () => {
 
   it("a long key that begins with a byte order mark isn't overtaken once every member can store it", async () => {
     const map = own.cluster.map('status')
-    await sim.runUntil(() => own.engine.upgrade.isSupported)
+    await sim.runUntil(() => own.engine.versions.isSupported)
     expect(await sim.settled(Promise.all([map.set(`\ufeff${'k'.repeat(100)}`, 1), map.set('plain', 1)]))).toEqual([
       1, 2,
     ])
