@@ -78,7 +78,7 @@ export class MarkedTextGate {
     }
   }
 
-  /** No upgrade to version 4 is requested, because one visitor's key must not rule out a rollback. */
+  /** The gate doesn't need version 4 in force, so it is open while only `maxVersion` holds that version back. */
   get #isOpen(): boolean {
     return this.#engine.state.versionInForce >= FOURTH_VERSION || this.#unreported.length === 0
   }

@@ -130,12 +130,11 @@ describe('socketIoAdapter', () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
     // The adapters announce themselves when a configuration commits, and such a message must not be lost along with the
-    // packet. The last change of a startup records the state version; `status()` shows it before it commits. The round
-    // trip flushes the replies.
+    // packet. The last change of a startup records the newest state version; `status()` shows it before it commits. The
+    // round trip flushes the replies.
     for (const { cluster } of [a, b])
       await cluster.node.waitFor(
-        ({ configuration, lastApplied, lastIndex }) =>
-          configuration.stateVersion !== undefined && lastApplied === lastIndex,
+        ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 5 && lastApplied === lastIndex,
       )
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])

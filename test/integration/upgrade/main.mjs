@@ -1,13 +1,15 @@
 // `npm run upgrade-test -- [--from REVISION] [--seconds S]`: builds an earlier release from git and, under load,
 // upgrades a cluster node by node to the working tree, rolls it back, and upgrades it again in the opposite order.
 // Before that, a current leader repairs a rolled-back disk of that release. If the release has `openCluster`, an
-// application on it is upgraded too, in both orders, and then one that uses queues. From a release with queues but
-// without states on disk, two more programs give their state machines a `disk`. Exits with 0 only if no acknowledged
-// write or job was lost, duplicated or given a wrong result, and none of the application's writes was rejected.
+// application on it is upgraded too, in both orders and with `maxVersion`, then one that uses queues, and one that
+// moves to the newest state version by itself. From a release with queues but without states on disk, two more programs
+// give their state machines a `disk`. Exits with 0 only if no acknowledged write or job was lost, duplicated or given a
+// wrong result, and none of the application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { upgradeToNewestVersion } from './newest-version.mjs'
 import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
 import { hasQueues, upgradeQueues } from './queues.mjs'
 import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, MEMORY_STATES_RELEASE, ROOT } from './release.mjs'
@@ -76,7 +78,7 @@ async function upgradeWithQueues() {
 }
 
 /** Returns whether all went well. */
-async function upgradeWithDisk(name, run) {
+async function runScenario(name, run) {
   const { problems, ...counts } = await run({ directory: join(directory, name), earlier: folder, onStep: console.log })
   const figures = Object.entries({ ...counts, problems: problems.length }).map(([key, value]) => `${key}=${value}`)
   console.log([`${name} from=${nameOf(folder)} ${figures.join(' ')}`, ...problems].join('\n'))
@@ -92,10 +94,13 @@ try {
   const isRight = ({ lost, doubled, wrongResults }) => lost + doubled + wrongResults === 0
   const verdicts = [isRight(repair), isRight(rolling)]
   if (hasOpenCluster(folder)) verdicts.push(await upgradeApplication(true), await upgradeApplication(false))
-  if (hasQueues(folder)) verdicts.push(await upgradeWithQueues())
+  if (hasQueues(folder)) {
+    verdicts.push(await upgradeWithQueues())
+    verdicts.push(await runScenario('newest-version', upgradeToNewestVersion))
+  }
   if (hasQueues(folder) && !hasStatesOnDisk(folder)) {
-    verdicts.push(await upgradeWithDisk('disk', upgradeToDisk))
-    verdicts.push(await upgradeWithDisk('openCluster-disk', upgradeStatesToDisk))
+    verdicts.push(await runScenario('disk', upgradeToDisk))
+    verdicts.push(await runScenario('openCluster-disk', upgradeStatesToDisk))
   }
   process.exitCode = verdicts.includes(false) ? 1 : 0
 } finally {

@@ -9,6 +9,8 @@ import { ROOT } from './release.mjs'
 
 /** A member that lost its disk is replaced after this time. */
 const ALIVE_MS = 4_000
+/** The node's state version before any upgrade. A rollback after the last member needs it as `maxVersion`. */
+const FIRST_VERSION = 2
 
 /**
  * Returns whether a release has `openCluster`; the first one doesn't.
@@ -24,7 +26,7 @@ export function hasOpenCluster(release) {
  * leads while the others join
  */
 export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, secondsEach, onStep = () => {} }) {
-  const fleet = new AppProcesses(directory, { aliveMs: ALIVE_MS })
+  const fleet = new AppProcesses(directory, { aliveMs: ALIVE_MS, maxVersion: FIRST_VERSION })
   const steps = []
   const after = async (step, work) => {
     await work()

@@ -5,12 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from '../cluster/deployments/fleet.mjs'
-import { ROOT } from './release.mjs'
+import { NEWEST_VERSION, ROOT } from './release.mjs'
 
 const PACE_MS = 50
 const PATIENCE_MS = 60_000
-/** The node's state version while the cluster's part is at version 4: one more than the sum of its parts' versions. */
-const VERSION = 5
 const KINDS = ['succeeds', 'fails', 'fails once']
 
 /** @param release - the folder of a built release */
@@ -54,7 +52,7 @@ export async function upgradeQueues({ directory, earlier, secondsEach, onStep = 
       await fleet.makeLeader(id)
       await afterStep(`${id} leads, and runs ${release === ROOT ? "today's" : 'the earlier'} release`)
     }
-    await until(`state version ${VERSION}`, ({ version }) => version >= VERSION)
+    await until(`state version ${NEWEST_VERSION}`, ({ version }) => version >= NEWEST_VERSION)
     await afterStep('the upgrade is complete')
     await producer.stop()
     const hasEnded = (state) => state === 'done' || state === 'failed'

@@ -12,6 +12,8 @@ export const FIRST_RELEASE = 'dc1e10d'
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
 /** A release whose state machines can't have a `disk`. */
 export const MEMORY_STATES_RELEASE = 'bf12cc6a'
+/** The node's state version once the cluster's part is at its newest: one more than the sum of its parts' versions. */
+export const NEWEST_VERSION = 5
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')
 

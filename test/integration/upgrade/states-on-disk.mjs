@@ -62,7 +62,8 @@ export async function upgradeToDisk({ directory, earlier, onStep = () => {} }) {
  * @param {{ directory: string, earlier: string, onStep?: (step: string) => void }} options
  */
 export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {} }) {
-  const fleet = new AppProcesses(directory, { ...SETTINGS, aliveMs: ALIVE_MS })
+  // The rollback follows a full upgrade, so both parts must stay at version 1.
+  const fleet = new AppProcesses(directory, { ...SETTINGS, aliveMs: ALIVE_MS, maxVersion: 3 })
   const problems = []
   let lost = 0
   const step = async (description, work) => {

@@ -13,21 +13,30 @@ export let errors: string[]
 
 /** Starts a three-node cluster for each test in the file. */
 export function useCluster(): void {
-  beforeEach(async () => {
-    errors = []
-    sim = new EngineCluster()
-    const { clock } = sim
-    vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(clock.wallTime()))
-    vi.stubGlobal('setTimeout', (fire: () => void, ms = 0) => clock.schedule(clock.now() + ms, fire))
-    vi.stubGlobal('clearTimeout', (timer?: { cancel(): void }) => timer?.cancel())
-    ;[a, b, c] = (await sim.startAll()) as [Process, Process, Process]
-  })
+  beforeEach(() => startCluster())
 
   afterEach(async () => {
     await sim.stop()
     vi.unstubAllGlobals()
     vi.restoreAllMocks()
   })
+}
+
+/** Replaces the test's cluster with one whose nodes have this `maxVersion`. */
+export async function restartWith(maxVersion: number): Promise<void> {
+  await sim.stop()
+  await startCluster(maxVersion)
+}
+
+async function startCluster(maxVersion?: number): Promise<void> {
+  errors = []
+  sim = new EngineCluster()
+  sim.maxVersion = maxVersion
+  const { clock } = sim
+  vi.spyOn(Date, 'now').mockImplementation(() => Math.floor(clock.wallTime()))
+  vi.stubGlobal('setTimeout', (fire: () => void, ms = 0) => clock.schedule(clock.now() + ms, fire))
+  vi.stubGlobal('clearTimeout', (timer?: { cancel(): void }) => timer?.cancel())
+  ;[a, b, c] = (await sim.startAll()) as [Process, Process, Process]
 }
 
 export const factoryOf = ({ cluster }: Process) => bullmqBackend(cluster)

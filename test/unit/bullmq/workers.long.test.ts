@@ -2,7 +2,22 @@
 import type { Job } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Process } from '../cluster/engine-cluster.js'
-import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, sim, useCluster, work } from './bullmq-cluster.js'
+import {
+  a,
+  add,
+  b,
+  c,
+  errors,
+  jobOf,
+  never,
+  produceIn,
+  queue,
+  restartWith,
+  sleep,
+  sim,
+  useCluster,
+  work,
+} from './bullmq-cluster.js'
 
 useCluster()
 
@@ -145,6 +160,7 @@ describe('jobs of a BullMQ worker', () => {
 })
 
 it('worker.close() resolves for a worker that never reached a majority', async () => {
+  await restartWith(3)
   sim.cutOff(b)
   const worker = work(b, never)
   await sim.run(100)
@@ -175,4 +191,11 @@ describe('closing a busy worker without a majority', () => {
     sim.heal(cut)
     expect(await sim.settled(completed)).toBe('completed')
   })
+})
+
+it("worker.close() resolves for a worker whose process lost the majority before the worker's registration", async () => {
+  sim.cutOff(b)
+  const worker = work(b, never)
+  await sim.run(100)
+  await expect(sim.settled(worker.close(), 5_000)).resolves.toBeUndefined()
 })

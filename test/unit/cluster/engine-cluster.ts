@@ -84,6 +84,8 @@ export class EngineCluster {
   readonly clock = new TestClock()
   readonly network: TestNetwork = new TestNetwork(this.clock)
   readonly processes = new Map<string, Process>()
+  /** The option `maxVersion` of the nodes that start from now on. */
+  maxVersion: number | undefined
   readonly #ids: readonly string[]
   readonly #stores = new Map<string, TestLogStore>()
   readonly #options: Partial<EngineOptions>
@@ -110,7 +112,7 @@ export class EngineCluster {
     this.#stores.set(id, logStore)
     this.heal({ id })
     const node = new RaftNode({
-      ...{ ...options, logStore, stateMachine: state, logger: QUIET },
+      ...{ ...options, logStore, stateMachine: state, logger: QUIET, maxVersion: this.maxVersion },
       snapshotStore: new MemorySnapshotStore(),
       transport: this.#transport(id),
     }) as unknown as RaftNode
@@ -139,6 +141,7 @@ export class EngineCluster {
     const all: Process[] = []
     for (const [at, id] of this.#ids.entries()) all.push(await this.start(id, speeds[at]))
     await this.runUntil(() => all.every(({ state }) => [...state.processes.all()].length === all.length))
+    await this.runUntil(() => all.every(({ engine }) => !engine.versions.isStarting))
     return all
   }
 

@@ -14,6 +14,11 @@ export const LONG_GONE_MS: number = 60 * ALIVE_MS
 /** Warnings that a node logs on every leadership transfer; they are not recorded. */
 const IGNORED_WARNINGS = ['Stepping down']
 
+export interface ProcessOptions extends ClusterOptions {
+  /** Added to the default options of the node. */
+  readonly maxVersion?: number
+}
+
 export class ProcessCluster {
   readonly clock = new TestClock()
   readonly network = new MemoryNetwork()
@@ -28,10 +33,15 @@ export class ProcessCluster {
     this.#snapshot = snapshot
   }
 
-  async bootstrap(ids: readonly string[], optionsOf: (id: string) => ClusterOptions = () => ({})): Promise<void> {
+  async bootstrap(ids: readonly string[], optionsOf: (id: string) => ProcessOptions = () => ({})): Promise<void> {
+    await this.openAll(ids, optionsOf)
+    await this.until(() => ids.every((id) => this.of(id).health().ready))
+  }
+
+  /** Opens the initial members of a new cluster, without waiting for a leader. */
+  async openAll(ids: readonly string[], optionsOf: (id: string) => ProcessOptions): Promise<void> {
     this.#initialMembers = Object.fromEntries(ids.map((id) => [id, id]))
     for (const id of ids) await this.open(id, optionsOf(id))
-    await this.until(() => ids.every((id) => this.of(id).health().ready))
   }
 
   /** Starts the first process alone, and lets the others join it one by one. */
@@ -46,7 +56,7 @@ export class ProcessCluster {
   }
 
   /** Opens the process, reusing its previous disk if it had one. Resolves when it is running. */
-  async open(id: string, options: ClusterOptions = {}): Promise<Cluster> {
+  async open(id: string, { maxVersion, ...options }: ProcessOptions = {}): Promise<Cluster> {
     const storage = 'storage' in options ? options.storage : (this.#disks.get(id) ?? memoryStorage())
     if (storage !== undefined) this.#disks.set(id, storage)
     const place = id in this.#initialMembers ? { members: this.#initialMembers } : { join: [...this.running.keys()] }
@@ -60,6 +70,7 @@ export class ProcessCluster {
       electionTimeoutMs: 200,
       heartbeatIntervalMs: 50,
       snapshot: this.#snapshot,
+      maxVersion,
     }
     const transport = this.network.transport(id)
     const cluster = await this.settled(
@@ -70,7 +81,7 @@ export class ProcessCluster {
   }
 
   /** Like `open`, but resolves when the process has caught up and the cluster has reacted to that. */
-  async add(id: string, options: ClusterOptions = {}): Promise<Cluster> {
+  async add(id: string, options: ProcessOptions = {}): Promise<Cluster> {
     const cluster = await this.open(id, options)
     await this.settled(cluster.map('arrivals').set(id, true))
     await this.run(100)

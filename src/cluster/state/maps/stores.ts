@@ -9,7 +9,7 @@ export type StoreBudget = 'sessions' | 'cache'
  * The share of a full session store that is left to sessions that haven't been used again. Without it, a store full of
  * returning users would evict each login before the browser's next request.
  */
-export const NEW_SESSION_SHARE = 0.1
+const NEW_SESSION_SHARE = 0.1
 /** Once used sessions take the first share of a store, the second share of them, the oldest, is close to eviction. */
 const CROWDED_SHARE = 0.8
 const AT_RISK_SHARE = 0.5

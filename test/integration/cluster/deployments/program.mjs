@@ -34,11 +34,11 @@ answerCalls({
     return `127.0.0.1:${placeholder.address().port}`
   },
   /** @param diskRelease - makes the application use `counters`, which has a `disk` if this is the process's release */
-  async start({ log, hasDisk, directory, diskRelease, snapshot, ...options }) {
+  async start({ log, hasDisk, directory, diskRelease, snapshot, maxVersion, ...options }) {
     if (diskRelease !== undefined)
       counters = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
     await once(placeholder.close(), 'close')
-    const node = { logger: loggerTo(log, options.id), ...(snapshot && { snapshot }) }
+    const node = { logger: loggerTo(log, options.id), ...(snapshot && { snapshot }), ...(maxVersion && { maxVersion }) }
     cluster = await openCluster({
       ...options,
       ...(hasDisk && { directory }),

@@ -1,5 +1,6 @@
-// The last step of a `cluster` run that has used no queue: one process is killed, and another adds the first job. The
-// job must be accepted unless the killed process last ran an older release, in which case the version must not rise.
+// The last step of a `cluster` run on an older release: one process is upgraded and killed, then the others are upgraded
+// and add the first job. The job must be accepted unless the killed process was rolled back, in which case the version
+// must not rise.
 import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { NodeId } from '../../../../dist/core/types.js'
@@ -34,8 +35,10 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   const gone = random.pick(cluster.ids)
   const survivors = cluster.ids.filter((id) => id !== gone)
   const isRolledBack = random.chance(0.5)
-  if (isRolledBack) program.version = 1
-  await restart(options, [gone], cluster.ids)
+  for (const version of isRolledBack ? [undefined, 1] : [undefined]) {
+    program.version = version
+    await restart(options, [gone], cluster.ids)
+  }
   program.version = undefined
   cluster.inject({ type: 'crash', node: gone })
   await takeSnapshots(options, survivors)

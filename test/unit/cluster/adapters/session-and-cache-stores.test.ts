@@ -8,12 +8,15 @@ import { EngineCluster, type Process } from '../engine-cluster.js'
 let sim: EngineCluster
 let warnings: string[]
 
-beforeEach(async () => {
+beforeEach(() => start())
+
+async function start(maxVersion?: number): Promise<void> {
   warnings = []
   const warn = (_: object, text: string): void => void warnings.push(text)
   sim = new EngineCluster(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
+  sim.maxVersion = maxVersion
   await sim.startAll()
-})
+}
 afterEach(async () => {
   vi.restoreAllMocks()
   await sim.stop()
@@ -28,8 +31,7 @@ function storeIn({ cluster }: Process, options = {}) {
 
 describe.each([3, 4])('a logout under state version %i', (version) => {
   async function twoStores(options = {}) {
-    if (version < 4)
-      for (const { engine } of sim.processes.values()) vi.spyOn(engine.versions, 'want').mockReturnValue()
+    if (version < 4) await sim.stop().then(() => start(version))
     const [here, there] = [storeIn(sim.followers[0]!, options), storeIn(sim.leader, options)]
     await sim.run(3_000)
     expect(sim.leader.state.versionInForce >= 4).toBe(version === 4)

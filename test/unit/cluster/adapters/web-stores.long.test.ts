@@ -10,12 +10,15 @@ let sim: EngineCluster
 let all: Process[]
 let warnings: string[]
 
-beforeEach(async () => {
+beforeEach(() => start())
+
+async function start(maxVersion?: number): Promise<void> {
   warnings = []
   const warn = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
   sim = new EngineCluster(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
+  sim.maxVersion = maxVersion
   all = await sim.startAll()
-})
+}
 afterEach(async () => {
   vi.useRealTimers()
   await sim.stop()
@@ -133,10 +136,12 @@ describe('rateLimitStore', () => {
 
   it('a rate limiter counts requests per process until every member supports the state machine version that cluster-wide limits require', async () => {
     const versions = (): number[] => all.map(({ state }) => state.versionInForce)
+    await sim.stop()
+    await start(2)
+    const [old] = sim.followers
+    for (const { node } of all) if (node !== old!.node) node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     await sim.run(3_000)
     expect(versions()).toEqual([1, 1, 1])
-    const [old] = sim.followers
-    old!.node.reconfigure({ maxVersion: 2 })
     const stores = await storesOf(all.filter((process) => process !== old))
     expect(await passed(stores, 100, 30)).toBe(20)
     expect(warnings[0]).toContain('rate limits can be used once every member')

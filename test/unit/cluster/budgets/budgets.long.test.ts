@@ -18,7 +18,6 @@ afterEach(() => all.stop())
 
 const namesOf = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, at) => prefix + at)
 const logged = (text: string): string[] => all.warnings.filter((line) => line.includes(text))
-const versionOf = ({ node }: Cluster): number => (node.status().configuration.stateVersion ?? 2) - 1
 
 async function inTurn(names: readonly string[], call: (name: string) => Promise<unknown>): Promise<void> {
   await all.settled(names.reduce<Promise<unknown>>((last, name) => last.then(() => call(name)), Promise.resolve()))
@@ -92,24 +91,13 @@ describe('the option limits', () => {
     await all.settled(Promise.allSettled(namesOf('j', 30).map((data) => queue.add(data))))
     expect(queue.counts.waiting).toBe(5)
   })
-
-  it('a cluster that uses only maps and sets no limits stays on the first state version', async () => {
-    await all.bootstrap(['a'])
-    await all.settled(all.of('a').map('m').set('k', TEXT))
-    keyvStore(all.of('a').map('tokens'), { evict: false })
-    await all.run(3 * ALIVE_MS)
-    expect(versionOf(all.of('a'))).toBe(1)
-  })
 })
 
-describe.each([
-  ['under state version 4', {}],
-  ['while version 4 is held back', { maxVersion: 4 }],
-])('%s', (_, node) => {
+describe('the budgets of stores and jobs', () => {
   const LIMITS = { sessionBytes: 40_000, cacheBytes: 20_000, mapBytes: 2_000, memoryBytes: 20_000 }
   let cluster: Cluster
   beforeEach(async () => {
-    cluster = await open('a', LIMITS, node)
+    cluster = await open('a', LIMITS)
     await all.run(3 * ALIVE_MS)
   })
 
@@ -164,7 +152,7 @@ describe('entries of an older release', () => {
   it('sessions above the budget survive the upgrade, a renewal and a flood, unlike new visitors', async () => {
     const users = namesOf('user', 30)
     await inTurn(users, (id) => old.map('sessions').set(id, SESSION))
-    await inTurn(namesOf('visitor', 30), sessionsOf(old).save)
+    await inTurn(namesOf('visitor', 30), (id) => old.map('sessions').set(id, { ...SESSION, isNew: true }))
     const cluster = await restart('a', { sessionBytes: 10_000 })
     const store = sessionsOf(cluster)
     await all.run(3 * ALIVE_MS)
@@ -208,19 +196,6 @@ describe('entries of an older release', () => {
     await all.run(3 * ALIVE_MS)
     expect(cluster.usage().memory).toMatchObject({ maxBytes: 500_000, refused: 0 })
   })
-})
-
-it('what a cache wrote before version 4 is still evicted afterwards', async () => {
-  await all.bootstrap(IDS, (id) => ({
-    limits: { cacheBytes: 10_000 },
-    ...(id === 'c' && { node: { clock: all.clock, maxVersion: 2 } }),
-  }))
-  const [first, second] = ['a', 'b'].map((id) => keyvStore(all.of(id).map('cache')))
-  await all.settled(Promise.all([first!.set('of a', TEXT), second!.set('of b', TEXT)]))
-  expect(versionOf(all.of('a'))).toBe(1)
-  await restart('c')
-  await inTurn(namesOf('page', 30), (key) => first!.set(key, TEXT))
-  expect([await first!.has('of a'), await first!.has('of b')]).toEqual([false, false])
 })
 
 it('a member with little memory logs no user out by joining, and is named when the data nears its limit', async () => {

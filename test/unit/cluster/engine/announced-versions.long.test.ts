@@ -1,9 +1,9 @@
-// The first use of a feature that needs a newer state version, while a member is down.
+// Upgrades of the state version while a member is down, which count that member's last announcement.
 import type { StateMachine } from 'helios-raft'
-import { type Cluster, type ClusterOptions, rateLimitStore } from 'helios-raft/cluster'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
-import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
+import { type Cluster, rateLimitStore } from 'helios-raft/cluster'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { poseAsOlderRelease } from '../older-release.js'
+import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
 
 const IDS = ['a', 'b', 'c']
 let sim: ProcessCluster
@@ -12,7 +12,7 @@ beforeEach(() => void (sim = new ProcessCluster()))
 afterEach(() => sim.stop())
 
 /** Options with an application state whose commands return the version in force. */
-function withOrders(version: number): ClusterOptions {
+function withOrders(version: number): ProcessOptions {
   const orders: StateMachine = { version, apply: (_, entry) => entry.version, async *snapshot() {}, async restore() {} }
   return { states: { orders } }
 }
@@ -25,10 +25,18 @@ async function kill(id: string): Promise<void> {
   await sim.until(() => sim.leader.health().ready)
 }
 
-async function restart(id: string, options?: ClusterOptions): Promise<void> {
+async function restart(id: string, options?: ProcessOptions): Promise<void> {
   await sim.kill(id)
   const cluster = await sim.open(id, options)
   await sim.until(() => cluster.health().ready)
+}
+
+/** Starts a cluster on the first state version, because the announcements of `olderIds` are those of an older release. */
+async function bootstrapOlder(olderIds: readonly string[], options: ProcessOptions = {}): Promise<Set<string>> {
+  const older = poseAsOlderRelease(olderIds)
+  await sim.bootstrap(IDS, () => options)
+  await sim.run(ALIVE_MS)
+  return older
 }
 
 const FEATURES: Readonly<Record<string, (cluster: Cluster) => Promise<unknown>>> = {
@@ -41,10 +49,13 @@ const FEATURES: Readonly<Record<string, (cluster: Cluster) => Promise<unknown>>>
 it.each(Object.keys(FEATURES).flatMap((feature) => ['leader', 'follower'].map((role) => [feature, role] as const)))(
   'the first use of %s succeeds right after the %s was killed',
   async (feature, role) => {
-    await sim.bootstrap(IDS)
-    await sim.until(() => version() === 2)
+    const older = await bootstrapOlder(IDS)
     const [follower, survivor] = sim.followers
+    for (const id of [sim.leader.node.id, follower!]) older.delete(id)
+    await sim.run(ALIVE_MS)
+    expect(version()).toBe(2)
     await sim.kill(role === 'leader' ? sim.leader.node.id : follower!)
+    older.clear()
     await sim.settled(FEATURES[feature]!(sim.of(survivor!)))
     expect(version()).toBeGreaterThan(2)
   },
@@ -54,53 +65,46 @@ it.each([
   ['learner', { votes: false }],
   ['process without a disk', { storage: undefined }],
 ])('the first job does not wait for the removal of a killed %s', async (_, options) => {
-  await sim.bootstrap(IDS)
+  const older = await bootstrapOlder(['a'])
   await sim.add('d', options)
   await sim.kill('d')
+  older.clear()
   await addJob(sim.leader)
   expect(sim.members).toContain('d')
 })
 
 it('the first job is accepted after the survivors restarted from snapshots, and the absent member catches up later', async () => {
-  await sim.bootstrap(IDS)
+  const older = await bootstrapOlder(['a'])
   await kill('c')
   await sim.run(2 * ALIVE_MS)
   for (const id of ['a', 'b']) await sim.settled(sim.of(id).node.takeSnapshot())
   for (const id of ['a', 'b']) await sim.kill(id)
+  older.clear()
   for (const id of ['a', 'b']) await sim.open(id)
   await addJob(sim.of('a'))
   const returned = await sim.open('c')
   await sim.until(() => returned.queue('mails').counts.waiting === 1)
 })
 
-it('the version stays as it is until a feature needs a newer one', async () => {
-  await sim.bootstrap(IDS)
-  await sim.run(ALIVE_MS)
-  const before = version()
-  await kill('c')
-  await sim.run(3 * ALIVE_MS)
-  expect([before, version()]).toEqual([2, 2])
-})
-
 it("the first job and the first command for the application's state are accepted while a member is down", async () => {
-  await sim.bootstrap(IDS, () => withOrders(2))
+  const older = await bootstrapOlder(['a'], withOrders(2))
   await kill('c')
+  older.clear()
   await addJob(sim.leader)
   expect(await sim.settled(sim.leader.state('orders').propose(1))).toBe(2)
 })
 
 it("a stopped member with an older version of the application's state holds back the upgrade", async () => {
   await sim.bootstrap(IDS, () => withOrders(1))
-  await sim.until(() => version() === 3)
+  await sim.until(() => version() === 6)
   for (const id of ['a', 'b']) await restart(id, withOrders(2))
   await kill('c')
   await sim.run(3 * ALIVE_MS)
-  expect(version()).toBe(3)
+  expect(version()).toBe(6)
 })
 
 it('a stopped member with maxVersion holds back the first job', async () => {
-  await sim.bootstrap(IDS)
-  sim.of('c').node.reconfigure({ maxVersion: 2 })
+  await sim.bootstrap(IDS, (id) => (id === 'c' ? { maxVersion: 2 } : {}))
   await sim.run(ALIVE_MS)
   await kill('c')
   await expect(addJob(sim.leader)).rejects.toMatchObject({
@@ -110,11 +114,11 @@ it('a stopped member with maxVersion holds back the first job', async () => {
 })
 
 it('a stopped member that last ran a release without announcements holds back the first job', async () => {
-  await sim.bootstrap(IDS)
-  const unannounced = vi.spyOn(ClusterState.prototype, 'beforePropose').mockImplementation((command) => command)
+  const older = await bootstrapOlder(['a'])
+  older.add('c')
   await restart('c')
   await sim.kill('c')
-  unannounced.mockRestore()
+  older.clear()
   await sim.run(3 * ALIVE_MS)
   await expect(addJob(sim.leader)).rejects.toMatchObject({
     code: 'RAFT_VERSION',
@@ -123,18 +127,22 @@ it('a stopped member that last ran a release without announcements holds back th
 })
 
 it('a member that was removed and added again does not inherit its announcement', async () => {
-  await sim.bootstrap(IDS)
+  const older = await bootstrapOlder(['a'])
   await sim.add('d', { votes: false })
   await sim.kill('d')
   await sim.settled(sim.leader.node.removeMember('d'))
   await sim.settled(sim.leader.node.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
+  older.clear()
   await expect(addJob(sim.leader)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
 })
 
 it('a member that was rolled back while it was down stops with RAFT_VERSION', async () => {
-  await sim.bootstrap(IDS, () => withOrders(2))
+  await sim.bootstrap(IDS, () => ({ ...withOrders(1), maxVersion: 3 }))
+  for (const id of ['b', 'c']) await restart(id, withOrders(2))
+  await sim.run(ALIVE_MS)
   await kill('c')
-  await addJob(sim.leader)
+  await sim.kill('a')
+  await addJob(await sim.open('a', withOrders(2)))
   const failure = sim.open('c', withOrders(1)).then(({ node }) => new Promise((_, reject) => node.on('fatal', reject)))
   await expect(sim.settled(failure)).rejects.toMatchObject({
     code: 'RAFT_VERSION',

@@ -5,8 +5,9 @@ import { EngineCluster, type Process } from '../engine-cluster.js'
 let cluster: EngineCluster
 afterEach(() => cluster.stop())
 
-async function startFollower(): Promise<Process> {
+async function startFollower(maxVersion?: number): Promise<Process> {
   cluster = new EngineCluster()
+  cluster.maxVersion = maxVersion
   await cluster.startAll()
   await cluster.run(2_000)
   return cluster.followers[0]!
@@ -42,17 +43,8 @@ describe('concurrent calls of a process', () => {
     expect(new Set([...cluster.processes.values()].map(({ state }) => state.digest())).size).toBe(1)
   })
 
-  it('have an entry each before version 4, which a few of them do not request', async () => {
-    const process = await startFollower()
+  it('concurrent calls take an entry each while maxVersion holds version 4 back', async () => {
+    const process = await startFollower(3)
     expect(await entriesOf(process, () => sets(process, 50))).toBe(50)
-    await cluster.run(3_000)
-    expect(process.state.wantedVersion).toBe(1)
-  })
-
-  it('request version 4 once ten thousand could have shared an entry', async () => {
-    const process = await startFollower()
-    await entriesOf(process, () => sets(process, 10_001))
-    await cluster.runUntil(() => process.state.versionInForce === 4)
-    expect(await entriesOf(process, () => sets(process, 50))).toBe(1)
   })
 })

@@ -1,16 +1,20 @@
 // The calls of one process take effect in call order, even if nothing awaits them and some are retried or must wait.
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import { EngineCluster, type Process } from '../engine-cluster.js'
 
 let sim: EngineCluster
 let own: Process
-beforeEach(async () => {
+beforeEach(() => start())
+afterEach(() => sim.stop())
+
+async function start(maxVersion?: number): Promise<void> {
   sim = new EngineCluster()
+  sim.maxVersion = maxVersion
   await sim.startAll()
   own = sim.followers[0]!
-})
-afterEach(() => sim.stop())
+}
 
 /** Has the process declared dead unawares. It makes one call before it learns of that, and then one each millisecond. */
 async function callsAcrossRegistrations<T>(call: (step: number) => Promise<T>): Promise<T[]> {
@@ -30,9 +34,10 @@ async function callsAcrossRegistrations<T>(call: (step: number) => Promise<T>): 
 
 /** Makes the state machine refuse commands for as long as `refusalOf` returns an error. */
 function refuseWhile(refusalOf: (command: unknown) => RaftError | null): void {
-  own.state.checkProposal = (command) => {
+  own.state.beforePropose = (command) => {
     const error = refusalOf(command)
     if (error !== null) throw error
+    return ClusterState.prototype.beforePropose.call(own.state, command)
   }
 }
 
@@ -132,6 +137,8 @@ describe('calls that wait', () => {
   })
 
   it("the first jobs of a cluster keep their order while they wait for the queues' version", async () => {
+    await sim.stop()
+    await start(3)
     const queue = own.cluster.queue('mails')
     const calls: Promise<unknown>[] = []
     own.state.events.on('raised', () => void calls.push(queue.add(calls.length)))

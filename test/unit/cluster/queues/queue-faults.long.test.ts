@@ -13,7 +13,7 @@ const everySecond = { next: (after: Date) => new Date(after.getTime() + 1_000) }
 
 /** Makes the next proposal fail, as the session does when too many calls are pending. */
 function refuseNext({ engine }: Process): void {
-  vi.spyOn(engine.liveness.session!, 'propose').mockRejectedValueOnce(
+  vi.spyOn(engine.liveness.session!, 'proposeBatched').mockRejectedValueOnce(
     new RaftError('RAFT_OVERLOADED', 'too many calls'),
   )
 }

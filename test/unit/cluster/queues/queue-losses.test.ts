@@ -6,19 +6,22 @@ import { DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/
 import { QUEUE_LIMITS, RETENTION_MS } from '../../../../src/cluster/state/queues/limits.js'
 import { RaftError } from '../../../../src/errors.js'
 import { EngineCluster, type Process } from '../engine-cluster.js'
+import { poseAsOlderRelease } from '../older-release.js'
 
 let sim: EngineCluster
 let own: Process
 let queue: Queue<any, any>
 let logged: string[]
 
-beforeEach(async () => {
+beforeEach(start)
+
+async function start(): Promise<void> {
   logged = []
   const record = (fields: object, text: string): void => void logged.push(`${text} ${JSON.stringify(fields)}`)
   sim = new EngineCluster(['a'], { logger: { debug() {}, info() {}, warn: record, error: record } })
   own = (await sim.startAll())[0]!
   queue = own.cluster.queue('mails')
-})
+}
 afterEach(() => sim.stop())
 
 const linesWith = (text: string): string[] => logged.filter((line) => line.includes(text))
@@ -27,10 +30,12 @@ const limit = (limits: Partial<StateLimits>): unknown =>
 const resultOf = async (data: unknown, options = {}) =>
   sim.settled((await sim.settled(queue.add(data, options))).result())
 
-async function stayOnVersion2(): Promise<void> {
-  const current = own.state.ownSupport!
-  own.state.ownSupport = () => ({ ...current(), parts: { cluster: 3 } })
-  await sim.run(1_000)
+/** Replaces the cluster with one whose process lacks version 4, until the returned set is cleared. */
+async function stayOnVersion2(): Promise<Set<string>> {
+  await sim.stop()
+  const older = poseAsOlderRelease(['a'], 3)
+  await start()
+  return older
 }
 
 async function failJobs(count: number): Promise<void> {
@@ -88,12 +93,11 @@ describe('failed jobs', () => {
   })
 
   it('deleteFailed waits for a member that is being upgraded', async () => {
-    const upgraded = own.state.ownSupport
-    await stayOnVersion2()
+    const older = await stayOnVersion2()
     await failJobs(1)
     const deleted = queue.deleteFailed()
     await sim.run(500)
-    own.state.ownSupport = upgraded
+    older.clear()
     expect(await sim.settled(deleted)).toBe(1)
   })
 

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JobError, type JobInfo, type Queue, type RunningJob } from '../../../../src/cluster/index.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
+import { poseAsOlderRelease } from '../older-release.js'
 
 let sim: EngineCluster
 let all: Process[]
@@ -9,13 +10,15 @@ let warnings: string[]
 /** The same queue, as opened by processes a, b and c. */
 let a: Queue<any, any>, b: Queue<any, any>, c: Queue<any, any>
 
-beforeEach(async () => {
+beforeEach(start)
+
+async function start(): Promise<void> {
   warnings = []
   const note = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
   sim = new EngineCluster(undefined, { logger: { debug() {}, info() {}, warn: note, error: note } })
   all = await sim.startAll()
   ;[a, b, c] = all.map(({ cluster }) => cluster.queue<any, any>('mails')) as [typeof a, typeof a, typeof a]
-})
+}
 afterEach(() => sim.stop())
 
 const sleep = (ms: number): Promise<void> =>
@@ -316,35 +319,24 @@ describe('schedules', () => {
   })
 })
 
-it('the state machine version is raised only when a queue is first used, so that applications without queues can downgrade the library', async () => {
-  const versions = (): unknown[] => all.map(({ node }) => node.status().configuration.stateVersion ?? 1)
-  await sim.settled(all[0]!.cluster.map('m').set('k', 1))
-  await sim.run(5_000)
-  expect([versions(), a.counts.waiting]).toEqual([[1, 1, 1], 0])
-  await sim.kill(all[2]!)
-  await sim.run(3_000)
-  await sim.settled(a.add(1))
-  all[2] = await sim.start('c')
-  await sim.run(500)
-  expect(versions()).toEqual([4, 4, 4])
-})
-
 it('queues use version 2 while a member lacks version 4, and move on by themselves once it is upgraded', async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
-  const { state } = all[2]!
-  const current = state.ownSupport!
-  state.ownSupport = () => ({ ...current(), parts: { cluster: 3 } })
+  await sim.stop()
+  const older = poseAsOlderRelease(['c'], 3)
+  await start()
   await sim.run(3_000)
   await sim.settled(a.add(1))
   await sim.run(3_000)
   expect(versions()).toEqual([2, 2, 2])
-  state.ownSupport = current
+  older.clear()
   await sim.run(3_000)
   expect(versions()).toEqual([4, 4, 4])
 })
 
 it('the first job names the member that has never said which versions it supports', async () => {
-  all[2]!.state.ownSupport = null
+  await sim.stop()
+  poseAsOlderRelease(['c'])
+  await start()
   await sim.run(3_000)
   await sim.kill(all[2]!)
   await sim.run(3_000)

@@ -1,0 +1,264 @@
+// When a cluster moves to the newest state version, and what happens while that version is held back.
+import type { StateMachine } from 'helios-raft'
+import { type Cluster, keyvStore } from 'helios-raft/cluster'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
+import { OnceJobs } from '../../../../src/cluster/state/once.js'
+import { ClientSession } from '../../../../src/node/sessions/session.js'
+import { poseAsOlderRelease } from '../older-release.js'
+import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+const TEXT = 'x'.repeat(500)
+/** Space for ten values of `TEXT`, and five jobs. */
+const LIMITS = { limits: { mapBytes: 5_100, jobs: 5 } }
+const NOT_ENFORCED = 'limits is not enforced'
+/** How long a process with an older release may stay out of the configuration. */
+const RESTART_MS = 6 * ALIVE_MS
+
+let sim: ProcessCluster
+beforeEach(() => void (sim = new ProcessCluster()))
+afterEach(() => sim.stop())
+
+const stateOf = (cluster: Cluster) => LocalCluster.engineOf(cluster, 'the test').state
+const versions = (): number[] => [...new Set([...sim.running.values()].map((one) => stateOf(one).versionInForce))]
+const logged = (text: string): string[] => sim.warnings.filter((line) => line.includes(text))
+const thirty = <T>(call: (key: string) => T): T[] => Array.from({ length: 30 }, (_, at) => call(`k${at}`))
+
+async function accepted(calls: readonly Promise<unknown>[]): Promise<number> {
+  return (await sim.settled(Promise.allSettled(calls))).filter(({ status }) => status === 'fulfilled').length
+}
+
+async function restart(id: string, options?: ProcessOptions): Promise<Cluster> {
+  await sim.close(id)
+  return sim.add(id, options)
+}
+
+/** Returns how long the first write of a process takes once the process is registered, in ms. */
+async function firstWriteMs(cluster: Cluster): Promise<number> {
+  const write = cluster.map('m').set('first', 1)
+  await sim.until(() => LocalCluster.engineOf(cluster, 'the test').liveness.registration !== null)
+  const began = sim.clock.now()
+  await sim.settled(write)
+  return sim.clock.now() - began
+}
+
+/** Holds back the registration of a process until the returned function is called. */
+function delayRegistration(id: string): () => void {
+  let release = (): void => {}
+  const released = new Promise<void>((resolve) => (release = resolve))
+  const { propose } = ClientSession.prototype
+  const spy = vi.spyOn(ClientSession.prototype, 'propose')
+  spy.mockImplementation(function (this: ClientSession<unknown, unknown>, given, options) {
+    const [, asked] = (given as { command: [string, { type?: string; id?: string }?] }).command
+    const send = () => propose.call(this, given, options)
+    return asked?.type === 'hello' && asked.id === id ? released.then(send) : send()
+  })
+  onTestFinished(() => spy.mockRestore())
+  return release
+}
+
+/** Options with an application state whose commands return the version in force. */
+function withOrders(version: number): ProcessOptions {
+  const orders: StateMachine = { version, apply: (_, entry) => entry.version, async *snapshot() {}, async restore() {} }
+  return { states: { orders } }
+}
+
+describe('a new cluster of three processes', () => {
+  it('a cluster that uses no feature moves to the newest version, and logs no warning about its limits', async () => {
+    await sim.bootstrap(IDS, () => LIMITS)
+    await sim.run(ALIVE_MS)
+    expect([versions(), logged(NOT_ENFORCED)]).toEqual([[4], []])
+  })
+
+  it.each([
+    ['map writes', 10, (cluster: Cluster, key: string) => cluster.map('m').set(key, TEXT)],
+    ['jobs', 5, (cluster: Cluster, key: string) => cluster.queue('q').add(key)],
+  ])("the first %s stay within the limits, although they precede a member's announcement", async (_, limit, call) => {
+    const register = delayRegistration('c')
+    await sim.openAll(IDS, () => LIMITS)
+    const calls = thirty((key): Promise<unknown> => call(sim.of('a'), key))
+    const count = Promise.allSettled(calls)
+    const { processes } = stateOf(sim.of('a'))
+    await sim.until(() => processes.of('a') !== undefined)
+    await sim.run(500)
+    expect(processes.announcements.of('c')).toBeUndefined()
+    register()
+    await sim.settled(count)
+    expect(await accepted(calls)).toBe(limit)
+  })
+
+  it('a member that dies before it registers delays only the first writes, and the unenforced limits are logged', async () => {
+    delayRegistration('c')
+    await sim.openAll(IDS, () => LIMITS)
+    await sim.until(() => sim.of('c').node.status().ready)
+    await sim.kill('c')
+    expect(await firstWriteMs(sim.of('a'))).toBeLessThan(2_500)
+    expect(await firstWriteMs(sim.of('a'))).toBeLessThan(50)
+    await sim.run(ALIVE_MS)
+    expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
+  })
+
+  it("a command that is proposed directly to the application's state is never refused during the upgrade", async () => {
+    await sim.openAll(IDS, () => withOrders(2))
+    const calls: Promise<unknown>[] = []
+    await sim.until(() => {
+      for (const { node } of sim.running.values())
+        if (node.status().ready) calls.push(node.propose({ part: 'orders', command: 1 } as never))
+      return calls.length > 0 && versions().join() === '4'
+    })
+    expect(await accepted(calls)).toBe(calls.length)
+  })
+})
+
+describe('while the newest version is held back', () => {
+  const HOLDS: Readonly<Record<string, () => ProcessOptions>> = {
+    'an older release': () => {
+      poseAsOlderRelease(['c'])
+      return {}
+    },
+    maxVersion: () => ({ maxVersion: 4 }),
+  }
+
+  it.each(Object.keys(HOLDS))(
+    'a member with %s delays no write, running or down, and the unenforced limits are logged once',
+    async (hold) => {
+      const ofC = HOLDS[hold]!()
+      await sim.bootstrap(IDS, (id) => (id === 'c' ? ofC : LIMITS))
+      expect(await firstWriteMs(sim.of('a'))).toBeLessThan(50)
+      expect(await accepted(thirty((key) => sim.of('a').map('m').set(key, TEXT)))).toBe(30)
+      await sim.kill('c')
+      await sim.run(3 * ALIVE_MS)
+      expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
+      await sim.kill('a')
+      expect(await firstWriteMs(await sim.open('a', LIMITS))).toBeLessThan(50)
+      expect(versions()).toEqual([1])
+    },
+  )
+
+  it('a process without the option limits warns only once it opens a cache', async () => {
+    await sim.bootstrap(['a'], () => ({ maxVersion: 2 }))
+    await sim.run(ALIVE_MS)
+    expect(logged(NOT_ENFORCED)).toEqual([])
+    keyvStore(sim.of('a').map('cache'))
+    await sim.run(ALIVE_MS)
+    expect(logged(NOT_ENFORCED)).toHaveLength(1)
+  })
+
+  it('a cluster without a free key for once keeps writing, and upgrades when a key is free', async () => {
+    const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
+    onTestFinished(() => full.mockRestore())
+    await sim.openAll(IDS, () => LIMITS)
+    expect(await firstWriteMs(sim.of('a'))).toBeLessThan(500)
+    await expect(sim.settled(sim.of('a').queue('q').add(1))).rejects.toThrow('takes one key of cluster.once')
+    await sim.run(ALIVE_MS)
+    expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
+    full.mockRestore()
+    await sim.run(2 * ALIVE_MS)
+    expect(versions()).toEqual([4])
+  })
+
+  it("the application's state is upgraded while an older member holds the cluster's version back", async () => {
+    poseAsOlderRelease(['c'])
+    await sim.bootstrap(IDS, () => withOrders(1))
+    for (const id of IDS) await restart(id, withOrders(2))
+    await sim.run(ALIVE_MS)
+    expect([await sim.settled(sim.of('a').state('orders').propose(1)), versions()]).toEqual([2, [1]])
+  })
+
+  it("a maxVersion below the sum of all versions goes to the application's state, not to the cluster's", async () => {
+    await sim.bootstrap(['a'], () => ({ ...withOrders(1), maxVersion: 3 }))
+    await restart('a', { ...withOrders(2), maxVersion: 3 })
+    const seen: unknown[] = []
+    for (const maxVersion of [3, 4, 6, 7]) {
+      sim.of('a').node.reconfigure({ maxVersion })
+      await sim.run(ALIVE_MS)
+      seen.push([await sim.settled(sim.of('a').state('orders').propose(1)), ...versions()])
+    }
+    expect(seen).toEqual([
+      [1, 1],
+      [2, 1],
+      [2, 1],
+      [2, 4],
+    ])
+  })
+})
+
+describe('a rolling upgrade', () => {
+  it('the version rises with the last member, and not while a member that was rolled back is running or down', async () => {
+    const older = poseAsOlderRelease(IDS)
+    const deploy = async (id: string, release: 'older' | 'newer'): Promise<number[]> => {
+      await sim.close(id)
+      await sim.run(ALIVE_MS)
+      if (release === 'older') older.add(id)
+      else older.delete(id)
+      await sim.add(id)
+      await sim.run(ALIVE_MS)
+      return versions()
+    }
+    await sim.bootstrap(IDS)
+    expect([await deploy('a', 'newer'), await deploy('b', 'newer')]).toEqual([[1], [1]])
+    expect([await deploy('a', 'older'), await deploy('c', 'newer')]).toEqual([[1], [1]])
+    expect([await deploy('a', 'older'), await deploy('a', 'newer')]).toEqual([[1], [4]])
+  })
+
+  it('the version stays after the last member is upgraded, until every maxVersion is lifted', async () => {
+    const older = poseAsOlderRelease(IDS)
+    await sim.bootstrap(IDS)
+    for (const id of IDS) {
+      older.delete(id)
+      await restart(id, { maxVersion: 2 })
+    }
+    for (const id of IDS) {
+      await sim.run(RESTART_MS)
+      expect(stateOf(sim.leader).wantedVersion).toBe(1)
+      sim.of(id).node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
+    }
+    await sim.run(ALIVE_MS)
+    expect(versions()).toEqual([4])
+  })
+
+  it.each([
+    ['without a disk', { storage: undefined }],
+    ['with a disk', { votes: false }],
+  ])(
+    'an older process %s that leaves the configuration while it restarts finds the old version',
+    async (_, options) => {
+      const older = poseAsOlderRelease([...IDS, 'worker'])
+      await sim.bootstrap(IDS)
+      await sim.add('worker', options)
+      for (const id of IDS) older.delete(id)
+      await sim.run(ALIVE_MS)
+      await sim.close('worker')
+      await sim.until(() => !sim.members.includes('worker'))
+      await sim.run(ALIVE_MS)
+      await sim.add('worker', options)
+      await sim.run(RESTART_MS)
+      expect(stateOf(sim.leader).wantedVersion).toBe(1)
+      older.delete('worker')
+      await restart('worker', options)
+      await sim.run(ALIVE_MS)
+      expect(versions()).toEqual([4])
+    },
+  )
+
+  it.each(['its log', 'a snapshot'])(
+    'a member that is upgraded and starts from %s waits for an older process that has just left, but not forever',
+    async (source) => {
+      const older = poseAsOlderRelease(['a', 'worker'])
+      await sim.bootstrap(['a'])
+      await sim.add('worker', { storage: undefined })
+      await sim.close('worker')
+      if (source === 'a snapshot') await sim.settled(sim.of('a').node.takeSnapshot())
+      await sim.close('a')
+      older.delete('a')
+      const upgraded = await sim.add('a')
+      await sim.run(ALIVE_MS)
+      expect(versions()).toEqual([1])
+      await sim.settled(upgraded.queue('q').add(1))
+      expect(versions()).toEqual([2])
+      await sim.run(RESTART_MS)
+      expect(versions()).toEqual([4])
+    },
+  )
+})

@@ -1,0 +1,25 @@
+// Lets processes of a test pose as an older release, by changing what they announce.
+import { onTestFinished, vi } from 'vitest'
+import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
+
+/**
+ * Until the test ends, the processes in the returned set announce `version` as their newest, or nothing without it.
+ * Call it before they start. Deleting an id from the set upgrades that process.
+ */
+export function poseAsOlderRelease(ids: readonly string[], version?: number): Set<string> {
+  const olderIds = new Set(ids)
+  const { beforePropose } = ClusterState.prototype
+  const spy = vi.spyOn(ClusterState.prototype, 'beforePropose')
+  spy.mockImplementation(function (this: ClusterState, given) {
+    const command = beforePropose.call(this, given)
+    if (command[0] !== 'processes') return command
+    const [, asked] = command
+    if (asked.type !== 'hello' && asked.type !== 'beat') return command
+    const id = asked.type === 'hello' ? asked.id : this.processes.get(asked.process)?.id
+    if (id === undefined || !olderIds.has(id)) return command
+    if (version === undefined) return given
+    return ['processes', { ...asked, supports: { ...asked.supports!, parts: { cluster: version } } }]
+  })
+  onTestFinished(() => spy.mockRestore())
+  return olderIds
+}
