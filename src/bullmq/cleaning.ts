@@ -17,7 +17,7 @@ interface Request {
 
 export async function jobsToClean(engine: Engine, table: BullTable, request: Request): Promise<readonly BullJob[]> {
   const { stage, until, limit } = request
-  const cleansFinished = engine.versions.has('cleanFinished')
+  const cleansFinished = engine.versions.has('bullmqFixes')
   const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
   const [jobs, slices] = [table.stages[stage], new TimeSlices(engine.clock)]
   const found: BullJob[] = []

@@ -6,7 +6,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes } from '../../values.js'
-import { FOURTH_VERSION } from '../state/versions.js'
+import { FEATURES } from '../state/versions.js'
 import type { Liveness, LivenessOptions } from './liveness.js'
 
 type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'logger'> & { readonly liveness: Liveness }
@@ -33,7 +33,8 @@ export class MarkedTextGate {
   /** Returns whether the command has to go through `pass` before it is proposed. */
   concerns(command: unknown): boolean {
     const { state, liveness } = this.#engine
-    if ((state.versionInForce >= FOURTH_VERSION && this.#last === null) || !hasMarkedText(command)) return false
+    if ((state.versionInForce >= FEATURES.markedText.version && this.#last === null) || !hasMarkedText(command))
+      return false
     // Even an open gate takes a moment, in which later calls would overtake this one.
     return this.#last !== null || liveness.registration === null || !this.#isOpen
   }
@@ -80,7 +81,7 @@ export class MarkedTextGate {
 
   /** The gate doesn't need version 4 in force, so it is open while only `maxVersion` holds that version back. */
   get #isOpen(): boolean {
-    return this.#engine.state.versionInForce >= FOURTH_VERSION || this.#unreported.length === 0
+    return this.#engine.state.versionInForce >= FEATURES.markedText.version || this.#unreported.length === 0
   }
 
   /** The other members that haven't announced a release with version 4, the first whose snapshots keep the mark. */
@@ -88,7 +89,7 @@ export class MarkedTextGate {
     const { node, state } = this.#engine
     return node.status().configuration.members.flatMap((member) => {
       const announced = state.processes.announcements.ofMember(member)?.parts['cluster'] ?? 0
-      return member.id === node.id || announced >= FOURTH_VERSION ? [] : member.id
+      return member.id === node.id || announced >= FEATURES.markedText.version ? [] : member.id
     })
   }
 

@@ -7,7 +7,7 @@ import type { Member } from '../../core/types.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { MAX_ANNOUNCEMENTS, type Support } from '../state/announcements.js'
 import type { Incarnation } from '../state/part.js'
-import { FOURTH_VERSION } from '../state/versions.js'
+import { NEWEST_VERSION } from '../state/versions.js'
 import type { LivenessOptions } from './liveness.js'
 
 /** How long a process may take to restart, in multiples of `aliveMs`. The default is one minute. */
@@ -60,7 +60,7 @@ export class VersionSupport {
     const reasons = this.#members.flatMap((member) => this.#reasonOf(member, version) ?? [])
     if (reasons.length > 0) return `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
     const mayRestart = this.#isRecent(this.#restoredAt) || this.#restartingIds.length > 0
-    if (version >= FOURTH_VERSION && mayRestart)
+    if (version >= NEWEST_VERSION && mayRestart)
       return `a process with an older release or maxVersion may be restarting: wait up to ${RESTART * this.#engine.aliveMs} ms`
     return 'a member has the option maxVersion or an older version of one of your states, or has only just stopped answering'
   }
@@ -109,7 +109,7 @@ export class VersionSupport {
 
 /** Returns whether a program supports the newest version, and its `maxVersion` leaves space for all of its states. */
 function allowsNewest(support: Support | undefined): boolean {
-  if (support === undefined || (support.parts['cluster'] ?? 0) < FOURTH_VERSION) return false
+  if (support === undefined || (support.parts['cluster'] ?? 0) < NEWEST_VERSION) return false
   return support.max === undefined || support.max >= combinedVersionOf(support)
 }
 

@@ -2,7 +2,7 @@
 // grants it to the next waiter, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a
 // separate instance.
 import { type BudgetUsage, countUsage } from './budgets.js'
-import { FOURTH_VERSION } from './versions.js'
+import { BUDGETS_VERSION } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
@@ -102,7 +102,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     const state = this.#locks.get(command.lock)
     if (state !== undefined && !command.waits) return { type: 'taken' }
     if (this.#count >= MAX_TICKETS) return this.#refuse(this.#budget, command.lock)
-    if (context.version >= FOURTH_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
+    if (context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
       return this.#refuse('memory', command.lock)
     const token = state === undefined ? context.nextToken() : 0
     this.#add({ lock: command.lock, process, ticket: command.ticket, token })

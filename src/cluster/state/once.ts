@@ -2,7 +2,7 @@
 // and the outcome. After a job has stopped running, its claim expires on the replicated clock, at the end of the
 // duration that the caller gave. Expiry requires no action, so the leader appends no log entry for it.
 import { type BudgetUsage, countUsage } from './budgets.js'
-import { FOURTH_VERSION } from './versions.js'
+import { BUDGETS_VERSION } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
@@ -146,7 +146,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
 
   #limitOf(key: string, context: PartContext): 'once' | 'memory' | null {
     if (this.#jobs.size >= MAX_ONCE_JOBS) return 'once'
-    return context.version >= FOURTH_VERSION && !context.fitsInMemory(heapBytesOf(key)) ? 'memory' : null
+    return context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(key)) ? 'memory' : null
   }
 
   #sweep(count: number, timestamp: number): void {

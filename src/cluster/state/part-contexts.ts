@@ -4,7 +4,7 @@ import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { DEFAULT_LIMITS, type StateLimits } from './budgets.js'
 import { fitsInShare } from './memory-share.js'
 import type { PartContext, StatePart } from './part.js'
-import { FOURTH_VERSION } from './versions.js'
+import { BUDGETS_VERSION, FEATURES } from './versions.js'
 
 type AnyPart = StatePart<never, unknown>
 type ReusedContext = { -readonly [Key in keyof PartContext]: PartContext[Key] }
@@ -31,7 +31,7 @@ export class PartContexts {
         nextToken: () => nextToken(context.timestamp),
         fitsInMemory: (bytes) =>
           heapBytes() + bytes <= context.limits.memoryBytes ||
-          (context.version >= FOURTH_VERSION && fitsInShare(part, bytes, context.limits)),
+          (context.version >= BUDGETS_VERSION && fitsInShare(part, bytes, context.limits)),
       }
       this.all.push({ part, context })
       this.#contexts.set(part, context)
@@ -42,7 +42,7 @@ export class PartContexts {
   /** Whether the contexts are set to this entry already. Only from version 4 can an entry have several commands. */
   continues({ index, timestamp, version }: ApplyContext, limits: StateLimits): boolean {
     const last = this.all[0]?.context
-    if (last?.index !== index || last.version < FOURTH_VERSION) return false
+    if (last?.index !== index || last.version < FEATURES.batches.version) return false
     return last.timestamp === timestamp && last.version === version && last.limits === limits
   }
 

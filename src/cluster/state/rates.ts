@@ -2,7 +2,7 @@
 // many were reserved for a key in its current window. No number is issued twice, and none is freed when a process ends.
 // Windows expire on the replicated clock; expiry requires no action, so the leader appends no log entry for it.
 import { type BudgetUsage, countUsage, type StateLimits } from './budgets.js'
-import { FOURTH_VERSION } from './versions.js'
+import { BUDGETS_VERSION, FEATURES } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
@@ -169,7 +169,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     before: Counter | undefined,
     { index, timestamp, version, limits }: PartContext,
   ): RateAnswer {
-    const limit = version >= FOURTH_VERSION ? givenLimit : undefined
+    const limit = version >= BUDGETS_VERSION ? givenLimit : undefined
     if (before !== undefined && timestamp < before.endsAt) {
       const first = before.drawn + 1
       this.#count(before, want, limit)
@@ -180,11 +180,11 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
       this.#queueEvent('pressure', { budget: 'rateLimiters', action: 'refused', count: 1, owner: name })
       return { type: 'full' }
     }
-    if (version >= FOURTH_VERSION && !this.#makeSpace(name, maxCountersOf(limits))) {
+    if (version >= BUDGETS_VERSION && !this.#makeSpace(name, maxCountersOf(limits))) {
       this.#queueEvent('pressure', { budget: 'rateLimits', action: 'refused', count: 1, owner: name })
       return { type: 'crowded' }
     }
-    const isFull = version < FOURTH_VERSION && this.#size >= RATE_LIMITS.counters
+    const isFull = version < BUDGETS_VERSION && this.#size >= RATE_LIMITS.counters
     const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
     // The commands of a batch share their index. No snapshot falls between them, so `#lastWindow` needn't be in one.
     const window = Math.floor(this.#lastWindow) === index ? this.#lastWindow + WINDOW_STEP : index
@@ -195,7 +195,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
 
   #blockIfOver(draw: Draw & RateCommand, answer: RateAnswer, { version, timestamp }: PartContext): RateAnswer {
     const { name, key, want, limit, blockMs } = draw
-    if (blockMs === undefined || limit === undefined || version < FOURTH_VERSION || answer.type !== 'drawn')
+    if (blockMs === undefined || limit === undefined || version < FEATURES.blocks.version || answer.type !== 'drawn')
       return answer
     const counter = this.#limiters.get(name)?.byKey.get(key)
     if (counter === undefined || answer.first > limit + 1 || answer.first + want <= limit + 1) return answer

@@ -1,9 +1,5 @@
 // Every BullMQ command type with every field it can have, for test/unit/cluster/state/golden.test.ts.
-import {
-  type ClusterCommand,
-  FOURTH_VERSION_REQUEST,
-  THIRD_VERSION_REQUEST,
-} from '../../../src/cluster/state/cluster-state.js'
+import { type ClusterCommand, versionRequest } from '../../../src/cluster/state/cluster-state.js'
 import type { BullRequest } from '../../../src/cluster/state/bullmq/commands.js'
 import { jobOf, OPEN_CLIENT, STARTED } from './replica.js'
 
@@ -86,11 +82,11 @@ const CORRECTED: readonly BullRequest[] = [
 
 export const OF_BULLMQ: readonly ClusterCommand[] = [
   ['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 10_000, foundingId: 'f' }],
-  ['orders', 1, THIRD_VERSION_REQUEST],
+  ['orders', 1, versionRequest(3)],
   ...REQUESTS.map((request, at): ClusterCommand => ['bullmq', 1, { ...request, queue: 'q', now: STARTED + 100 * at }]),
 ]
 
 export const OF_BULLMQ_4: readonly ClusterCommand[] = [
-  ...OF_BULLMQ.with(1, ['orders', 1, FOURTH_VERSION_REQUEST]),
+  ...OF_BULLMQ.with(1, ['orders', 1, versionRequest(4)]),
   ...CORRECTED.map((request): ClusterCommand => ['bullmq', 1, { ...request, queue: 'r', now: STARTED + 9_000 }]),
 ]

@@ -72,7 +72,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
       store.losses.add(command.queue, 'writes', outcome.refused)
     // Evict at least as much as the command has added, however small the completed jobs are.
     const added = Math.max(0, store.heapBytes - heapBefore)
-    if (store.isFourthVersion) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
+    if (store.hasBudgets) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
     this.#settle(process)
     return { type: 'bullmq', outcome }
   }

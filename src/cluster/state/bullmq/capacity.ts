@@ -30,7 +30,7 @@ export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit 
     sum.size += size
     sum.heap += heap
   }
-  if (!store.isFourthVersion) {
+  if (!store.hasBudgets) {
     if (sum.jobs > 0 && store.open.jobs + sum.jobs > BULL_LIMITS.openJobs) return 'openJobs'
     return sum.size > 0 && store.open.size + sum.size > BULL_LIMITS.openSize ? 'openSize' : null
   }
@@ -57,7 +57,7 @@ export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | 
  */
 export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
   const limit = limitOf(store, growth)
-  if (limit === null || !store.isFourthVersion) return limit
+  if (limit === null || !store.hasBudgets) return limit
   const { size, heap = 2 * size } = growth
   if (limit !== 'memory' && store.held.size + size > store.limits.jobBytes * (1 + QUEUE_RESERVE / 2)) return limit
   return fitsInHalfOfReserve(store, heap) ? null : 'memory'
@@ -65,8 +65,7 @@ export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
 
 /** Returns the limit that a parent would exceed by storing this result or failure reason of a child, or null. */
 export function limitOfResult(store: Store, value: string): BullLimit | null {
-  if (!store.isFourthVersion)
-    return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
+  if (!store.hasBudgets) return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
   // The shortest results take no more space than their placeholder.
   if (value.length <= RESULT_NOT_STORED.length) return null
   if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
@@ -87,7 +86,7 @@ export function growthOf(
  */
 export function limitOfSchedulers(store: Store, queue: string): BullLimit | null {
   const table = store.tables.get(queue)
-  if (!store.isFourthVersion || table === undefined || table.failedHeap <= table.held.heap * FAILED_SHARE) return null
+  if (!store.hasBudgets || table === undefined || table.failedHeap <= table.held.heap * FAILED_SHARE) return null
   return limitOf(store, { queue, jobs: 1, size: 1 })
 }
 
@@ -97,7 +96,7 @@ export function limitOfSchedulers(store: Store, queue: string): BullLimit | null
  */
 export function evictFinished(store: Store, count: number): void {
   for (let left = count; left > 0; left--) {
-    const limit = store.isFourthVersion ? limitOfCompleted(store) : 'doneJobBytes'
+    const limit = store.hasBudgets ? limitOfCompleted(store) : 'doneJobBytes'
     const job = limit === null ? undefined : nextToEvict(store)
     if (limit === null || job === undefined) return
     store.remove(job)
@@ -113,8 +112,8 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
 }
 
-function nextToEvict({ isFourthVersion, byCompletedSize, completed, failed }: Store): BullJob | undefined {
-  if (isFourthVersion) return byCompletedSize.first?.stages.completed.first
+function nextToEvict({ hasBudgets, byCompletedSize, completed, failed }: Store): BullJob | undefined {
+  if (hasBudgets) return byCompletedSize.first?.stages.completed.first
   if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
   // Take from the kind that is larger, so that a flood of one kind doesn't push out the other.
   return (completed.size >= failed.size ? completed : failed).jobs.first

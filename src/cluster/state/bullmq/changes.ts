@@ -115,7 +115,7 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
 
 /** From version 4, a running job doesn't fail because its progress or its log can't be stored. */
 function isRunning(store: Store, job: BullJob): boolean {
-  return store.isFourthVersion && job.stage === 'active'
+  return store.hasBudgets && job.stage === 'active'
 }
 
 function limitOfChange(store: Store, job: BullJob, growth: Growth): BullLimit | null {
@@ -130,7 +130,7 @@ function refuse(store: Store, { queue }: BullJob, refused: BullLimit): Outcome {
 function revive(store: Store, job: BullJob, isFirst: boolean): Outcome {
   const from = job.stage
   // From version 4 a failed job is already counted, so it can be retried even if the queues are full.
-  const isNew = store.isFourthVersion ? from === 'completed' : hasEnded(job)
+  const isNew = store.hasBudgets ? from === 'completed' : hasEnded(job)
   const refused = isNew ? admit(store, { queue: job.queue, jobs: 1, size: sizeOf(job), heap: heapOfJob(job) }) : null
   if (refused !== null) return { refused }
   const cleared = from === 'failed' ? { failedReason: '' } : { result: '' }

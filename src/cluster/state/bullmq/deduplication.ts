@@ -57,7 +57,7 @@ export function passKeyOn(store: Store, job: BullJob): void {
   if (next !== null && !table.jobs.has(next.id)) {
     store.setKey(table, key.key, { ...key, jobId: next.id, until: 0, next: null })
     // Redis spends a sequence number here, although the job already has its id.
-    if (store.isFourthVersion) store.setHead(table, { lastId: table.head.lastId + 1 })
+    if (store.hasFixes) store.setHead(table, { lastId: table.head.lastId + 1 })
     enqueue(store, { ...next, timestamp: store.now })
   } else if (key.until === 0) store.setKey(table, key.key, null)
 }
@@ -71,7 +71,7 @@ export function freeKey(store: Store, job: BullJob): void {
 
 /** From version 4, extending a key with `keepLastIfActive` makes it last until its job finishes, as on Redis. */
 function endsWithJob(store: Store, rule: Deduplication, holder: BullJob | undefined): boolean {
-  return store.isFourthVersion && rule.ttlMs > 0 && holder !== undefined && holder.key === rule.id && !hasEnded(holder)
+  return store.hasFixes && rule.ttlMs > 0 && holder !== undefined && holder.key === rule.id && !hasEnded(holder)
 }
 
 function keyOfJob({ keys }: BullTable, job: BullJob): Key | undefined {

@@ -141,14 +141,14 @@ function assign(store: Store, job: BullJob, client: Client): void {
 
 /** Returns how many jobs may start per window, or 0. On Redis, a queue's limit of 0 still lets the first job start. */
 function maxOf(store: Store, { table, max }: Client): number {
-  return Math.max(table.maxOr(max), store.isFourthVersion && table.head.meta.has('max') ? 1 : 0)
+  return Math.max(table.maxOr(max), store.hasFixes && table.head.meta.has('max') ? 1 : 0)
 }
 
 function countInWindow(store: Store, { table, durationMs }: Client): void {
   const { begun, windowEnd, meta } = table.head
   const ofQueueMs = Math.floor(Math.abs(Number(meta.get('duration')))) || 0
   // From version 4 the queue's duration wins over the worker's, as its maximum does.
-  const lengthMs = store.isFourthVersion && meta.has('duration') ? ofQueueMs : durationMs || ofQueueMs
+  const lengthMs = store.hasFixes && meta.has('duration') ? ofQueueMs : durationMs || ofQueueMs
   if (windowEnd > store.logTime) store.setHead(table, { begun: Math.min(begun + 1, Number.MAX_SAFE_INTEGER) })
   else store.setHead(table, { begun: 1, windowEnd: store.logTime + Math.min(lengthMs, MAX_SPAN_MS) })
 }

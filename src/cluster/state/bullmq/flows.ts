@@ -62,7 +62,7 @@ export function ensureFamily({ families }: BullTable, id: string): Family {
 export function childCompleted(store: Store, child: BullJob, result: string): void {
   if (kindOf(store, child) !== 'unprocessed') return
   // Before version 4, a child whose result doesn't fit isn't allowed to complete.
-  const isStored = !store.isFourthVersion || fits(store, child, result)
+  const isStored = !store.hasBudgets || fits(store, child, result)
   list(store, child, 'processed', isStored ? result : RESULT_NOT_STORED)
   wakeIfFree(store, child.parent)
 }

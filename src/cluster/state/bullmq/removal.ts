@@ -38,7 +38,7 @@ export function dropChosen(store: Store, table: BullTable, { ids, places }: Aske
     const job = table.jobs.get(id)
     if (job === undefined || job.place !== places[at] || isLocked(job)) return at
     // From version 4 a scheduler's last job can be cleaned once it has finished, as on Redis.
-    if (table.isScheduled(job) && !(store.isFourthVersion && hasEnded(job))) return at
+    if (table.isScheduled(job) && !(store.hasFixes && hasEnded(job))) return at
     drop(store, job)
     return []
   })
@@ -102,7 +102,7 @@ function leaveParent(store: Store, job: BullJob): boolean {
 
 /** Lets a parent whose last child was removed run next. From version 4 it ignores its priority, as on Redis. */
 function release(store: Store, parent: BullJob): void {
-  if (store.isFourthVersion) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })
+  if (store.hasFixes) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })
   else pushWaiting(store, parent, true)
 }
 

@@ -21,7 +21,7 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   const replaced = before && replaceable(table, before)
   const refused = admit(store, growthOf(store, table, command, replaced))
   if (refused !== null) return { refused }
-  const keepsDate = store.isFourthVersion && before && replaced && isOverdue(store.now, before, command)
+  const keepsDate = store.hasFixes && before && replaced && isOverdue(store.now, before, command)
   const first = keepsDate ? before.dueAt : firstDate(store.now, command, before, replaced !== undefined)
   const isTaken = (dueAt: number): boolean => (table.jobs.get(jobIdOf(id, dueAt)) ?? replaced) !== replaced
   let dueAt = first
@@ -77,7 +77,7 @@ function growthOf(store: Store, table: BullTable, command: Schedule, replaced: B
   const sizeOf = ({ name, data, shown }: Schedule | Scheduler): number => 2 * (name.length + data.length) + shown.length
   const before = table.schedulers.get(command.id)
   const isPending = before !== undefined && (replaced ?? table.jobs.get(before.jobId)?.run ?? null) !== null
-  if (store.isFourthVersion && isPending) return { queue: table.name, size: sizeOf(command) - sizeOf(before) }
+  if (store.hasBudgets && isPending) return { queue: table.name, size: sizeOf(command) - sizeOf(before) }
   const size = sizeOf(command) + command.opts.length
   return { queue: table.name, jobs: 1, size, heap: HEAP.scheduler + HEAP.job + 2 * size }
 }

@@ -1,6 +1,6 @@
 // Decides whether a command fits the limits of the queues: the fixed ones of versions 2 and 3, or the budgets from
 // version 4. It changes nothing, so `cluster.write` can ask before it applies anything.
-import { FOURTH_VERSION } from '../versions.js'
+import { BUDGETS_VERSION } from '../versions.js'
 import type { PartContext } from '../part.js'
 import type { AddCommand, QueueCommand, QueueLimit, ScheduleCommand } from './commands.js'
 import { heapOfJob, heapOfNewJob, heapOfSchedule, QUEUE_HEAP_BYTES } from './heap-size.js'
@@ -40,7 +40,7 @@ export class Admission {
     if (table === undefined && makesOne && tables.size >= QUEUE_LIMITS.queues) return 'queues'
     if (command.type === 'schedule') return this.#limitOfSchedule(command, context)
     // From version 4 a failed job already counts, so it can always be retried.
-    if (command.type !== 'retry' || context.version >= FOURTH_VERSION) return null
+    if (command.type !== 'retry' || context.version >= BUDGETS_VERSION) return null
     const job = table?.jobs.get(command.id)
     return job?.state === 'failed' ? this.#fixedLimitOf({ jobs: 1, bytes: sizeOf(job) }) : null
   }
@@ -65,7 +65,7 @@ export class Admission {
       addTo(all, growth)
     }
     if (newQueues > 0 && tables.size + newQueues > QUEUE_LIMITS.queues) return 'queues'
-    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf(all)
+    if (context.version < BUDGETS_VERSION) return this.#fixedLimitOf(all)
     all.heapBytes += newQueues * QUEUE_HEAP_BYTES
     for (const [queue, own] of byQueue) {
       const limit = budget.limitOf(queue, { own, all }, context)
@@ -77,7 +77,7 @@ export class Admission {
   /** Returns whether a job may grow from `before` to `after`, which has an error. */
   fitsError({ before, after }: { readonly before: Job; readonly after: Job }, context: PartContext): boolean {
     const bytes = sizeOf(after) - sizeOf(before)
-    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes }) === null
+    if (context.version < BUDGETS_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes }) === null
     const own = { jobs: 0, bytes, heapBytes: heapOfJob(after) - heapOfJob({ ...before, run: null }) }
     return this.#contents.budget.limitOf(before.queue, { own, all: own }, context) === null
   }
@@ -85,7 +85,7 @@ export class Admission {
   /** Like `limitOfJobs` for one job, without the sums for each queue if its queue exists. */
   #limitOfJob(command: AddCommand, context: PartContext): QueueLimit | null {
     const { tables, budget } = this.#contents
-    if (context.version < FOURTH_VERSION || !tables.has(command.queue)) return this.limitOfJobs([command], context)
+    if (context.version < BUDGETS_VERSION || !tables.has(command.queue)) return this.limitOfJobs([command], context)
     const growth = this.#growthOf(command, context)
     return budget.limitOf(command.queue, { own: growth, all: growth }, context)
   }
@@ -95,7 +95,7 @@ export class Admission {
     if (occupiesId(before)) return noAmount()
     const bytes = (id ?? LONGEST_ID).length + data.length + group.length
     const heapBytes = heapOfNewJob(id ?? LONGEST_ID, data, group)
-    if (before === undefined || version < FOURTH_VERSION) return { jobs: 1, bytes, heapBytes }
+    if (before === undefined || version < BUDGETS_VERSION) return { jobs: 1, bytes, heapBytes }
     // The job replaces a failed or cancelled one. What that frees beyond its own size isn't credited, because one write
     // may name the same id twice.
     const freedHeap = heapOfJob({ ...before, run: null })
@@ -108,7 +108,7 @@ export class Admission {
     const before = table?.schedules.get(command.name)
     if (before === undefined && schedules.total.count >= QUEUE_LIMITS.schedules) return 'schedules'
     const bytes = command.data.length - (before?.template.data.length ?? 0)
-    if (context.version < FOURTH_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes })
+    if (context.version < BUDGETS_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes })
     const more = heapOfSchedule({ name: command.name, template: command }) - (before ? heapOfSchedule(before) : 0)
     const own = { jobs: 0, bytes, heapBytes: more + (table === undefined ? QUEUE_HEAP_BYTES : 0) }
     return budget.limitOf(command.queue, { own, all: own }, context)

@@ -1,7 +1,7 @@
 // Removes finished jobs: those past their retention time, and those that exceed a limit. Everything except the expiry
 // of done jobs is reported.
 import type { BudgetName } from '../budgets.js'
-import { FOURTH_VERSION } from '../versions.js'
+import { BUDGETS_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext } from '../part.js'
 import { heapOfJob } from './heap-size.js'
@@ -32,7 +32,7 @@ export class Eviction {
   takeDue(context: PartContext): void {
     const victims: Victim[] = []
     while (victims.length < QUEUE_LIMITS.dueAtOnce) {
-      const over = context.version < FOURTH_VERSION ? this.#overFixedLimit() : this.#overBudget(context)
+      const over = context.version < BUDGETS_VERSION ? this.#overFixedLimit() : this.#overBudget(context)
       const victim = over ?? this.#expired(Math.floor(context.timestamp))
       if (victim === null) break
       this.#contents.remove(victim[0])
@@ -43,7 +43,7 @@ export class Eviction {
 
   /** Evicts done jobs until the state fits in memory, or they have made up for the bytes that were just added. */
   makeSpace(addedBytes: number, context: PartContext): void {
-    if (context.version < FOURTH_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
+    if (context.version < BUDGETS_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
     const victims: Victim[] = []
     for (let left = addedBytes; left > 0 && !context.fitsInMemory(0); ) {
       const victim = this.#overBudget(context)

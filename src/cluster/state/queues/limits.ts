@@ -1,9 +1,6 @@
 // The limits and defaults of queues. All nodes must apply them identically, so changing one requires a new state
 // machine version.
 
-/** The ClusterState version that adds queues. */
-export const QUEUES_VERSION = 2
-
 export const QUEUE_LIMITS = {
   /** Maximum number of queues. A queue counts while it has a job, a worker or a schedule, or is paused. */
   queues: 1_000,

@@ -1,7 +1,7 @@
 // The last step of a `cluster` run on an older release: one process is upgraded and killed, then the others are upgraded
 // and add the first job. The job must be accepted unless the killed process was rolled back, in which case the version
 // must not rise.
-import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
+import { QUEUES_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { textOf } from '../../../../dist/errors.js'

@@ -4,7 +4,7 @@
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
-import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
+import { QUEUES_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Grant } from '../../../../dist/cluster/types.js'
 import { isRaftError, textOf } from '../../../../dist/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'

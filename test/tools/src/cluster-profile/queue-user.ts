@@ -3,7 +3,7 @@
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { JobError } from '../../../../dist/cluster/queues/job-error.js'
 import type { Queue, RunningJob, Worker } from '../../../../dist/cluster/queues/types.js'
-import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
+import { QUEUES_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { QueueChecker } from './queue-checker.js'
 

@@ -1,7 +1,7 @@
 // Checks the budgets from state version 4. A limit may be lowered below what is stored, so the rules are about growth:
 // an accepted write stays within its budget, and a budget that evicts is back within its limit as soon as it can be.
 import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 
@@ -36,7 +36,7 @@ export class BudgetChecker {
     // Eviction runs once for each entry, before its first command.
     const isFirstOfEntry = entry.index !== this.#lastIndex
     this.#lastIndex = entry.index
-    if (state.versionInForce < FOURTH_VERSION || command[0] === 'limits') return
+    if (state.versionInForce < BUDGETS_VERSION || command[0] === 'limits') return
     const written = budgetsWrittenBy(entry)
     for (const { name, bytes, maxBytes, items } of this.#usage) {
       const before = earlier.find((usage) => usage.name === name)

@@ -9,7 +9,7 @@ import {
   type JobName,
 } from '../../../../dist/cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION, FEATURES } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
 
@@ -51,7 +51,7 @@ export class BullLedger {
       if (after.has(key)) continue
       const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, children, entry })
       const isEvicted = (): boolean =>
-        state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isCompleted(job, asked) && isReported(job.queue)
+        state.versionInForce < BUDGETS_VERSION ? hasEnded(job) : isCompleted(job, asked) && isReported(job.queue)
       if (request !== null || isEvicted()) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
       else this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and is gone`)
     }
@@ -105,7 +105,8 @@ function requestThatRemoved(job: BullJob, change: Change): string | null {
   if (job.stage !== 'waiting-children') return null
   // As on Redis, `clean` and `drain` also remove a parent with its last child. Below state version 4, so does trimming.
   const { asked, before, after, entry } = change
-  const cascades = asked.type === 'finish' ? entry.state.versionInForce < FOURTH_VERSION : asked.type !== 'remove'
+  const cascades =
+    asked.type === 'finish' ? entry.state.versionInForce < FEATURES.bullmqFixes.version : asked.type !== 'remove'
   const hasLostChild = [...before].some(
     ([key, child]) => !after.has(key) && isRemovedOnRequest(child, change) && descendsFrom(child, job, change),
   )

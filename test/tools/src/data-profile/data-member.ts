@@ -1,6 +1,6 @@
 // The application of one process incarnation in the `data` profile: the workloads that its release supports.
 import { bullmqBackend } from '../../../../dist/bullmq/backend.js'
-import { THIRD_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BULLMQ_VERSION, RATE_LIMITS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { BULL_QUEUES, BullProducer } from './bull-producer.js'
 import { BullWorker } from './bull-worker.js'
 import type { DataSettings } from './data-settings.js'
@@ -28,8 +28,9 @@ export class DataMember {
     const own = (label: string): DataProcess => ({ ...process, random: process.random.fork(label) })
     if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
     if (workloads.includes('visitors')) this.#workloads.push(new Visitors(own('visitors')))
-    if (workloads.includes('rates') && version >= THIRD_VERSION) this.#workloads.push(new RateClient(own('rates')))
-    if (workloads.includes('bullmq') && version >= THIRD_VERSION) {
+    if (workloads.includes('rates') && version >= RATE_LIMITS_VERSION)
+      this.#workloads.push(new RateClient(own('rates')))
+    if (workloads.includes('bullmq') && version >= BULLMQ_VERSION) {
       const factory = bullmqBackend(process.cluster)
       this.#workloads.push(new BullProducer(own('bullmq'), factory))
       for (const queue of BULL_QUEUES) this.#workloads.push(new BullWorker(own(queue), factory, queue))

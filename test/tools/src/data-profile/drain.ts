@@ -1,7 +1,7 @@
 // Checks that the cluster recovers after the faults: it reaches the newest state version, and every job finishes,
 // except for parents that wait for a failed child.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { DataMember } from './data-member.js'
@@ -48,7 +48,7 @@ export async function expectDrainedQueues({
 }
 
 function problemsIn({ parts, versionInForce }: ClusterState): string[] {
-  const problems = versionInForce < FOURTH_VERSION ? [`is still on version ${versionInForce}`] : []
+  const problems = versionInForce < NEWEST_VERSION ? [`is still on version ${versionInForce}`] : []
   for (const { name, jobs } of parts.queues.tables()) {
     for (const { id, state } of jobs.values())
       if (state !== 'done' && state !== 'failed') problems.push(`has the job ${id} of ${name} in '${state}'`)

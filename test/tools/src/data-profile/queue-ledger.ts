@@ -1,7 +1,7 @@
 // Accounts for every job that `cluster.queue` has accepted. It compares the jobs before and after each entry: a job that
 // is gone must have been removed on request, have outlived its retention, or be a finished job whose eviction is allowed
 // and was reported.
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { QueueCommand } from '../../../../dist/cluster/state/queues/commands.js'
 import type { Job } from '../../../../dist/cluster/state/queues/job.js'
 import { RETENTION_MS } from '../../../../dist/cluster/state/queues/limits.js'
@@ -44,7 +44,7 @@ export class QueueLedger {
       if (after.has(number)) continue
       const cause = causeOf(job, commands, state.logTime)
       const isEvicted = (): boolean =>
-        state.versionInForce < FOURTH_VERSION ? hasEnded(job) : isDone(job, commands) && isReported(job.queue)
+        state.versionInForce < BUDGETS_VERSION ? hasEnded(job) : isDone(job, commands) && isReported(job.queue)
       if (cause !== null || isEvicted()) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
       else invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} was ${job.state}, and is gone`)
     }

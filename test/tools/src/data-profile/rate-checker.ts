@@ -1,6 +1,6 @@
 // Checks the rate limits. It follows each key's window through the log, and counts the requests that the processes
 // admit. Only the keys that a client announces are checked, so a flood of other keys doesn't slow the checker down.
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Counter } from '../../../../dist/cluster/state/rates.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf } from './checker-world.js'
@@ -69,7 +69,7 @@ export class RateChecker {
     const { name, key, limit, window } = account
     const problem = `at entry ${entry.index} ${name} ended the window of ${key} early, after ${window?.drawn} of ${limit} requests`
     account.window = null
-    if (entry.state.versionInForce < FOURTH_VERSION && 'crowded' in entry.answer) return
+    if (entry.state.versionInForce < BUDGETS_VERSION && 'crowded' in entry.answer) return
     if (evictedOf(entry, 'rateLimits') === 0)
       this.#world.invariants.fail('rate-limit-held', `${problem}, without a report`)
     else if ((window?.drawn ?? 0) >= limit) this.#world.invariants.fail('blocked-stays-blocked', problem)

@@ -4,7 +4,7 @@ import { ClusterBudgets } from '../../../../dist/cluster/budgets/cluster-budgets
 import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -112,8 +112,8 @@ class DataRun {
   }
 
   #upgrade(node: NodeId): void {
-    const { version = FOURTH_VERSION } = this.cluster.process(node)?.current?.stateMachine ?? {}
-    if (version >= FOURTH_VERSION) return
+    const { version = NEWEST_VERSION } = this.cluster.process(node)?.current?.stateMachine ?? {}
+    if (version >= NEWEST_VERSION) return
     this.cluster.inject({ type: 'crash', node })
     this.cluster.inject({ type: 'restart', node })
   }
@@ -135,7 +135,7 @@ class DataRun {
     }
     return () => {
       announceVersions(node, stateMachine.state, { cluster: stateMachine })
-      if (stateMachine.version >= FOURTH_VERSION) this.#announceLimits(process)
+      if (stateMachine.version >= NEWEST_VERSION) this.#announceLimits(process)
       engine.begin()
       this.#members.set(node.id, new DataMember(process, this.#settings, stateMachine.version))
     }

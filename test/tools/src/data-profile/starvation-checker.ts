@@ -1,7 +1,7 @@
 // Checks each write that a full budget refuses, from state version 4 on: sessions, caches and rate limits must not have
 // caused the refusal, and one full queue must not block another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
-import { FOURTH_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
 import type { MapCommand } from '../../../../dist/cluster/state/maps/commands.js'
 import { ownBytesOf } from '../../../../dist/cluster/state/maps/entry.js'
@@ -36,7 +36,7 @@ export class StarvationChecker {
           ? [command[2]]
           : []
     for (const { map } of changes) this.#maps.add(map)
-    if (state.versionInForce < FOURTH_VERSION) {
+    if (state.versionInForce < BUDGETS_VERSION) {
       for (const map of VISITORS_MAPS) this.#oldVersions.set(map, state.parts.maps.table(map)?.version ?? 0)
     } else if (answer.type === 'mapsFull' || (command[0] === 'maps' && answer.type === 'full')) {
       if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? ''))

@@ -1,10 +1,6 @@
 // The logic of ClusterState outside its parts: versions, processes, local events, and snapshots that it must reject.
 import { beforeEach, expect, it } from 'vitest'
-import {
-  ClusterState,
-  QUEUES_VERSION_REQUEST,
-  THIRD_VERSION_REQUEST,
-} from '../../../../src/cluster/state/cluster-state.js'
+import { ClusterState, versionRequest } from '../../../../src/cluster/state/cluster-state.js'
 import { decodeRecords, encodeRecords } from '../../../../src/cluster/state/records.js'
 import { bytes, STARTED, StateReplica } from './state-replica.js'
 
@@ -30,12 +26,12 @@ it("ClusterState asks for a higher state machine version only when a process req
     return [state.wantedVersion, state.versionInForce, rises]
   }
   expect(after(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])).toEqual([1, 1, 0])
-  expect(after(['orders', 1, QUEUES_VERSION_REQUEST], 1)).toEqual([2, 1, 0])
+  expect(after(['orders', 1, versionRequest(2)], 1)).toEqual([2, 1, 0])
   expect([after(['tick'], 2), after(['tick'], 2)]).toEqual([
     [2, 2, 1],
     [2, 2, 1],
   ])
-  expect(after(['orders', 1, THIRD_VERSION_REQUEST], 2)).toEqual([3, 2, 1])
+  expect(after(['orders', 1, versionRequest(3)], 2)).toEqual([3, 2, 1])
   expect(replica.state.wantedVersion).toBe(3)
 })
 

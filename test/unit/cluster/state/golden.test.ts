@@ -4,12 +4,7 @@
 import { readFile } from 'node:fs/promises'
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import {
-  type ClusterCommand,
-  ClusterState,
-  QUEUES_VERSION_REQUEST,
-  THIRD_VERSION_REQUEST,
-} from '../../../../src/cluster/state/cluster-state.js'
+import { type ClusterCommand, ClusterState, versionRequest } from '../../../../src/cluster/state/cluster-state.js'
 import { OF_BULLMQ, OF_BULLMQ_4 } from '../../bullmq/golden-commands.js'
 
 const STARTED = 1_700_000_000_000.5
@@ -57,7 +52,7 @@ const runOf = (id: string, place: number) => ({ queue, id, token: numberAt(place
 const OF_VERSION_2: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
   ['processes', { ...hello, id: 'b' }],
-  ['orders', 1, QUEUES_VERSION_REQUEST],
+  ['orders', 1, versionRequest(2)],
   ['processes', { type: 'beat', process: 1, knows: 2 }],
   ['queues', 1, { type: 'room', queue, worker: 1, room: 3, atOnceInAll: 9, atOncePerGroup: 1 }],
   ['queues', 2, { ...add, id: 'done' }],
@@ -90,7 +85,7 @@ const draw = { type: 'draw', ...rate, want: 2, windowMs: 60_000 } as const
 
 const OF_RATES: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
-  ['orders', 1, THIRD_VERSION_REQUEST],
+  ['orders', 1, versionRequest(3)],
   ['rates', 1, draw],
   ['rates', 1, { ...draw, want: 12 }],
   ['rates', 1, { type: 'refund', ...rate, window: 3 }],

@@ -2,7 +2,7 @@
 import { DEFAULT_LIMITS } from '../../../../../src/cluster/state/budgets.js'
 import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
 import { isCommand } from '../../../../../src/cluster/state/command-schema.js'
-import { FOURTH_VERSION } from '../../../../../src/cluster/state/versions.js'
+import { BUDGETS_VERSION } from '../../../../../src/cluster/state/versions.js'
 import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.js'
 import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
@@ -65,7 +65,7 @@ export function nextCommand(draw: Draw, index: number): ClusterCommand {
   const { process, beats } = own
   if (draw.chance(0.005)) return ['processes', draw.of({ type: 'bye', process }, { type: 'silent', process, beats })]
   const { limits, versionInForce } = draw.state
-  if (versionInForce >= FOURTH_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005))
+  if (versionInForce >= BUDGETS_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005))
     return ['limits', process, { type: 'set', limits: { ...DEFAULT_LIMITS, ...drawTinyLimits(draw.random) } }]
   for (;;) {
     const command = draw.of(...MAKERS)(draw, process, index)
