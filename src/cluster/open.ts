@@ -83,7 +83,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const wasRestored = watchRestore(machine)
   const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
-  const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap, isCombined: true })
+  const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap })
   const members = new Members(engine, resolved.tags)
   node.on('fatal', (error) => {
     engine.liveness.end(

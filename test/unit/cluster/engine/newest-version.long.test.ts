@@ -99,15 +99,10 @@ describe('a new cluster of three processes', () => {
     expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
   })
 
-  it("a command that is proposed directly to the application's state is never refused during the upgrade", async () => {
+  it("the first command for the application's state is applied under that state's newest version", async () => {
     await sim.openAll(IDS, () => withOrders(2))
-    const calls: Promise<unknown>[] = []
-    await sim.until(() => {
-      for (const { node } of sim.running.values())
-        if (node.status().ready) calls.push(node.propose({ part: 'orders', command: 1 } as never))
-      return calls.length > 0 && versions().join() === '4'
-    })
-    expect(await accepted(calls)).toBe(calls.length)
+    const firsts = IDS.map((id) => sim.of(id).state('orders').propose(1))
+    expect(await sim.settled(Promise.all(firsts))).toEqual([2, 2, 2])
   })
 })
 
