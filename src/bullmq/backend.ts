@@ -126,7 +126,7 @@ class Backend extends Runs implements IQueueBackend {
     return ids.map((id, at) => accepted(id, { call: 'addJob', parentKey: entries[at]?.job.parentKey, link: this.link }))
   }
 
-  /** Adds the whole flow atomically. */
+  /** Adds all jobs of a flow (a tree of parent and child jobs) atomically. */
   async addFlow(entries: readonly FlowEntry[]): Promise<[Error | null, string | number][]> {
     const jobs = entries.map(({ prefix, queueName, jobData, jobId, parentKeyOpts }) => {
       const queue = checkName('the name of the queue with its prefix', `${prefix}:${queueName}`)
@@ -280,7 +280,8 @@ class Backend extends Runs implements IQueueBackend {
   async drain(withDelayed: boolean): Promise<void> {
     await this.link.sync()
     const { wait, prioritized, delayed } = this.table.stages
-    // Redis's order, which decides in which order parents in other queues start.
+    // Remove the jobs in the same order as Redis, because that decides the order in which their parents in other queues
+    // start.
     const others = (withDelayed ? [delayed, prioritized] : [prioritized]).flatMap((jobs) => jobs.slice(0, jobs.size))
     await this.#drop([...wait.slice(0, wait.size).reverse(), ...others])
   }
@@ -359,7 +360,9 @@ class Backend extends Runs implements IQueueBackend {
   }
 }
 
-/** A result omits the ids that the jobs were given. */
+/**
+ * Returns the id of each added job. The state's result omits ids that the caller chose, so those are taken from `jobs`.
+ */
 function idsOf(jobs: readonly NewJob[], added: readonly AddedId[]): readonly (string | Refused)[] {
   return added.map((id, at) => id ?? jobs[at]?.id ?? '')
 }

@@ -1,4 +1,5 @@
-// Selects the jobs for `queue.clean` from the local state. It stops at the limit, and lets the event loop run in between.
+// Selects the jobs for BullMQ's `queue.clean` from the local state. The scan stops at the caller's limit, and yields to
+// the event loop between pages.
 import type { Engine } from '../cluster/engine/engine.js'
 import type { Stage } from '../cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded } from '../cluster/state/bullmq/job.js'
@@ -9,9 +10,9 @@ const PAGE_JOBS = 512
 
 interface Request {
   readonly stage: Stage
-  /** Only jobs up to this date are cleaned. */
+  /** Only jobs with a timestamp up to this time are cleaned, in ms since the epoch. */
   readonly until: number
-  /** 0 for no limit. */
+  /** Maximum number of jobs to clean; 0 for no limit. */
   readonly limit: number
 }
 
@@ -22,7 +23,7 @@ export async function jobsToClean(engine: Engine, table: BullTable, request: Req
   const [jobs, slices] = [table.stages[stage], new TimeSlices(engine.clock)]
   const found: BullJob[] = []
   const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
-  // Jobs that arrive meanwhile must not keep this loop going.
+  // Visit at most as many jobs as exist now, so that newly added jobs can't keep the scan running forever.
   let left = jobs.size
   for (let page = jobs.slice(0, PAGE_JOBS); page.length > 0; ) {
     for (const job of page) {
@@ -30,7 +31,7 @@ export async function jobsToClean(engine: Engine, table: BullTable, request: Req
       if (dateOf(job) <= until && !job.run?.isLocked && !isSpared(job) && found.push(job) >= most) return found
       if (slices.isOver()) await slices.next()
     }
-    // Positions shift while the event loop runs.
+    // Find the next page by the last job's sort key, because jobs may be added or removed while the scan yields.
     const { rank, place } = page.at(-1) as BullJob
     const start = jobs.countOf((job) => job.rank < rank || (job.rank === rank && job.place <= place))
     page = jobs.slice(start, start + PAGE_JOBS)

@@ -13,7 +13,7 @@ export interface Call {
   /** The state that the job was required to be in. */
   readonly stage?: string | undefined
   readonly parentKey?: string | undefined
-  /** Lets the error of a full budget give the numbers. */
+  /** Supplies the current usage and limits, so that the error for a full budget can include them. */
   readonly link?: { readonly store: Store; readonly limits: StateLimits }
 }
 

@@ -196,11 +196,15 @@ export class Getters extends Connection {
     })
   }
 
-  /** @throws RaftError RAFT_TOO_LARGE if a result wasn't stored, so that a parent never computes with a gap unawares */
+  /**
+   * Returns the return values of a parent job's completed children.
+   * @throws RaftError RAFT_TOO_LARGE if a value wasn't stored, so that the parent never works with incomplete results
+   * unknowingly
+   */
   getProcessedChildrenValues(id: string): Promise<Record<string, string>> {
     const resultOf = ([key, child]: readonly [string, Child]): readonly [string, string] => {
       if (child.value !== RESULT_NOT_STORED) return [key, child.value]
-      // The child keeps its own copy until it is removed or evicted.
+      // The parent couldn't store this result, but the child job has its own copy until it is removed or evicted.
       const own = this.link.store.job(child)?.result
       if (own && own !== RESULT_NOT_STORED) return [key, own]
       const text = `the child ${key} completed, but its return value was not stored, because it was too large or the queues were full`

@@ -17,13 +17,13 @@ import type { SortedBlocks } from './state/queues/sorted-blocks.js'
 const MAX_HOLDERS = 20
 const MAX_BULLMQ_QUEUES = 100
 const MAX_FAILURES = 10
-/** So that one failing queue doesn't hide the others. */
+/** Maximum number of failed jobs shown per queue, so that one failing queue doesn't hide the others. */
 const MAX_FAILURES_PER_QUEUE = 3
 
 export function applicationStatusOf(engine: Engine): ApplicationStatus {
   const { state, clock } = engine
   const { roles, locks, queues, bullmq } = state.parts
-  // The replicated clock pauses between entries, and while there is no leader.
+  // Also use the wall clock, because the replicated clock pauses between entries and while there is no leader.
   const now = Math.max(state.logTime, clock.wallTime())
   const oldestWaitingMs = new Map<string, number>()
   for (const { name, waiting } of queues.tables())
@@ -51,7 +51,7 @@ function holdersOf({ processes }: ClusterState, locks: Locks, now: number): Exce
     (one, other) =>
       Math.sign(other.waiting.size) - Math.sign(one.waiting.size) || one.holder.token - other.holder.token,
   )
-  // A fencing token is the time of its grant, unless there was more than one grant per ms.
+  // A fencing token doubles as the time at which the lock was granted, unless there was more than one grant per ms.
   const holders = items.map(({ holder: { lock, process, token }, waiting }) => {
     return {
       name: lock,
@@ -65,14 +65,14 @@ function holdersOf({ processes }: ClusterState, locks: Locks, now: number): Exce
 
 function bullmqStatusOf({ name, stages, clients, isPaused }: BullTable, now: number): QueueStatus {
   const { wait, prioritized, delayed, active, completed, failed } = stages
-  // The oldest job is at one end of its line, unless it has a middle priority.
+  // Check only the first and last waiting jobs. This misses the oldest job only if it has a middle priority.
   const ends = [wait.first, wait.last, prioritized.first, prioritized.last].filter((job) => job !== undefined)
   const waitedMs = ends.map(({ timestamp, delay, processedOn }) => now - Math.max(timestamp + delay, processedOn ?? 0))
   const counts = {
     ...{ waiting: wait.size + prioritized.size, delayed: delayed.size + stages['waiting-children'].size },
     ...{ running: active.size, done: completed.size, failed: failed.size },
   }
-  // BullMQ names the client of a QueueEvents with this suffix.
+  // Don't count QueueEvents as workers. BullMQ gives their client names the suffix `:qe`.
   const workers = [...clients].filter((client) => !client.isClosed && !client.name.endsWith(':qe')).length
   return { name, counts, workers, isPaused, oldestWaitingMs: ends.length === 0 ? null : Math.max(0, ...waitedMs) }
 }
@@ -90,7 +90,7 @@ function* failuresOf({ parts: { queues, bullmq } }: ClusterState, now: number): 
   }
 }
 
-/** Returns the first items in this order, without sorting them all. */
+/** Returns the first `count` items in the order of `compare`, without sorting all items. */
 function firstOf<Item>(all: Iterable<Item>, count: number, compare: (one: Item, other: Item) => number): Excerpt<Item> {
   const items: Item[] = []
   let total = 0

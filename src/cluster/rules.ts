@@ -15,9 +15,9 @@ export interface ClusterRules {
   /** Returns whether a process has been silent too long. `heardAt` is when this node applied its last heartbeat. */
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
   /**
-   * Returns whether a process withholds its heartbeats, so that the cluster reassigns its locks, roles and jobs.
-   * `idleChecks` counts the consecutive checks, six per `aliveMs`, at which it heard a leader and had applied nothing, or
-   * not yet the entries that were committed before the first of them.
+   * Returns whether a stalled process should stop sending heartbeats, so that the cluster reassigns its locks, roles
+   * and jobs. `idleChecks` counts the consecutive checks (six per `aliveMs`) at which the process had a leader, but had
+   * applied nothing or was still missing entries committed before the first such check.
    */
   isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
   /** Returns the voters that the closing voter `id` demotes so that the others keep a majority. */

@@ -38,7 +38,8 @@ export async function runTiebreaker(options: ClusterOptions, print: (line: strin
     if (!ready || suffrage === 'none') continue
     const { text, voters } = cluster.health()
     const states = statesOfAllIn(configuration)
-    // Only the operator may take the cluster below three voters.
+    // The tiebreaker doesn't leave by itself if fewer than three voters would remain, because that is the operator's
+    // decision.
     const isNeeded = states !== undefined && suffrage === 'voter' && voters <= MIN_VOTERS
     const advice = isNeeded ? `. ${neededVoterAdvice(cluster.node.id, states)}` : ''
     const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${text}${advice}`

@@ -158,18 +158,19 @@ export interface Cluster extends AsyncDisposable {
   usage(): ClusterUsage
   /**
    * Removes the process with this id, whether it is running or down, and keeps it out across restarts. It gets no vote,
-   * lock, role or job until `readmit` is called. A spare takes its vote if there is one. Resolves once it is no longer
-   * a member.
+   * lock, role or job until `readmit` is called. A non-voting member takes over its vote if there is one. Resolves once
+   * it is no longer a member.
    * @param options - `timeoutMs` defaults to three times `aliveMs`
    * @throws RaftError RAFT_INVALID_CONFIGURATION: the other voters could not continue, and nothing was changed.
-   *   RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_STOPPED: the id may be excluded; the call is safe to repeat.
-   *   RAFT_INVALID_OPTION, RAFT_OVERLOADED (the maps are full)
+   * RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_STOPPED: the id may be excluded; the call is safe to repeat.
+   * RAFT_INVALID_OPTION, RAFT_OVERLOADED (the maps are full)
    */
   exclude(id: string, options?: CallOptions): Promise<void>
   /**
-   * Undoes `exclude`. A process that still runs at its old address returns immediately, any other at its next start.
-   * Does nothing if the id isn't excluded.
-   * @throws RaftError, the same as `RaftNode.addMember`. The id may then be readmitted, and return at its next start
+   * Undoes `exclude`. A process that is still running at its old address rejoins immediately, and any other at its next
+   * start. Does nothing if the id isn't excluded.
+   * @throws RaftError, the same as `RaftNode.addMember`. The process may still have been readmitted, and then rejoins
+   * at its next start
    */
   readmit(id: string, options?: CallOptions): Promise<void>
   /**
@@ -225,12 +226,13 @@ export interface Health {
   readonly missingNonVoters?: readonly string[]
   /** The zone that holds a majority of the votes, so that writes stop if it fails. Absent if there is none. */
   readonly majorityZone?: string
-  /** The ids that `exclude` keeps out. Absent if there are none. */
+  /** The ids of the processes that were excluded with `exclude`. Absent if there are none. */
   readonly excluded?: readonly string[]
   /**
    * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up and, if it is
-   * eligible to vote, has any vote that it is due and the cluster can tolerate another failure. A rolling deployment
-   * therefore stops the next process only when that is safe. It then stays true as long as the cluster acknowledges this process's heartbeats.
+   * eligible to vote, has been promoted if a promotion is expected, and the cluster can tolerate another failure. A
+   * rolling deployment therefore stops the next process only when that is safe. It then stays true as long as the
+   * cluster acknowledges this process's heartbeats.
    */
   readonly ready: boolean
   /** Present once `close` has been called. This process is then not `ready`. */
@@ -335,7 +337,9 @@ export interface ClusterPart<Command, Result> {
   propose(command: Command, options?: CallOptions): Promise<Result>
   /** The state machine that was passed in `states`. Use it to read the local state. */
   readonly machine: AnyStateMachine<Command, Result>
-  /** The cluster's node, whose `read` makes a read of `machine` linearizable. `cluster.state` always provides it. */
+  /**
+   * The cluster's Raft node. Use its `read` method for linearizable reads of `machine`. Always set by `cluster.state`.
+   */
   readonly node?: AnyRaftNode | undefined
 }
 
@@ -374,7 +378,10 @@ export interface ReplicatedMap<V> extends Iterable<[string, Frozen<V>]> {
   has(key: string): boolean
   /** Number of keys in the map. */
   readonly size: number
-  /** `expiresAt` is set for a key with a TTL: a time on the replicated clock, in ms since the epoch. */
+  /**
+   * Returns a key's value and version. For a key with a TTL, `expiresAt` is its expiry on the replicated clock, in ms
+   * since the epoch.
+   */
   entryOf(key: string): { readonly value: Frozen<V>; readonly version: number; readonly expiresAt?: number } | undefined
   /** Resolves with the new version, or with null if the key's version did not match `ifVersion`. */
   set<Given = V>(key: string, value: Plain<V, Given>, options?: SetOptions): Promise<number | null>

@@ -30,7 +30,7 @@ export async function write(
   }
 }
 
-/** Resolves with the jobs, or with null if a key's version didn't match. */
+/** Proposes a `cluster.write`. Resolves with the added jobs, or with null if a key's version didn't match. */
 export async function proposeWrite(
   queues: ClusterQueues,
   { changes, jobs }: { readonly changes: readonly MapCommand[]; readonly jobs: readonly AddCommand[] },

@@ -18,9 +18,9 @@ interface LocalCounter {
   readonly endsAt: number
 }
 
-/** The share of the counters that is evicted together, so that a flood doesn't sort them for every key. */
+/** The fraction of the counters to evict in one go, so that a flood of new keys doesn't cause a sort for every key. */
 const EVICTED_SHARE = 0.1
-/** How long to wait after an eviction found too many blocked keys, in ms. */
+/** How long to pause evictions after an attempt found too few counters that aren't blocked, in ms. */
 const CROWDED_MS = 1_000
 /** How long the number of cluster members is cached, in ms. */
 const MEMBERS_MS = 1_000
@@ -85,7 +85,10 @@ export class FallbackCounts {
     return counter !== undefined && this.#engine.clock.now() < counter.endsAt ? counter : undefined
   }
 
-  /** Returns a new counter. If there is no space for it, it isn't kept, so the key's requests pass uncounted. */
+  /**
+   * Creates a local counter for a key. If there is no space, the counter isn't stored, so the key's requests aren't
+   * limited.
+   */
   #add(key: string, endsAt: number): LocalCounter {
     const { limits, monitor } = ClusterBudgets.of(this.#engine)
     const maxCounters = maxCountersOf(limits)
@@ -100,7 +103,10 @@ export class FallbackCounts {
     return counter
   }
 
-  /** Removes expired counters, and then those with the lowest counts, but no blocked one. Returns whether any was removed. */
+  /**
+   * Removes expired counters, and then those with the lowest counts, but never a blocked key's. Returns whether any was
+   * removed.
+   */
   #evict(wanted: number): boolean {
     const now = this.#engine.clock.now()
     if (now < this.#crowdedUntil) return false
@@ -108,7 +114,8 @@ export class FallbackCounts {
     for (const [key, { endsAt }] of this.#counts) if (endsAt <= now) this.#counts.delete(key)
     const missing = Math.max(0, wanted - (before - this.#counts.size))
     const open = [...this.#counts].filter(([, { isBlocked }]) => !isBlocked)
-    // Evicting the last few keys that aren't blocked would let each new key reset the previous one.
+    // If nearly all keys are blocked, evict nothing: each new key would otherwise evict the previous key and reset its
+    // count.
     if (open.length < missing) this.#crowdedUntil = now + CROWDED_MS
     else if (missing > 0) {
       open.sort(([, one], [, other]) => one.used - other.used)

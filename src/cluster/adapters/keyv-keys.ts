@@ -1,13 +1,16 @@
-// Where a Keyv store keeps its keys in the map. Keyv 5 prefixes each key with its namespace, unless it has
+// Maps Keyv's keys to keys of the replicated map. Keyv 5 prefixes each key with its namespace, unless it has
 // `useKeyPrefix: false`. The store then adds a prefix itself, so that namespaces stay apart and `clear` finds the keys.
-// Older releases stored such keys bare, and those are still read.
+// Older releases stored such keys without a prefix ("bare"), and those are still read.
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
 import { keysOf } from '../maps/map.js'
 import type { ReplicatedMap } from '../types.js'
 
-/** Follows a prefix that the store added, so that the iterator knows to remove it. */
+/** Marks the end of a key prefix that the store added itself, so that the iterator can strip that prefix again. */
 const ADDED = '\u001f'
-/** The key that records a `clear`. A bare key doesn't name its namespace, so `clear` can only hide those. */
+/**
+ * The key that records a namespace's `clear`. Unprefixed keys may belong to any namespace, so `clear` hides them
+ * instead of deleting them.
+ */
 const CLEARED = '\u001e'
 
 export function prefixOf(namespace: string | undefined): string {
@@ -22,14 +25,17 @@ export class KeyvKeys {
     this.#map = map
   }
 
-  /** Returns the key under which a value is written. */
+  /** Returns the map key under which the value of this Keyv key is written. */
   toWrite(key: string, prefix: string): string {
     if (typeof key !== 'string' || key.startsWith(prefix)) return key
     this.#hasSeenBare = true
     return prefix.length + key.length < MAX_NAME_LENGTH ? `${prefix}${ADDED}${key}` : key
   }
 
-  /** Returns the key with the latest value. During an upgrade, an older release may still write the bare one. */
+  /**
+   * Returns the map key that holds this Keyv key's latest value. During an upgrade, an older release may still write
+   * the unprefixed key.
+   */
   toRead(key: string, prefix: string): string {
     const own = this.toWrite(key, prefix)
     if (own === key || !this.#map.has(key)) return own
@@ -44,7 +50,7 @@ export class KeyvKeys {
     return keys.map((key) => [key, prefix !== '' && key.startsWith(added) ? key.slice(added.length) : key])
   }
 
-  /** Hides the bare keys from this namespace, if it may have any. */
+  /** Hides the unprefixed keys of older releases from this namespace, as part of `clear`. */
   async hideBare(prefix: string): Promise<void> {
     if (prefix === '') return
     const isKeyvValue = (value: unknown): boolean => typeof value === 'string' && value.startsWith('{"value":')

@@ -273,15 +273,15 @@ function hasNoOverlap(task: CronTask | undefined): boolean {
 }
 
 /**
- * Returns when the run after this one is due, or null if that is unknown. The date serves only to detect missed runs, so
- * a bad one must neither stop this run nor be stored.
+ * Returns when the task's next run is due, or null if that is unknown. The date is used only to detect missed runs, so
+ * an invalid date must neither stop the current run nor be stored.
  */
 function nextAtOf(run: OwnRun): number | null {
   let problem: string
   try {
     const nextAt = run.task?.getNextRun()?.getTime() ?? null
     if (nextAt === null || nextAt > run.dueAt) return nextAt
-    // A date that isn't later would be reported as a missed run.
+    // Ignore a next date that isn't after the current run, because it would be reported as a missed run.
     if (!Number.isNaN(nextAt)) return null
     problem = 'returned an invalid date'
   } catch (error) {

@@ -1,29 +1,33 @@
-// Socket.IO asks only the servers that a namespace's adapter has heard of. A greeting may still be on its way, and the
-// answer would then look complete although it isn't. So a question first pings the processes that the adapter doesn't
-// know. A channel keeps each sender's order, so their greetings have arrived once they answer.
+// Makes a Socket.IO adapter wait until it knows all other servers before it sends a request such as `fetchSockets`.
+// Socket.IO asks only the servers that have announced themselves, so a late announcement would make an incomplete
+// answer look complete. The adapter therefore first pings the processes that it doesn't know. A channel keeps each
+// sender's order, so a process's announcement arrives before its reply to the ping.
 import { after, monotonicNow } from '../../timers.js'
 
-/** How long a new adapter waits for processes that may never answer: those without a server, and older releases. In ms. */
+/**
+ * How long a new adapter waits for processes that may never answer a ping (no Socket.IO server, or an older release),
+ * in ms.
+ */
 const STARTUP_MS = 1_000
-/** How often a wait checks whether a silent process has timed out, in ms. */
+/** How often a pending request checks whether a silent process has timed out, in ms. */
 const CHECK_MS = 50
 
 /** Another process with a Socket.IO server. */
 interface Server {
   heardAt: number
-  /** The last ping that it has answered; null if it has answered none, as an older release. */
+  /** The number of the last ping that this server answered; null if it has answered none, as with an older release. */
   answered: number | null
 }
 
 interface DiscoveryOptions {
   readonly ownId: string
   readonly members: () => readonly string[]
-  /** The silence after which a server counts as gone, in ms. */
+  /** How long a server may be silent before it counts as gone, in ms. */
   readonly timeoutMs: number
   readonly ping: (number: number) => void
 }
 
-/** The adapter of the namespace that asks. */
+/** A namespace's adapter that is about to send a request to the other servers. */
 export interface Asker {
   readonly createdAt: number
   knows(process: string): boolean
@@ -34,7 +38,10 @@ export class ServerDiscovery {
   readonly #startedAt = monotonicNow()
   readonly #servers = new Map<string, Server>()
   readonly #waiters = new Set<() => void>()
-  /** Starts at the wall clock, so that a late answer to an earlier process with this id doesn't count. */
+  /**
+   * The number of the last ping. It is seeded from the wall clock, so that a late reply to this process's previous run
+   * is ignored.
+   */
   #lastPing = Date.now() * 1_000
 
   constructor(options: DiscoveryOptions) {
@@ -67,7 +74,10 @@ export class ServerDiscovery {
     this.#checkAll()
   }
 
-  /** Resolves once the adapter knows every server that has its namespace now; null if that is so already. */
+  /**
+   * Resolves once the adapter knows every server that currently has its namespace. Returns null if there is no need to
+   * wait.
+   */
   whenKnown(asker: Asker): Promise<void> | null {
     const [ping, askedAt] = [this.#lastPing + 1, monotonicNow()]
     if (this.#missing(asker, ping).length === 0) return null
@@ -79,7 +89,7 @@ export class ServerDiscovery {
         const missing = this.#missing(asker, ping)
         if (missing.length > 0 && monotonicNow() - askedAt < this.#options.timeoutMs)
           return void (cancel = after(CHECK_MS, check))
-        // A server that is heard but doesn't answer has been rolled back to an older release.
+        // Stop waiting for a server that sends messages but ignores pings: it has been rolled back to an older release.
         for (const process of missing) this.#servers.delete(process)
         this.#waiters.delete(check)
         resolve()
@@ -96,7 +106,7 @@ export class ServerDiscovery {
       answered === null ? now - asker.createdAt < STARTUP_MS : answered < ping
     const servers = [...this.#servers].flatMap(([process, server]) => (isAwaited(server) ? process : []))
     const members = now - this.#startedAt < STARTUP_MS ? this.#options.members() : null
-    // A process that hasn't joined yet doesn't know whom it waits for.
+    // Before this process has joined, its member list is empty, so wait for a placeholder id that never answers.
     const unheard = members?.length === 0 ? [''] : (members ?? []).filter((process) => !this.isPresent(process))
     return [...servers, ...unheard].filter((process) => !asker.knows(process))
   }

@@ -1,6 +1,6 @@
 // One channel listener shared by all namespaces of a Socket.IO server, because clients can create any number of dynamic
-// namespaces. A message is `[uid, namespace as JSON, packet]`. With null as the namespace it is a notice for the exchange
-// itself, which older releases ignore.
+// namespaces. A message is `[uid, namespace as JSON, packet]`. A message with a null namespace is a control message
+// between servers, which older releases ignore.
 import { isRaftError, textOf } from '../../errors.js'
 import { monotonicNow } from '../../timers.js'
 import { oneLine } from '../../values.js'
@@ -10,7 +10,7 @@ import { ServerDiscovery } from './socket-io-discovery.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import { bytesOfPacket, PacketJoiner, type Part } from './socket-io-parts.js'
 
-/** What the exchange needs of a namespace's adapter. */
+/** The part of a namespace's Socket.IO adapter that the shared channel listener uses. */
 export interface ExchangeAdapter {
   readonly uid: string
   readonly nsp: { readonly name: string }
@@ -60,7 +60,7 @@ export class Exchange {
     if (this.#listening !== null) return
     this.#listening = new AbortController()
     this.#node.on('configuration', this.#greet)
-    // This rejects only when the node has stopped or failed, which the cluster already reports.
+    // `#listen` rejects only when the node has stopped or failed, which the cluster already reports.
     this.#listen(this.#listening.signal).catch(() => {})
   }
 
@@ -73,7 +73,7 @@ export class Exchange {
     this.#node.off('configuration', this.#greet)
   }
 
-  /** Resolves once the adapter knows the other servers; null if it does already. */
+  /** Resolves once the adapter knows the other Socket.IO servers. Returns null if it already knows them. */
   whenKnown(adapter: ExchangeAdapter): Promise<void> | null {
     const own = this.#adapters.get(adapter.nsp.name)
     if (own?.adapter !== adapter) return null
@@ -83,7 +83,8 @@ export class Exchange {
 
   send({ uid, nsp }: ExchangeAdapter, message: object, to?: string): void {
     guarded('was not sent', () => {
-      // JSON-encode the name too, because a dynamic namespace's name comes from a client.
+      // JSON-encode the namespace's name too, because a client chooses a dynamic namespace's name and it may be
+      // malformed Unicode.
       const envelope: Envelope = [uid, JSON.stringify(nsp.name), pack(message)]
       try {
         this.#channel.send(envelope, { to })
@@ -100,7 +101,7 @@ export class Exchange {
         this.#notify(['part', [at, bytes.length, bytes.subarray(at, at + size)]], to)
         at += size
       } catch (error) {
-        // The node's limits may be lower than a part.
+        // Retry with smaller parts, because the node's message size limit may be below the current part size.
         if (!isRaftError(error, 'RAFT_TOO_LARGE') || size <= MIN_PART_BYTES) throw error
         size /= 2
       }

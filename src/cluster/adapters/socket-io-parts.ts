@@ -1,14 +1,14 @@
-// Splits a packet that doesn't fit one channel message, and joins it again. A server sends the parts of a packet one
-// after the other, and a channel keeps each sender's order.
+// Splits a Socket.IO packet that is too large for one channel message into parts, and reassembles it. A server sends a
+// packet's parts consecutively, and a channel keeps each sender's order.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 
-/** Half of what a channel queues for a burst. */
+/** Maximum size of a Socket.IO packet: half of the bytes that a channel buffers during a burst. */
 const MAX_PACKET_BYTES: number = 64 * 1024 * 1024
 
 export type Part = readonly [offset: number, totalBytes: number, bytes: Uint8Array]
 
-/** @throws RaftError RAFT_TOO_LARGE */
+/** Encodes a Socket.IO packet. @throws RaftError RAFT_TOO_LARGE */
 export function bytesOfPacket(packet: unknown): Uint8Array {
   const bytes = msgpackCodec.encode(packet)
   if (bytes.length <= MAX_PACKET_BYTES) return bytes
@@ -17,10 +17,10 @@ export function bytesOfPacket(packet: unknown): Uint8Array {
 }
 
 export class PacketJoiner {
-  /** The incomplete packet of each process. */
+  /** The partly received packet from each sender, by process id. */
   readonly #open = new Map<string, { readonly whole: Uint8Array; filled: number }>()
 
-  /** Returns the packet if this part completes it, and otherwise undefined. */
+  /** Adds a received part. Returns the decoded packet if this part completes it, and otherwise undefined. */
   add(from: string, [offset, totalBytes, bytes]: Part): unknown {
     if (offset === 0 && totalBytes <= MAX_PACKET_BYTES)
       this.#open.set(from, { whole: new Uint8Array(totalBytes), filled: 0 })

@@ -60,7 +60,7 @@ export function socketIoAdapter<Adapter>(
     return exchange
   }
   const ChannelAdapter = subclassOf(Base as BaseClass, cluster.node.id, exchangeOf)
-  // Socket.IO calls this with `new`, so it can't be an arrow function.
+  // Socket.IO calls the adapter factory with `new`, so the factory can't be an arrow function.
   return function adapterOf(namespace) {
     return new ChannelAdapter(namespace, { heartbeatInterval, heartbeatTimeout }) as Adapter
   }
@@ -78,11 +78,12 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
       this.#exchange = exchangeOf(namespace.server)
       this.#exchange.add(this)
       this.whenKnown = () => {
-        // The greeting must precede the ping.
+        // Announce this adapter before pinging the other servers, so that their announcements arrive before their
+        // replies to the ping.
         if (!this.#hasBegun) this.init()
         return this.#exchange.whenKnown(this)
       }
-      // Socket.IO calls `init` only from 4.8.2 on.
+      // Call `init` if Socket.IO hasn't, because releases before 4.8.2 never call it.
       microtask(() => this.#hasBegun || this.init())
     }
 
@@ -112,12 +113,18 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
   }
 }
 
-/** Makes the questions to other servers wait for `whenKnown`. `fetchSockets` and acknowledgements call `serverCount`. */
+/**
+ * Extends the adapter so that requests to other servers first wait for `whenKnown`. Overriding `serverCount` also
+ * covers `fetchSockets` and acknowledgements, which call it.
+ */
 function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promise<void> | null }> {
   return class extends Base {
     whenKnown = (): Promise<void> | null => null
     #isAskingLocally = false
-    /** The last `serverSideEmit` that waits. Later ones keep their order behind it. */
+    /**
+     * The latest `serverSideEmit` that is waiting for the other servers. Later calls queue after it, to keep their
+     * order.
+     */
     #lastEmit: Promise<unknown> | null = null
 
     override async serverCount(): Promise<number> {
@@ -139,7 +146,8 @@ function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promis
         if (this.#lastEmit === emitted) this.#lastEmit = null
         return super.serverSideEmit(packet)
       }
-      // An earlier one rejects if its acknowledgement callback throws, which only its own caller must see.
+      // Emit even if the previous `serverSideEmit` rejected, for example because its callback threw. That error is for
+      // its own caller.
       const emitted: Promise<unknown> = turn.then(emit, emit)
       return (this.#lastEmit = emitted)
     }

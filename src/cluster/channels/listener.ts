@@ -23,9 +23,12 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   readonly #onAbort = (): void => this.end(undefined)
   #unread = new Queue<Unread>()
   #unreadBytes = 0
-  /** Whether the reader was waiting, and has had no chance to run since, as during a loop of sends in its own process. */
+  /**
+   * Whether messages are arriving before the waiting reader has had a chance to run, as during a loop of sends in its
+   * own process.
+   */
   #isBurst = false
-  /** What remains of the last such burst. It doesn't count toward the usual limit. */
+  /** The unread bytes of the last burst, which don't count toward the buffer's usual limit. */
   #burstBytes = 0
   /** Number of messages dropped from the buffer since the last read, by sender. */
   readonly #dropped = new Map<string, number>()

@@ -1,9 +1,10 @@
-// Keeps the calls of a process in order across its registrations. The session orders the calls of one registration. When
-// that ends, its calls are sent again in the next one, and a later call must not get there first.
+// Keeps a process's calls in order when it has to register again. The client session orders calls only within one
+// registration. When a registration ends, its pending calls are resent in the next, and newer calls must not overtake
+// them.
 import type { Registration } from './liveness.js'
 import type { Waiters } from './waiters.js'
 
-/** A call's position among the unsettled calls. */
+/** A call's node in the linked list of this process's unsettled calls. */
 export interface Position {
   earlier: Position | null
   later: Position | null
@@ -23,7 +24,7 @@ export class CallOrder {
     this.#lease = lease
   }
 
-  /** Adds a call after all others. Its position is the topic on which it is woken. */
+  /** Appends a call to the list of unsettled calls. The returned position is also the topic on which the call waits. */
   enter(isForeign: boolean): Position {
     const position: Position = { earlier: this.#last, later: null, sentIn: null, isForeign }
     if (this.#last !== null) this.#last.later = position
@@ -35,7 +36,8 @@ export class CallOrder {
   maySend({ earlier, isForeign }: Position, registration: Registration): boolean {
     if (earlier === null) return true
     if (earlier.sentIn !== registration) return false
-    // Without a lease the registration may have ended. The earlier command would then be refused, and this one applied.
+    // Without a lease, the registration may have ended. An earlier cluster command would then be refused, while a
+    // command for the application's state machine would still be applied, out of order.
     return !isForeign || earlier.isForeign || this.#lease.isValid
   }
 
@@ -44,7 +46,7 @@ export class CallOrder {
     if (position.later !== null) this.#waiters.changed(position.later)
   }
 
-  /** Removes a call. Idempotent. */
+  /** Removes a call from the list of unsettled calls. Idempotent. */
   leave(position: Position): void {
     const { earlier, later } = position
     if (earlier !== null) earlier.later = later

@@ -1,11 +1,14 @@
-// Limits how much of a burst of calls is in flight. The others wait in order, and their timeouts begin with their turn.
-// Otherwise 100,000 adds in one `Promise.all` would time out behind each other, and delay the process's other calls.
+// Limits how many of a burst of calls are in flight. The rest wait in order, and each call's timeout starts when it is
+// sent. Otherwise 100,000 adds in one `Promise.all` would time out while queued, and delay the process's other calls.
 import { isRaftError, RaftError } from '../../errors.js'
 import { Queue } from '../../node/platform/queue.js'
 
-/** A call weighs 1, and 1 more for each of this many bytes. */
+/** A call's weight is 1, plus 1 for every `BYTES_PER_WEIGHT` bytes of its data. */
 const BYTES_PER_WEIGHT = 512
-/** About ten proposals, which even a slow cluster answers within a call's timeout. */
+/**
+ * Maximum total weight of the calls in flight: about ten batched proposals, which even a slow cluster commits within a
+ * call's timeout.
+ */
 const MAX_IN_FLIGHT = 4_096
 const MAX_WAITING_CALLS = 250_000
 const MAX_WAITING_WEIGHT = 1_000_000
@@ -25,7 +28,10 @@ export class Pacer {
   #waitingWeight = 0
   #inFlight = 0
 
-  /** @throws RaftError RAFT_OVERLOADED, and the errors of `call` */
+  /**
+   * Runs `call` once the calls in flight leave capacity for it.
+   * @throws RaftError RAFT_OVERLOADED, and the errors of `call`
+   */
   run<Result>(weight: number, call: () => Promise<Result>): Promise<Result> {
     const mustWait = this.#waiting.size > 0 || this.#inFlight >= MAX_IN_FLIGHT
     return mustWait ? this.#enqueue(weight, call) : this.#start(weight, call)
@@ -65,7 +71,10 @@ export class Pacer {
     }
   }
 
-  /** Without this, an outage would fail a burst only one window per timeout. */
+  /**
+   * Rejects all waiting calls after a call in flight has failed. Otherwise, in an outage, each batch would wait for its
+   * own timeout.
+   */
   #rejectWaiting({ code, message }: RaftError): void {
     if (this.#waiting.size === 0) return
     const error = new RaftError(code, `it was not sent, because an earlier call failed: ${message}`)

@@ -1,12 +1,12 @@
-// Orders the calls that may have to wait before they are sent, such as an `update` or the first job of a queue. Such a
-// call holds back the later calls on the same subject, but no others. A subject is a map key, for example.
+// Orders calls that may have to wait before they are sent, such as a map `update` or a queue's first job. Each call
+// takes a turn on its subjects, such as map keys, and delays only the later calls on those subjects.
 import type { CallOptions } from '../../node/options/call-options.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Waiters } from './waiters.js'
 
 /**
- * Default limit of the wait for a turn, which outlasts all retries of an `update`. The call's own timeout begins with its
- * turn, as in the `Pacer`, so that it doesn't fail merely because earlier calls are slow.
+ * Default timeout for waiting on earlier calls, longer than all retries of an `update`. A call's own timeout starts
+ * only after this wait, so that it doesn't fail merely because earlier calls are slow.
  */
 const WAIT: CallOptions = { timeoutMs: 60_000 }
 
@@ -17,24 +17,27 @@ export interface Turn {
 
 export class Turns {
   readonly #waiters: Waiters
-  /** The turns of each subject, in call order. The first has never ended. Each belongs to one pending call. */
+  /**
+   * Each subject's queue of turns, one per pending call, in call order. The first turn in a queue is always still
+   * active.
+   */
   readonly #bySubject = new Map<string, Queue<Turn>>()
 
   constructor(waiters: Waiters) {
     this.#waiters = waiters
   }
 
-  /** Whether no call has a turn on any subject. */
+  /** Whether no call is currently holding or waiting for a turn. */
   get isIdle(): boolean {
     return this.#bySubject.size === 0
   }
 
-  /** Returns the latest turn on this subject; undefined if a call needn't wait. */
+  /** Returns the last turn queued on this subject; undefined if there is none, so that a new call needn't wait. */
   lastOf(subject: string): Turn | undefined {
     return this.#bySubject.get(subject)?.last
   }
 
-  /** Takes a turn after all others on these distinct subjects. The caller must end it. */
+  /** Queues a turn on each of these subjects, which must be distinct. The caller must pass the turn to `end`. */
   take(subjects: readonly string[]): Turn {
     const turn = { subjects, isEnded: false }
     for (const subject of subjects) {
@@ -45,13 +48,13 @@ export class Turns {
     return turn
   }
 
-  /** Returns whether an earlier turn still holds this one back. */
+  /** Returns whether this turn must still wait for an earlier turn on one of its subjects. */
   isHeld(turn: Turn): boolean {
     return !turn.isEnded && turn.subjects.some((subject) => this.#bySubject.get(subject)?.first !== turn)
   }
 
   /**
-   * Resolves when all earlier turns have ended.
+   * Resolves when all earlier calls on the turn's subjects have ended their turns.
    * @param what - describes the earlier calls, for the error message
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    */
@@ -59,7 +62,7 @@ export class Turns {
     await this.#waiters.until(() => !this.isHeld(turn) || undefined, { ...options, what, topic: turn })
   }
 
-  /** Lets the later calls continue, once the earlier turns have ended too. Idempotent. */
+  /** Ends a turn, so that later calls on its subjects continue once all earlier turns have ended too. Idempotent. */
   end(turn: Turn): void {
     if (turn.isEnded) return
     turn.isEnded = true

@@ -13,7 +13,7 @@ import type { SetOptions } from '../types.js'
 type MapKey = Pick<MapCommand, 'map' | 'key'>
 type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
 
-/** The default for the options of `set`, which needs no checks. */
+/** The default options of `map.set`. A call that uses this object skips option validation. */
 export const NO_OPTIONS: SetOptions = Object.freeze({})
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */

@@ -1,12 +1,18 @@
-// The keys that were recently deleted from one map, by any process. Not replicated: a request can hold a session only if
-// this process's replica had it, and then this process also sees it go.
+// Tracks the keys that any process recently deleted from one map, so that a destroyed session isn't saved again. This
+// needn't be replicated: a process that has read a session from its replica also applies that session's deletion.
 import type { Engine } from '../engine/engine.js'
 import type { MapTable } from '../state/maps/table.js'
 
-/** Keys are forgotten in bulk, because each new iterator of a Map skips over its deleted items again. */
+/**
+ * Beyond `MAX_KEYS`, deleted keys are evicted in bulk, because each new Map iterator has to skip all removed items
+ * again.
+ */
 const MAX_KEYS = 110_000
 const KEPT_KEYS = 100_000
-/** Forgetting a deletion sooner than this is logged, because an ordinary request may still be running, in ms. */
+/**
+ * Evicting the record of a deletion younger than this logs a warning, because a request may still be using that
+ * session. In ms.
+ */
 const LONG_REQUEST_MS = 600_000
 
 export class DeletedKeys {
@@ -46,7 +52,10 @@ export class DeletedKeys {
     if (change?.type !== 'expire') this.#add(key)
   }
 
-  /** A snapshot doesn't say why a key is gone, so it counts as deleted. */
+  /**
+   * After a snapshot restore, records every key that disappeared as deleted, because a snapshot doesn't show which keys
+   * expired.
+   */
   #onRestored(): void {
     const before = this.#table
     this.#parts = this.#engine.state.parts

@@ -1,5 +1,5 @@
-// Keeps the changes of one map key in call order. An `update` is retried after a conflict, and a `cluster.write` may wait
-// behind a burst of jobs, so a later change of their keys waits for them.
+// Keeps the changes to one map key in call order. An `update` may be retried after a conflict, and a `cluster.write`
+// may be queued after a burst of jobs, so later changes to their keys must wait for them.
 import type { Engine } from '../engine/engine.js'
 import type { MapAnswer, MapCommand } from '../state/maps/maps.js'
 
@@ -8,15 +8,18 @@ interface MapKey {
   readonly key: string
 }
 
-/** What a call waits for, as named in its error. */
+/** Describes the earlier calls that a map change waits for, in its timeout error. */
 export const EARLIER_CHANGES = 'an earlier update or write of a map in this process'
 
-/** Returns the key's subject in `Turns`. */
+/** Returns the string that identifies a map key in `Turns`, which orders the calls on that key. */
 export function subjectOfKey({ map, key }: MapKey): string {
   return `${map.length}:${map}${key}`
 }
 
-/** The subject of all sets and deletes that wait. The later ones of any key wait too, so that none overtakes another. */
+/**
+ * The `Turns` subject shared by all delayed sets and deletes. Later sets and deletes of any key queue on it, to stay in
+ * call order.
+ */
 const HELD_CHANGES = 'held changes'
 
 /**
@@ -39,7 +42,7 @@ async function proposeAfter(subjects: readonly string[], engine: Engine, command
   const turn = engine.turns.take(subjects)
   try {
     await engine.turns.wait(turn, EARLIER_CHANGES)
-    // Not awaited, because the turn ends as soon as the engine has the command.
+    // Don't await the proposal: later calls may continue as soon as the engine has the command.
     return engine.propose('maps', command)
   } finally {
     engine.turns.end(turn)

@@ -37,7 +37,10 @@ export interface UpdatedKey {
 export class ThrownByChange extends Error {}
 
 export class MapUpdates {
-  /** The batches that wait for their turn. An update joins one only if no other change of the key lies in between. */
+  /**
+   * The batches of updates that haven't started yet. A new update joins a batch only if no other change to its key was
+   * made since.
+   */
   readonly #waiting = new Map<Turn | undefined, Update[]>()
   readonly #engine: Pick<Engine, 'clock' | 'turns'>
 
@@ -46,7 +49,7 @@ export class MapUpdates {
   }
 
   /**
-   * Resolves with the value that was written.
+   * Updates a key with compare-and-set, and resolves with the value that was written.
    * @throws ThrownByChange if `change` throws; RaftError RAFT_TIMEOUT if it keeps conflicting; the errors of `write`
    */
   update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
@@ -60,7 +63,10 @@ export class MapUpdates {
     })
   }
 
-  /** Keeps the turn through all retries, which would otherwise overwrite a later change. Never rejects. */
+  /**
+   * Writes a batch of updates. Later changes to the key wait through all retries, or a retry would overwrite them.
+   * Never rejects.
+   */
   async #run(turn: Turn, target: UpdatedKey, updates: Update[]): Promise<void> {
     const { clock, turns } = this.#engine
     try {

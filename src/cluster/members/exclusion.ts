@@ -1,5 +1,6 @@
 // Implements `cluster.exclude` and `cluster.readmit`, which record the decision in the replicated state. The excluded
-// process then releases what it holds and removes itself; the leader takes its vote, and removes it if it can't.
+// process then releases its locks, roles and jobs, and removes itself. The leader demotes it, and removes it if it
+// can't do so itself.
 import { RaftError } from '../../errors.js'
 import type { MemberSpec } from '../../core/types.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -8,12 +9,12 @@ import { fullError, setCommandOf } from '../maps/checks.js'
 import { EXCLUDED_KEY, EXCLUDED_MAP, type Exclusion, exclusionsOf } from '../state/excluded.js'
 import type { MemberMonitor } from './monitor.js'
 
-/** Returns the options for the next step of a call, with the remaining time. */
+/** Returns the call options for the next step of an operation, with the time that remains until its deadline. */
 type Deadline = () => CallOptions
 
 /**
- * Excludes the id, and resolves once it is no longer a member.
- * @param check - throws if the cluster can't do without it, given the earlier exclusions
+ * Excludes a process from the cluster, and resolves once it is no longer a member.
+ * @param check - throws if the cluster couldn't continue without this process and those excluded earlier
  * @throws RaftError
  */
 export async function exclude(monitor: MemberMonitor, id: string, left: Deadline, check: () => void): Promise<void> {
@@ -34,7 +35,7 @@ export async function exclude(monitor: MemberMonitor, id: string, left: Deadline
   )
 }
 
-/** Ends the exclusion of the id, and adds it as a non-voter if its address is known. @throws RaftError */
+/** Ends a process's exclusion, and adds it back as a non-voter if its address is known. @throws RaftError */
 export async function readmit(monitor: MemberMonitor, id: string, left: Deadline): Promise<void> {
   const { engine } = monitor
   const { node, state, logger } = engine
@@ -47,7 +48,8 @@ export async function readmit(monitor: MemberMonitor, id: string, left: Deadline
   // A running process that was removed receives no entries, so it learns of its readmission only by being added.
   const isOutside = (): boolean => node.status().configuration.members.every((member) => member.id !== id)
   const add = async (): Promise<unknown> => {
-    // A busy leader refuses immediately, so the call's own timeout would never end the retries.
+    // Check the deadline explicitly, because a busy leader refuses immediately and the retries would otherwise never
+    // time out.
     if (left().timeoutMs === 0) {
       const text = `'${id}' is no longer excluded, but the call timed out before it was added as a member`
       throw new RaftError('RAFT_TIMEOUT', `${text}: restart that process with join, or call node.addMember`)
@@ -57,7 +59,10 @@ export async function readmit(monitor: MemberMonitor, id: string, left: Deadline
   await monitor.changeWhile(isOutside, add, left().signal)
 }
 
-/** Replaces the exclusions unless `change` returns null. Starts over, until the deadline, if another call came first. */
+/**
+ * Replaces the list of exclusions unless `change` returns null. Retries until the deadline if another call changed the
+ * list first.
+ */
 async function update(
   { engine }: MemberMonitor,
   left: Deadline,

@@ -1,14 +1,17 @@
 // Decides how long a preferred voter must be healthy before it gets leadership back. The wait grows each time that it
-// loses leadership, so that a voter that fails only while it leads doesn't disrupt the cluster again and again. Every
-// node keeps its own count, because any of them may be the next leader.
+// loses leadership, so that a voter that fails only while it leads doesn't disrupt the cluster repeatedly. Every node
+// keeps its own count, because any node may be the next leader.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import type { Engine } from '../engine/engine.js'
 
-/** Factor by which the wait grows with each failure. */
+/** Factor by which a preferred voter's wait for leadership grows each time that it fails as leader. */
 const FACTOR = 4
-/** The longest wait, as a multiple of `aliveMs`. Leading for this long also clears a voter's earlier failures. */
+/**
+ * The longest wait before a preferred voter leads again, in multiples of `aliveMs`. Leading for this long resets its
+ * backoff.
+ */
 const LONGEST_WAIT = 60
-/** Maximum number of ids tracked; the oldest is evicted. */
+/** Maximum number of voters whose failures are tracked; the oldest record is evicted. */
 const MAX_TRACKED = 64
 
 export class LeadershipBackoff {
@@ -24,7 +27,7 @@ export class LeadershipBackoff {
       if (last !== null) this.recordFailure(last.id)
       last = { id: leader.id, since: clock.now() }
     })
-    // A clean shutdown is no failure, and the next start may run a fixed program.
+    // Reset a voter's backoff when it shuts down cleanly, because it may restart with the fault fixed.
     state.events.on('closed', (id) => {
       this.#failures.set(id, 0)
       if (last?.id === id) last = null
@@ -36,7 +39,7 @@ export class LeadershipBackoff {
     this.#failures.set(id, (this.#failures.get(id) ?? 0) + 1)
   }
 
-  /** Returns how long the voter must have been healthy, in ms. */
+  /** Returns how long the voter must have been healthy before it is offered leadership, in ms. */
   waitMs(id: string): number {
     return Math.min(FACTOR ** (this.#failures.get(id) ?? 0), LONGEST_WAIT) * this.#aliveMs
   }

@@ -61,7 +61,10 @@ interface HealthContext {
   /** Returns how long the member has been reachable without making progress, in ms. */
   readonly stalledMs: (id: string) => number
   readonly isExcluded: (id: string) => boolean
-  /** Returns how long this process has known the member, in ms. It can't have been silent for longer. */
+  /**
+   * Returns how long this process has known the member, in ms. This caps the time for which the member counts as
+   * silent.
+   */
   readonly knownMs: (member: Member) => number
 }
 
@@ -94,7 +97,7 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
     hasClosed,
     isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || isExcluded || Math.max(silentMs, stalledMs) >= GONE * aliveMs,
-    // A silent process may just be partitioned, so it gets more time than one that closed.
+    // A silent process may just be partitioned, so it gets a longer grace period than a process that shut down.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,
     blocksRejoin: hasLostDisk && silentMs >= aliveMs,

@@ -16,7 +16,10 @@ import { SelfRegistration } from './self-registration.js'
 import { MIN_VOTERS } from './shrinking.js'
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 
-/** Default timeout of `exclude`, as a multiple of `aliveMs`: enough for the leader to give up on a silent member. */
+/**
+ * Default timeout of `exclude`, in multiples of `aliveMs`: long enough for the leader to remove a member that doesn't
+ * respond.
+ */
 const EXCLUSION_TIMEOUT = 3
 
 /**
@@ -89,13 +92,16 @@ export class Members {
     return leaves ? this.#registration.leave() : this.#registration.closeGracefully()
   }
 
-  /** Logs each change that leaves fewer than three voters, on any node's request. */
+  /**
+   * Logs a warning whenever a configuration change leaves fewer than three voters, whichever node requested the change.
+   */
   #warnOfFewVoters(): void {
     const { node, logger, liveness } = this.#monitor.engine
     let before = votersIn(node.status().configuration)
     node.on('configuration', () => {
       const voters = votersIn(node.status().configuration)
-      // A process that is still catching up sees changes that were undone long ago.
+      // Don't warn while this process is catching up, because it then replays configuration changes that may have been
+      // undone.
       const isCurrent = node.isLeader || liveness.lease.isValid
       if (isCurrent && voters.length < Math.min(before.length, MIN_VOTERS))
         logger.warn({ node: node.id, voters: voters.join(), before: before.join() }, fewVotersWarning(voters))
@@ -103,14 +109,14 @@ export class Members {
     })
   }
 
-  /** Returns why the cluster could not continue without this member, and the way out; null if it could. */
+  /** Returns why the cluster couldn't continue without this member, and how to fix that; null if it could continue. */
   #problemWithout(id: string): string | null {
     const { seen, wanted } = this.#monitor.view()
     const others = seen.filter((one) => one.id !== id && !one.isExcluded)
     const voters = others.filter(({ votes }) => votes)
     const isVoter = seen.some((one) => one.id === id && one.votes)
     const spares = others.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
-    // A tiebreaker becomes the sole voter only with `voters: 1`.
+    // A tiebreaker (`leadership: 'avoid'`) can't replace the last voter, unless the option `voters` is 1.
     const hasSpare = spares.some(({ tags }) => voters.length > 0 || wanted === 1 || tags?.leadership !== 'avoid')
     if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
     if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'

@@ -24,7 +24,7 @@ const DEFAULT_VOTERS = 5
  * becomes unhealthy just by time passing.
  */
 const POLLS_PER_ALIVE = 10
-/** Far more than any cluster has members. */
+/** Maximum number of members to track; far more than any real cluster has. */
 const MAX_TRACKED = 1_024
 
 export interface MembersView {
@@ -124,7 +124,7 @@ export class MemberMonitor {
   }
 
   /**
-   * Resolves once the condition holds. It is checked at each membership event.
+   * Resolves once `holds` returns true. It is called again after each membership event.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED
    */
   async until(holds: () => boolean, options: WaitOptions): Promise<void> {
@@ -151,7 +151,7 @@ export class MemberMonitor {
     const now = this.engine.clock.now()
     const known = this.#knownSince.get(id)
     const at = known?.addedAt === addedAt ? known.at : now
-    // Set it each time, so that former members are evicted first.
+    // Store the record on every call to mark it as recent, so that the bounded map evicts former members first.
     this.#knownSince.set(id, { addedAt, at })
     return now - at
   }

@@ -9,9 +9,9 @@ type Counts = Pick<CurrentHealth, 'faultTolerance' | 'voters'>
 export class Readiness {
   readonly #monitor: MemberMonitor
   #hasBeenSafe = false
-  /** Set while `confirmVoters` is waiting. */
+  /** Whether `confirmVoters` is waiting for the voters to store this process's registration. */
   #awaitsVoters = false
-  /** When this process first found that only its vote was missing. */
+  /** When this process first met every condition for readiness except being promoted to voter. */
   #awaitsVoteSince: number | null = null
 
   constructor(monitor: MemberMonitor) {
@@ -40,8 +40,8 @@ export class Readiness {
   }
 
   isReady(membersView: MembersView, counts: Counts): boolean {
-    // Once the cluster has been fault-tolerant, this condition stays true. If it were reset by each failure, one dead
-    // process would make all other processes fail their readiness probes.
+    // `#hasBeenSafe` stays true once the cluster has been fault-tolerant. If each failure reset it, one dead process
+    // would make all other processes fail their readiness probes.
     this.#hasBeenSafe ||= this.#isSafe(membersView, counts)
     // Readiness also requires this process's lease, which heartbeats renew and which, unlike the node's status, stays
     // valid during a leader change.
@@ -54,11 +54,12 @@ export class Readiness {
     if (!status.ready || !status.quorumOk || !presence.isAlive(status.id)) return false
     if (tags.votes !== 'may') return true
     if (voters >= 3 && (faultTolerance <= 0 || this.#awaitsVoters)) return false
-    // Beside a sole voter, a second process stays a spare. Beside two voters, a third is always due a vote.
+    // A process that joins two voters is always promoted, so it isn't ready until then. One that joins a sole voter
+    // stays a non-voter.
     if (status.suffrage !== 'voter' && voters === 2 && wanted > 2) return false
     if (!this.#monitor.isVoterChangePending(status) && !this.#isDueVote(membersView)) return true
-    // The leader knows more about the other members and may never make the change that this process expects. Limit the
-    // wait, so that it can't block a rollout.
+    // Limit the wait for a promotion, so that it can't block a rollout. The leader knows more about the other members,
+    // and may never make the change that this process expects.
     this.#awaitsVoteSince ??= engine.clock.now()
     return engine.clock.now() - this.#awaitsVoteSince >= GONE * engine.aliveMs
   }

@@ -13,7 +13,10 @@ import type { MemberHealth } from './member-health.js'
  * can't be delayed.
  */
 const VOTE_TRANSFER_MS = 2_000
-/** How much longer it waits if a leader was elected shortly before that time ran out, in ms. */
+/**
+ * Extra time for a closing voter to hand over its vote if a leader was elected just before `VOTE_TRANSFER_MS` ran out,
+ * in ms.
+ */
 const NEW_LEADER_MS = 1_000
 /** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
 const LEAVE_MS = 5_000
@@ -21,7 +24,9 @@ const LEAVE_MS = 5_000
  * How long a closing process waits for the other voters to confirm that they are running, as a fraction of `aliveMs`.
  */
 const VOTER_PROBE_RATIO = 0.05
-/** How long a process whose exit costs the quorum waits to see whether the others are closing too, in ms. */
+/**
+ * How long a closing process waits before it warns of a lost quorum, in ms, in case the whole cluster is being stopped.
+ */
 const OTHERS_CLOSING_MS = 500
 
 export class SelfRegistration {
@@ -31,7 +36,10 @@ export class SelfRegistration {
    * start.
    */
   #wasRemoved = false
-  /** Whether this process has caught up and found that it is excluded. Until then it may have been readmitted. */
+  /**
+   * Whether this process has caught up and confirmed that it is excluded. An exclusion seen during replay may have been
+   * undone.
+   */
   #knowsExclusion = false
   /** Whether this excluded process has requested its own removal, which may take effect after it is readmitted. */
   #removesItself = false
@@ -103,12 +111,14 @@ export class SelfRegistration {
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
     const mayBeRemoved = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
-    // A spare asks as soon as it has no leader, because that also dials a sole voter that restarts with an empty disk.
+    // A non-voter asks to rejoin as soon as it has no leader, because that also contacts a sole voter that restarted
+    // with an empty disk.
     const isLeaderless = own?.suffrage === 'learner' && status.leader === null
     if ((mayBeRemoved || isLeaderless) && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
     if (liveness.isExcluded) {
-      // Wait until the leader has moved the vote, and until everything that this process held is released.
+      // An excluded process removes itself only after the leader has demoted it, and its locks, roles and jobs are
+      // released.
       if (own.suffrage !== 'learner' || presence.isAlive(node.id)) return
       this.#removesItself = true
       await node.removeMember(node.id, call)
@@ -153,11 +163,11 @@ export class SelfRegistration {
     }
   }
 
-  /** Leaves the votes to the voters that keep running, if `shrinkOnClose` allows it. See `votersToRetire`. */
+  /** Demotes this closing voter, and voters that closed earlier, if `shrinkOnClose` allows it. See `votersToRetire`. */
   async #shrink(signal: AbortSignal): Promise<void> {
     const { engine, tags } = this.#monitor
     const { node, rules, logger } = engine
-    // The recorded tags may still be those of this process's previous start.
+    // Use this process's current tags, because those in the configuration may be from its previous start.
     const withOwnTags = (one: MemberHealth): MemberHealth => (one.id === node.id ? { ...one, tags } : one)
     const next = (): string | undefined => rules.votersToRetire(this.#monitor.view().seen.map(withOwnTags), node.id)[0]
     for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
@@ -167,7 +177,8 @@ export class SelfRegistration {
         logger.info({ node: node.id, member: retired }, 'Demoted a voter, so that the others keep a majority')
       }
       await this.#monitor.changeWhile(() => next() === retired, demote, signal)
-      // A follower may get the answer before the entry.
+      // Wait until the demotion is visible locally, because a follower may get the leader's response before the log
+      // entry.
       const isDemoted = (): boolean => next() !== retired
       await this.#monitor.until(isDemoted, { what: 'a voter to be demoted', signal })
     }
@@ -221,7 +232,8 @@ export class SelfRegistration {
     const time = new AbortController()
     const abort = (): void => time.abort(new Error(`it took more than ${ms} ms`))
     let timer = clock.schedule(clock.now() + ms, () => {
-      // An election may have used up most of the time, and the new leader has yet to hear from the spares.
+      // Extend the timeout after a recent election, because the new leader must hear from a non-voter before it can
+      // promote it.
       const leftMs = NEW_LEADER_MS - this.#monitor.leaderKnownMs
       if (leftMs > 0) timer = clock.schedule(clock.now() + leftMs, abort)
       else abort()

@@ -1,5 +1,5 @@
-// Decides when a cluster may have fewer voters, and so keep fewer copies of a write. Neither a shutdown nor a silence
-// shows what the operator intends, so only the members' options count.
+// Decides when a cluster may reduce its number of voters, and so keep fewer copies of each write. Only the members'
+// options count, because neither a shutdown nor a crash shows that the operator wants a smaller cluster.
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 
@@ -7,21 +7,23 @@ import type { MemberHealth } from './member-health.js'
 export const MIN_VOTERS = 3
 
 /**
- * Returns the number of voters that these members' options ask for. The largest counts, so that one misconfigured
- * process can't reduce the copies that the others rely on.
+ * Returns the number of voters that these members' options request. The largest value wins, so that one misconfigured
+ * process can't reduce the cluster's redundancy.
  */
 export function requestedVoters(members: readonly MemberHealth[]): number {
   return Math.max(1, ...members.map(({ tags }) => tags?.voters ?? tags?.members ?? MIN_VOTERS))
 }
 
-/** Returns whether the member has closed with the option `shrinkOnClose`. One that crashed never counts. */
+/**
+ * Returns whether the member has shut down cleanly with the option `shrinkOnClose`. A member that crashed never counts.
+ */
 export function hasResigned({ hasClosed, tags }: MemberHealth): boolean {
   return hasClosed && tags?.shrinkOnClose === true
 }
 
 /**
- * Returns the voters that a closing voter demotes so that the running ones keep a majority, in order and ending with
- * itself. Empty if the voters should stay.
+ * Returns the voters to demote when voter `id` closes, so that the running voters keep a majority. The list is in order
+ * of demotion and ends with `id`. It is empty if nothing should change.
  */
 export function votersToRetire(seen: readonly MemberHealth[], id: string): readonly string[] {
   const voters = seen.filter(({ votes }) => votes)
@@ -30,7 +32,7 @@ export function votersToRetire(seen: readonly MemberHealth[], id: string): reado
   if (!resigned.includes(id) || failureTolerance(voters, keepsRunning) >= 0) return []
   const remaining = voters.filter((voter) => !hasResigned(voter))
   if (failureTolerance(remaining, keepsRunning) < 0) return []
-  // A tiebreaker must not end up with the only up-to-date copy.
+  // Don't shrink to a tiebreaker alone, because it must not end up with the only up-to-date copy of the data.
   if (!remaining.some((voter) => keepsRunning(voter) && voter.tags?.leadership !== 'avoid')) return []
   return [...resigned.filter((other) => other !== id), id]
 }

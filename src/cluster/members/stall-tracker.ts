@@ -1,7 +1,7 @@
-// Measures, on the leader, how long each member has answered Raft heartbeats without making progress. A hung disk or a
-// link that loses large packets shows in the member's match index. A hung state machine shows only in that its process
-// stops sending heartbeats through the log. Waiting for the leader to write a snapshot is no stall, and neither is
-// installing one, up to a limit.
+// Measures, on the leader, how long each member has answered Raft heartbeats without making progress. A hung disk, or a
+// link that drops large packets, stops the member's match index. A hung state machine only stops its process's
+// heartbeats through the log. Waiting for the leader to write a snapshot isn't a stall, and neither is installing a
+// snapshot, up to a limit.
 import type { PeerStatus } from '../../node/reporting/peer-status.js'
 import type { RaftStatus } from '../../node/reporting/status.js'
 import type { Engine } from '../engine/engine.js'
@@ -9,18 +9,21 @@ import { BEHIND, LONG_GONE } from './member-health.js'
 import type { Presence } from './presence.js'
 
 /**
- * The most that one response adds to a stall, as a fraction of `aliveMs`. A longer gap between responses means that the
- * member was unreachable, or that this leader was paused.
+ * The most that one response adds to a member's stall time, as a fraction of `aliveMs`. A longer gap between responses
+ * means that the member was unreachable, or that this leader was paused.
  */
 const LONGEST_STEP = 0.25
 /**
- * The leader can't see how far an installation has come, so it can't tell a long one from one that hangs. It allows
- * `LONG_GONE` times `aliveMs`, plus the time that the snapshot takes at this rate, which is 1 MB/s.
+ * The slowest snapshot installation that doesn't count as a stall: 1 MB/s, after a grace period of `LONG_GONE` times
+ * `aliveMs`. The leader can't see an installation's progress, so it can't otherwise tell slow from hung.
  */
 const SLOWEST_INSTALL_BYTES_PER_MS = 1_000
 
 interface Sample {
-  /** When the member last responded. A stall grows only with responses, so that a crash doesn't count as one. */
+  /**
+   * When the member last responded. Stall time accrues only while the member responds, so that a crash isn't reported
+   * as a stall.
+   */
   readonly contactAt: number
   readonly matchIndex: number
   readonly snapshotOffset: number
@@ -50,13 +53,14 @@ export class StallTracker {
     return sample === undefined ? 0 : Math.max(sample.notStoringMs, sample.notApplyingMs)
   }
 
-  /** Takes a sample of each peer. Call it several times per `aliveMs`. */
+  /** Samples each peer's replication progress. Call it several times per `aliveMs`. */
   observe({ peers, commitIndex, lastApplied }: RaftStatus): void {
     const { liveness, aliveMs } = this.#engine
     // If the leader's own heartbeats are late, the whole cluster is slow and no single member is to blame.
     const observed = liveness.lease.isValid || liveness.isClosed ? peers : []
     const present = observed.filter(({ lastContactMs }) => lastContactMs !== null && lastContactMs < aliveMs)
-    // While this leader applies nothing, it sees no heartbeats either.
+    // A leader that isn't applying entries can't see the other processes' heartbeats, so it must not blame them for the
+    // silence.
     const isApplying = lastApplied >= commitIndex || lastApplied > this.#lastApplied
     this.#lastApplied = lastApplied
     this.#samples = new Map(present.map((peer) => [peer.id, this.#sampleOf(peer, commitIndex, isApplying)]))
@@ -75,7 +79,8 @@ export class StallTracker {
     const isInstalling = transfer?.activity === 'installing'
     const installingMs = matchIndex > before.matchIndex ? 0 : before.installingMs + (isInstalling ? stepMs : 0)
     const allowedMs = LONG_GONE * aliveMs + (transfer?.totalBytes ?? 0) / SLOWEST_INSTALL_BYTES_PER_MS
-    // The stall is paused and not reset, so that a member whose transfers keep failing is still found.
+    // A snapshot transfer pauses the stall timer without resetting it, so that a member whose transfers keep failing is
+    // still detected.
     const addedMs = transfer?.activity === 'preparing' || (isInstalling && installingMs < allowedMs) ? 0 : stepMs
     return {
       ...{ contactAt, matchIndex, snapshotOffset, installingMs },
@@ -84,7 +89,10 @@ export class StallTracker {
     }
   }
 
-  /** Time since the member's last heartbeat, less the extra time that a longer `aliveMs` of its own gives it. */
+  /**
+   * Returns the time since the member's last heartbeat, adjusted for a member whose `aliveMs` is longer than this
+   * node's.
+   */
   #silentMs(id: string): number {
     const { state, aliveMs } = this.#engine
     const extraMs = Math.max(0, (state.processes.of(id)?.aliveMs ?? 0) - aliveMs)

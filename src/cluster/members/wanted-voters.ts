@@ -95,17 +95,19 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
-  // Two voters stop when either fails, so a replacement that crashed would take the sole voter down with it. But the
-  // operator asked for two copies if `members` lists both.
+  // Don't grow from one voter to two, because writes would stop if either failed. The exception is a `members` option
+  // that lists exactly these two, which asks for two copies.
   if (voters.length === 1 && set.length === 2 && !set.every(({ tags }) => tags?.members === 2)) return false
-  // A tiebreaker must not end up with the only up-to-date copy.
+  // Never make a tiebreaker the sole voter, because it must not hold the only up-to-date copy of the data.
   if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length
-  // A spare may be meant to replace a voter that is down. Growing instead would keep that voter, which never returns.
+  // Add voters only while all are responsive. A new member may be meant to replace a dead voter, which growing would
+  // keep.
   if (lost <= 0) return lost === 0 || (set.length <= wanted && set.every(({ isResponsive }) => isResponsive))
   if (set.length >= wanted) return true
-  // A rollout adds voters that the operator never asked for, and they must not count against the majority once they have
-  // closed. Those that the operator did ask for stay, as does any voter that merely fell silent.
+  // A rollout temporarily adds voters beyond the requested number, and those are dropped once they have shut down.
+  // Voters within the requested number stay unless they closed with `shrinkOnClose`, and so does any voter that merely
+  // stopped responding.
   const isSurplus = set.length >= requestedVoters(voters)
   const departed = out.filter((voter) => voter.isLongGone && (isSurplus ? voter.hasClosed : hasResigned(voter)))
   const toleratesMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
@@ -114,15 +116,16 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
 
 /** Returns whether the new voters survive the loss of every zone that the current ones survive. */
 function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHealth[]): boolean {
-  // Fewer than three voters tolerate no failure, so there is nothing to keep.
+  // Fewer than three voters tolerate no failure, so there is no zone tolerance to preserve.
   if (Math.min(voters.length, wanted) < MIN_VOTERS) return true
   const keeps = (counts: (voter: MemberHealth) => boolean): boolean =>
     zonesOf(set).every((zone) => survivesZone(set, zone, counts) || !survivesZone(voters, zone, counts))
   if (!keeps(stays) || !keeps(({ isResponsive }) => isResponsive)) return false
-  // A new leader takes a voter for responsive until it has missed its first answers, so don't rely on such a voter.
+  // Also check with healthy voters only, because a new leader assumes that every voter is responsive until it misses a
+  // response.
   if (!keeps(({ isHealthy }) => isHealthy)) return false
-  // While the only member of a third zone restarts, more voters in one zone seem to cost nothing. But they couldn't be
-  // demoted when it returns, because that would lower the tolerance for machines.
+  // Don't add voters in one zone while the only member of a third zone restarts. They couldn't be demoted when it
+  // returns, because that would reduce the number of machine failures that the cluster tolerates.
   const grows = set.length >= voters.length + 2
   const eligible = seen.filter(({ tags, isExcluded }) => !isExcluded && (tags === null || tags.votes === 'may'))
   return !grows || majorityZoneOf(set) === undefined || countFailureDomains(eligible) < MIN_VOTERS

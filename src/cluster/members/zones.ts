@@ -17,7 +17,7 @@ export function countFailureDomains(members: MemberList): number {
   return zonesOf(members).length + members.filter((member) => zoneOf(member) === undefined).length
 }
 
-/** Returns whether the voters that count as available keep a majority when the zone fails. */
+/** Returns whether a majority of the voters remains if `zone` fails. `counts` says which voters are available. */
 export function survivesZone(voters: MemberList, zone: string, counts: (voter: MemberHealth) => boolean): boolean {
   return failureTolerance(voters, (voter) => counts(voter) && zoneOf(voter) !== zone) >= 0
 }

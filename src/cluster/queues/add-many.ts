@@ -1,5 +1,5 @@
-// `queue.addMany`: validates all jobs, and then adds them in atomic batches, one after the other. So a failure leaves a
-// prefix of the list in the queue, and other writes get their turn in between.
+// Implements `queue.addMany`: validates all jobs, and then adds them in consecutive atomic batches. Other writes can
+// run between batches, and a failure leaves only the first jobs of the list in the queue.
 import { isRaftError, RaftError } from '../../errors.js'
 import { TimeSlices } from '../../node/platform/time-slices.js'
 import { isOptions, refuse, show } from '../../option-checks.js'
@@ -11,11 +11,13 @@ import type { AddedJob } from './types.js'
 
 const BATCH_JOBS = 1_000
 const BATCH_BYTES: number = 256 * 1024
-/** The most that a queue can hold. It also ends an endless iterable. */
+/**
+ * The most jobs and bytes that a queue can hold. Checking them also stops `addMany` from reading an endless iterable.
+ */
 const MAX_JOBS = 1_000_000
 const MAX_BYTES: number = 256 * 1024 * 1024
 
-/** @throws RaftError, the same as `Queue.addMany` */
+/** Validates the jobs and adds them to the queue in batches. @throws RaftError, the same as `Queue.addMany` */
 export async function addMany(queues: ClusterQueues, queue: string, given: unknown): Promise<AddedJob<unknown>[]> {
   const commands = await commandsOf(queues, queue, given)
   const added: AddedJob<unknown>[] = []
@@ -25,7 +27,7 @@ export async function addMany(queues: ClusterQueues, queue: string, given: unkno
     try {
       added.push(...((await proposeWrite(queues, { changes: [], jobs })) ?? []))
     } catch (error) {
-      // `limits.commandBytes` may be lower than a batch.
+      // Retry with half as many jobs, because `limits.commandBytes` may be smaller than the batch.
       if (!isRaftError(error, 'RAFT_TOO_LARGE') || jobs.length === 1) throw partialError(error, added, commands.length)
       maxJobs = jobs.length >> 1
     }
@@ -39,7 +41,7 @@ async function commandsOf({ link }: ClusterQueues, queue: string, given: unknown
   const commands: AddCommand[] = []
   const slices = new TimeSlices(link.engine.clock)
   let bytes = 0
-  // The caller may reuse its array while this loop yields.
+  // Copy the array, because the caller may change it while this loop yields to the event loop.
   for (const job of (Array.isArray(given) ? [...given] : given) as Iterable<unknown>) {
     const command = commandOf(queue, job, commands.length)
     bytes += command.data.length
@@ -73,7 +75,10 @@ function batchOf(commands: readonly AddCommand[]): readonly AddCommand[] {
   return end < 0 ? commands : commands.slice(0, end)
 }
 
-/** After a batch was added, the outcome is `unknown`, because repeating the whole call could add those jobs again. */
+/**
+ * Returns the error for an `addMany` that failed partway. Its outcome is `unknown`, because repeating the call could
+ * duplicate jobs.
+ */
 function partialError(error: unknown, added: readonly AddedJob<unknown>[], total: number): unknown {
   if (!isRaftError(error) || added.length === 0) return error
   const further = error.outcome === 'unknown' ? `, and perhaps up to ${BATCH_JOBS} more` : ''

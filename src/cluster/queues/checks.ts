@@ -30,7 +30,7 @@ const OPTION_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
   ['repeat', 'the method schedule'],
 ])
 const NOTHING = new Uint8Array(0)
-/** The default for the options of `add`, which needs no checks. */
+/** The default options of `queue.add`. A call that uses this object skips option validation. */
 export const NO_OPTIONS: AddOptions = Object.freeze({})
 
 /**

@@ -1,11 +1,15 @@
-// The error for a call that exceeds a limit of the queues. It names the queue that holds the most, and the way out.
+// Builds the error for a call that exceeds a limit of the queues. The message names the largest queue, and how to free
+// space.
 import { RaftError } from '../../errors.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { QueueLimit } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
 
-/** Returns the error. It isn't retryable, because the call can only succeed after jobs finish or something is removed. */
+/**
+ * Returns the error for an exceeded queue limit. It isn't retryable, because the call can succeed only after space is
+ * freed.
+ */
 export function fullError(limit: QueueLimit, state: ClusterState): RaftError {
   return new RaftError('RAFT_OVERLOADED', describeLimit(limit, state), { retryable: false })
 }

@@ -23,8 +23,8 @@ interface Watcher {
 }
 
 /**
- * Stands for a result that couldn't be stored, because the reason is kept only from state version 4. `msgpackCodec` never
- * writes these bytes, and older releases decode them as undefined.
+ * Placeholder for a job result that couldn't be stored, needed because the reason is stored only from state version 4.
+ * `msgpackCodec` never writes these bytes, and older releases decode them as undefined.
  */
 export const RESULT_NOT_STORED: Uint8Array = Uint8Array.of(0xd4, 0, 0)
 const KEPT_NOT_STORED = keptBytes(RESULT_NOT_STORED)
@@ -88,7 +88,7 @@ export class JobEvents {
     const error = errorOf(job)
     if (job.state === 'done' && error === null) return valueOf(job.result)
     const { message = '', stack = '' } = error ?? {}
-    // Not RAFT_JOB_FAILED, which would lead the caller to add the job again.
+    // The job succeeded, so don't throw RAFT_JOB_FAILED, which would lead the caller to add the job again.
     if (job.state === 'done')
       throw new RaftError('RAFT_INVALID_OPTION', `${what} is done, but its result could not be stored: ${message}`)
     const cause = Object.assign(new Error(message), { stack: stack || message })

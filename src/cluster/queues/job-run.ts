@@ -33,7 +33,10 @@ export class UncloneableValue {
 const RUN = Symbol('run')
 
 export class JobRun {
-  /** An own property, so that `{ ...job }` copies it. All jobs share the getter, or V8 would make each a hash table. */
+  /**
+   * Defines `job.signal` as an own property, so that `{ ...job }` copies it. All jobs share one getter, or V8 would put
+   * each job object in slow dictionary mode.
+   */
   static readonly #SIGNAL: PropertyDescriptor = {
     enumerable: true,
     configurable: true,
@@ -137,7 +140,7 @@ export class JobRun {
     try {
       this.#nextProgress = storableBytesOf('the progress of a job', value, QUEUE_LIMITS.noteSize)
     } catch (error) {
-      // Throwing would fail the job halfway through its work.
+      // Report an invalid progress value instead of throwing, which would fail the job halfway through its work.
       return this.#onBadProgress(failureOf(error).error ?? '')
     }
     if (this.#progressTimer === null) this.#sendProgress()
@@ -163,7 +166,8 @@ function doneWith(result: unknown): RunEnd {
   try {
     return result === undefined ? DONE : { how: 'done', result: storableBytesOf('what the job returned', result) }
   } catch (error) {
-    // The work is done. If the job failed, its id would be free again, and a retry would repeat the work.
+    // Report the job as done even though its result can't be stored, because failing it would repeat work that has
+    // succeeded.
     return { how: 'done', result: RESULT_NOT_STORED, error: failureOf(error).error ?? '' }
   }
 }

@@ -1,4 +1,5 @@
-// Selects the jobs for `queue.list` from the local state, in time that depends on the answer rather than on the queue.
+// Selects the jobs for `queue.list` from the local state. The cost depends on the size of the result, not on the size
+// of the queue.
 import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { type Job, type JobStage, sizeOf } from '../state/queues/job.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
@@ -8,13 +9,14 @@ import type { ListOptions } from './types.js'
 
 const DEFAULT_PAGE_JOBS = 100
 const MAX_PAGE_JOBS = 1_000
-/** A page ends early at this size, because its jobs are decoded in one turn of the event loop. */
+/** Maximum size of a page of listed jobs, because a page is decoded without yielding to the event loop. */
 const MAX_PAGE_BYTES: number = 1024 * 1024
-/** Skipping this many jobs of other states takes about 2 ms. */
+/** How many jobs in other states a listing may scan past cheaply. This many take about 2 ms. */
 const CHEAP_SKIPS = 20_000
 
 /**
- * The cursor is the sort key of the page's last job, so it stays valid when that job is gone.
+ * Returns one page of jobs. The cursor is the sort key of the page's last job, so it stays valid if that job is
+ * removed.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function pageOf(index: SortedBlocks<Job>, options: ListOptions): { jobs: readonly Job[]; next: string | null } {
@@ -38,7 +40,10 @@ function positionAfter(index: SortedBlocks<Job>, cursor: string): number {
   return index.countOf((job) => job.at < at || (job.at === at && job.place <= place))
 }
 
-/** Returns the jobs of a state that were added first. It reads the state's index if that is shorter than the queue's other jobs. */
+/**
+ * Returns the oldest jobs in a state. Uses the state's index when that is cheaper than scanning past the queue's other
+ * jobs.
+ */
 export function oldestOf(
   queues: Queues,
   { table, state, limit }: { readonly table: QueueTable; readonly state: JobStage; readonly limit: number },

@@ -1,5 +1,5 @@
-// Logs what happens to jobs while no caller or worker is there to see it. Only the leader logs, so that a cluster reports
-// each event once.
+// Logs job losses that no caller or worker would notice: jobs that failed because their process kept ending, expired
+// failed jobs and skipped scheduled runs. Only the leader logs, so that a cluster reports each event once.
 import { LogThrottle } from '../../node/platform/logger.js'
 import type { Engine } from '../engine/engine.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'

@@ -86,7 +86,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
   }
 
   async deleteFailed(...given: readonly unknown[]): Promise<number> {
-    // A caller who passes an id or a filter doesn't expect every failed job to be deleted.
+    // Refuse arguments, because a caller who passes an id or a filter doesn't expect every failed job to be deleted.
     if (given.length > 0) refuse('deleteFailed takes no arguments and deletes all failed jobs of the queue')
     return await this.#inContext('deleteFailed', deleteFailed(this.#queues.link, this.name))
   }

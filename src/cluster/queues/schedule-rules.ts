@@ -7,11 +7,14 @@ import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'
 
-/** The delay before a rule that gave no date is called again, in ms. It doubles from the first to the last. */
+/**
+ * The backoff before a schedule's `next` function is called again after a failure, in ms. It doubles from `first` to
+ * `last`.
+ */
 const RULE_RETRY_MS = { first: 1_000, last: 60_000 }
-/** The first step by which a rule that gave no date is asked about a later time, in ms. */
+/** When a schedule's `next` function fails, it is retried with later times. This is the first increment, in ms. */
 const FIRST_STEP_MS = 1_000
-/** How far ahead a new rule is tried before it counts as invalid, in ms. */
+/** How far into the future a new schedule's `next` function is tried before it is rejected as invalid, in ms. */
 const CHECKED_SPAN_MS = 86_400_000
 
 type Next = (after: Date) => Date | null
@@ -27,8 +30,8 @@ interface Rule extends ScheduleName {
 }
 
 /**
- * Rejects a rule that fails both now and for the next day, such as an invalid cron pattern. A shorter failure, like the
- * past dates that cron libraries return when summer time ends, must not keep an application from starting.
+ * Rejects a schedule rule that fails both now and for the next day, such as an invalid cron pattern. A shorter failure,
+ * like the past dates that cron libraries return when summer time ends, must not keep an application from starting.
  * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
  */
 export function checkRule(next: Next, now: number): void {
@@ -38,7 +41,7 @@ export function checkRule(next: Next, now: number): void {
 export class ScheduleRules {
   readonly #link: QueueLink
   readonly #rules = new Map<string, Rule>()
-  /** The schedules whose rule will be called again after a delay. */
+  /** The schedules whose `next` function failed, and will be called again after a backoff. */
   readonly #retrying = new Set<string>()
   #hasBegun = false
 
@@ -116,9 +119,9 @@ export class ScheduleRules {
 }
 
 /**
- * Returns the rule's first date after `after`. If the rule fails for that time, it is asked about ever later times up to
- * the present. Going straight to the present would lose a run that was missed in between.
- * @throws the rule's first error, if it fails for all of these times
+ * Returns a schedule's first date after `after`. If its `next` function fails for that time, increasingly later times
+ * are tried, up to the present. Skipping straight to the present would lose a run that was missed in between.
+ * @throws the function's first error, if it fails for all of these times
  */
 function findDate(
   next: Next,

@@ -18,7 +18,7 @@ interface ThrownInThread {
   readonly retry?: boolean
 }
 
-/** `cloneError` replaces a value that couldn't be copied out of the thread. */
+/** A message from a job's worker thread. `cloneError` replaces a value that couldn't be copied out of the thread. */
 export type FromThread =
   | { readonly type: 'ready' }
   | { readonly type: 'progress'; readonly token: number; readonly value?: unknown; readonly cloneError?: string }

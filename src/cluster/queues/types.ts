@@ -17,9 +17,9 @@ export interface Queue<Data, Result> {
    */
   add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
   /**
-   * Adds many jobs in order, each with the options of `add`. If one is invalid, none is added. They are stored in
-   * batches, so a later failure leaves the first ones in the queue, and its message says how many. If the jobs have ids,
-   * simply call it again.
+   * Adds many jobs in order, each with the options of `add`. If any job is invalid, none is added. Jobs are stored in
+   * batches, so a later failure leaves the first jobs in the queue, and the error says how many. If the jobs have ids,
+   * the call is safe to repeat.
    * @throws RaftError, the same as `add`
    */
   addMany<Given = Data>(
@@ -30,11 +30,14 @@ export interface Queue<Data, Result> {
   /** Returns the job from this process's local state, or undefined if it doesn't exist or has been evicted. */
   get(id: string): JobInfo<Data, Result> | undefined
   /**
-   * Returns one page of the jobs in the given state: delayed ones by due time, finished ones by their end, and the others
-   * by when they began to wait. Its cost doesn't depend on the size of the queue.
+   * Returns one page of the jobs in the given state. Delayed jobs are sorted by due time, finished jobs by finish time,
+   * and the others by when they began to wait. The cost doesn't depend on the size of the queue.
    */
   list(state: JobState, options: ListOptions): JobPage<Data, Result>
-  /** Returns the jobs in the given state, oldest first. Without `limit` it decodes them all, so page a large queue. */
+  /**
+   * Returns the jobs in the given state, oldest first. Without `limit`, every job is decoded, so use paging for a large
+   * queue.
+   */
   list(state: JobState, limit?: number): readonly JobInfo<Data, Result>[]
   /** Number of jobs in each state, according to this process's local state. */
   readonly counts: Readonly<Record<JobState, number>>
@@ -46,8 +49,8 @@ export interface Queue<Data, Result> {
   /** Runs a failed job once more. Resolves with false if it hasn't failed. */
   retry(id: string): Promise<boolean>
   /**
-   * Runs every job that has failed so far once more, and resolves with their number. It works in batches, so if it
-   * rejects, some jobs may have been retried: call it again.
+   * Retries every job that has failed so far, and resolves with their number. It works in batches, so if the call
+   * rejects, some jobs may have been retried already: call it again.
    */
   retryFailed(): Promise<number>
   /**
@@ -116,9 +119,9 @@ export interface AddOptions extends JobOptions {
 
 /** Options of `Queue.list`. */
 export interface ListOptions {
-  /** Maximum number of jobs, up to 1,000. A page also ends after 1 MiB. @defaultValue 100 */
+  /** Maximum number of jobs per page, up to 1,000. A page also ends after 1 MiB. @defaultValue 100 */
   readonly limit?: number | undefined
-  /** `next` of the previous page, from any process. @defaultValue the first page */
+  /** The `next` cursor of the previous page, which may come from any process. @defaultValue the first page */
   readonly after?: string | null | undefined
 }
 
@@ -126,7 +129,7 @@ export interface ListOptions {
 export interface JobPage<Data, Result> {
   /** The jobs of this page. */
   readonly jobs: readonly JobInfo<Data, Result>[]
-  /** Pass it as `after` to get the next page; null on the last one. */
+  /** The cursor to pass as `after` to get the next page; null on the last page. */
   readonly next: string | null
 }
 
@@ -189,8 +192,9 @@ export interface WorkOptions {
   /** Maximum concurrent jobs of one `group`, across all processes. @defaultValue no limit */
   readonly groupConcurrency?: number | undefined
   /**
-   * Runs the jobs of each `group` one at a time and in order, also across retries: the group waits until its first job is
-   * done, has failed permanently or is cancelled. The value of the most recently started worker applies.
+   * Runs the jobs of each `group` one at a time and in order, even across retries: the group waits until its first job
+   * is done, has failed permanently or is cancelled. If workers disagree, the most recently started worker's setting
+   * applies.
    * @defaultValue false
    */
   readonly ordered?: boolean | undefined
@@ -211,8 +215,8 @@ export interface Worker extends AsyncDisposable {
 }
 
 /**
- * When a schedule adds its jobs. `next` returns the first date after the one that it is given, or null if there are no
- * more. If it throws or returns no later date, that is logged and it is called again.
+ * When a schedule adds its jobs. `next` returns the first run date after the given date, or null if there are no more
+ * runs. If `next` throws or returns a date that isn't later, the error is logged and `next` is called again.
  */
 export type ScheduleRule = { readonly everyMs: number } | { readonly next: (after: Date) => Date | null }
 

@@ -23,7 +23,7 @@ import type { RunJob } from './types.js'
 const REPORT_TIMEOUT_MS = 1_000
 
 const RESULT_DROPPED = 'A job is done, but its result could not be stored'
-/** The length to which an error is cut if its command is too large. */
+/** The length to which a job's error message is truncated if the command that reports it is too large. */
 const SHORT_ERROR_CHARACTERS = 200
 
 export interface WorkerPlan {
@@ -219,7 +219,7 @@ export class QueueWorker {
     return await this.#perform(job, run)
   }
 
-  /** Call this only while the lease is valid. */
+  /** Runs the job's handler. Call this only while this process's lease is valid. */
   #perform(job: Job, run: Run): RunEnd | Promise<RunEnd> {
     if (!this.#isWanted(job, run)) return { how: 'returned' }
     const jobRun = new JobRun(this.#engine, job, run, (reason) =>
@@ -241,8 +241,8 @@ export class QueueWorker {
   }
 
   /**
-   * Handles a result or an error that is too large for this node's command size limit, which is lower than the default.
-   * That must not change how the run ended.
+   * Finishes a run whose result or error exceeds a lowered `limits.commandBytes`, by dropping the result or truncating
+   * the error. The run still counts as the success or failure that it was.
    */
   async #finishShortened(job: Job, run: Run, { end, error }: { end: RunEnd; error: unknown }): Promise<void> {
     if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
@@ -269,7 +269,7 @@ function finishOf({ queue, id }: Job, { token }: Run, end: RunEnd): QueueCommand
   return isPlain ? { type: 'finish', queue, id, token, how: 'done' } : { type: 'finish', queue, id, token, ...end }
 }
 
-/** Returns the end of a run without its result, and with only the start of its error. */
+/** Returns a run's outcome with its result dropped or its error truncated. */
 function shortened(end: RunEnd, reason: string): RunEnd {
   if (end.how === 'failed')
     return { how: 'failed', error: cut(end.error ?? '', SHORT_ERROR_CHARACTERS), isFinal: end.isFinal === true }

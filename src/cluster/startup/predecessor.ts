@@ -28,7 +28,7 @@ const SANDBOX_HINT =
   "openCluster was called in a sandboxed BullMQ processor, with the settings of its worker's process. Let the processor import nothing " +
   "that opens the cluster, and add further jobs in the worker's 'completed' listener, or let it join with an id of its own and without a directory"
 
-/** BullMQ starts a sandbox with one of these files, as a child process or as a worker thread. */
+/** Returns whether this is a sandboxed BullMQ processor, which BullMQ starts from `main.js` or `main-worker.js`. */
 function isBullmqSandbox(): boolean {
   return /[\\/]bullmq[\\/]dist[\\/]\w+[\\/]classes[\\/]main(-worker)?\.js$/.test(process.argv[1] ?? '')
 }

@@ -17,7 +17,10 @@ const ABANDONED_MARK = '.abandoned-'
 /** The node options that determine how the node joins or bootstraps its cluster. */
 export type MembershipOptions = Partial<RaftNodeOptions> & { readonly [SELF_REPAIR]?: Partial<SelfRepair> }
 
-/** A path for each kind of folder that was set aside; null if there is none. */
+/**
+ * The paths of data folders that were set aside: `aside` for corruption, `abandoned` for an abandoned cluster. Null if
+ * there is none.
+ */
 interface SetAside {
   readonly aside: string | null
   readonly abandoned: string | null
@@ -28,7 +31,7 @@ export class Quarantine {
   readonly folder: string
   /** The quarantined folder that existed when this start began, or null. */
   readonly #aside: string | null
-  /** Likewise, the folder of an abandoned cluster. */
+  /** The set-aside folder of an abandoned cluster that existed when this start began, or null. */
   readonly #abandoned: string | null
   readonly #folders: Folders
 

@@ -19,7 +19,7 @@ export class LoopbackRelocation implements Relocation {
   readonly #options: RelocationOptions
   #address: string | null = null
   #lastWarning = ''
-  /** The latest call of `follow`. Calls run one at a time, so that only one opens a port. */
+  /** The latest call of `follow`. Calls are chained on it, so that concurrent calls can't each open a port. */
   #following: Promise<boolean> = Promise.resolve(true)
 
   constructor(options: RelocationOptions) {

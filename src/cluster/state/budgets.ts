@@ -1,24 +1,28 @@
-// The budgets of the replicated state. Each kind of data has its own, so that none can starve another.
+// The budgets of the replicated state. Each kind of data has its own size limit, so that one kind can't crowd out
+// another.
 
 /** The limits that are in force at a log entry, from state version 4. They are the same on every node. */
 export interface StateLimits {
-  /** Total size of the keys and values of the application's own maps. */
+  /** Maximum total size of the keys and values of the application's own maps. */
   readonly mapBytes: number
-  /** Memory of the sessions of `sessionStore`: their keys and values, and an overhead for each. */
+  /** Maximum memory for the sessions of `sessionStore`: their keys and values, plus an overhead per session. */
   readonly sessionBytes: number
-  /** Memory of the entries of `keyvStore`. */
+  /** Maximum memory for the entries of `keyvStore`. */
   readonly cacheBytes: number
-  /** Memory of the rate-limit counters. */
+  /** Maximum memory for the rate-limit counters. */
   readonly rateLimitBytes: number
-  /** Number of unfinished and failed jobs. It applies to `cluster.queue` and to BullMQ separately, as do the next two. */
+  /**
+   * Maximum number of unfinished and failed jobs. Like `jobBytes` and `doneJobBytes`, it applies to `cluster.queue` and
+   * BullMQ separately.
+   */
   readonly jobs: number
-  /** Total size of the unfinished and failed jobs, and of the schedules. */
+  /** Maximum total size of the unfinished and failed jobs, and of the schedules. */
   readonly jobBytes: number
-  /** Total size of the jobs that succeeded. */
+  /** Maximum total size of the jobs that succeeded. */
   readonly doneJobBytes: number
   /**
-   * Estimated memory of the application's own data. Sessions, caches and rate limits don't count, so that visitors
-   * can't use it up.
+   * Maximum estimated memory for the application's own data. Sessions, caches and rate limits don't count, so that web
+   * traffic can't exhaust this limit.
    */
   readonly memoryBytes: number
 }
@@ -60,19 +64,19 @@ export type BudgetName =
   | 'bullmqQueues'
   | 'bullmqSchedulers'
 
-/** How full one budget is. */
+/** The current usage and limits of one budget, such as sessions or jobs. */
 export interface BudgetUsage {
   readonly name: BudgetName
   readonly bytes: number
-  /** Null if only the items are limited. */
+  /** The budget's limit in bytes; null if only the number of items is limited. */
   readonly maxBytes: number | null
   /** The number of keys, counters or jobs. */
   readonly items: number
-  /** Null if only the bytes are limited. */
+  /** The budget's limit on the number of items; null if only the bytes are limited. */
   readonly maxItems: number | null
 }
 
-/** Returns the usage of a bound that limits only a number of items. */
+/** Returns the usage record for a budget that limits only the number of items, not their bytes. */
 export function countUsage(
   name: BudgetName,
   { items, maxItems }: { readonly items: number; readonly maxItems: number },
@@ -85,6 +89,6 @@ export interface BudgetPressure {
   readonly budget: BudgetName
   readonly action: 'evicted' | 'refused'
   readonly count: number
-  /** The name of the map, limiter or queue. */
+  /** The name of the map, rate limiter or queue whose items were evicted or refused. */
   readonly owner: string
 }

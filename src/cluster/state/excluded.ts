@@ -1,8 +1,9 @@
 // The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary map, so that members on every
-// state version can apply the commands. All share one key, so that concurrent calls can't exclude every voter.
+// state version can apply the commands. All ids share one key, so that concurrent calls conflict instead of excluding
+// every voter.
 import type { ClusterState } from './cluster-state.js'
 
-/** The map's name, which is too long for applications to use. */
+/** The name of the map of exclusions. It is padded beyond the limit on names, so that applications can't use it. */
 export const EXCLUDED_MAP: string = 'excluded'.padEnd(1_025)
 export const EXCLUDED_KEY = 'ids'
 
@@ -12,10 +13,10 @@ interface FormerMember {
   readonly metadata: Readonly<Record<string, string>>
 }
 
-/** An excluded id and its member, or null if it was no member when it was excluded. */
+/** An excluded id and its former membership details, which are null if it wasn't a member when it was excluded. */
 export type Exclusion = readonly [id: string, former: FormerMember | null]
 
-/** Returns the exclusions in the local state, and the version of their key. */
+/** Returns the excluded processes according to the local state, and the version of the map key that stores them. */
 export function exclusionsOf({ parts }: ClusterState): {
   readonly all: readonly Exclusion[]
   readonly version: number
@@ -36,7 +37,7 @@ export function excludedIds(state: ClusterState): readonly string[] {
     .toSorted()
 }
 
-/** Explains to an excluded process why it does nothing, and how to undo that. */
+/** Returns the message that tells an excluded process's operator why the process is idle, and how to readmit it. */
 export function exclusionText(id: string): string {
   return `'${id}' is excluded from the cluster, and gets no vote, lock, role or job. To undo that, call cluster.readmit('${id}') on a member, and restart this process if it doesn't return`
 }

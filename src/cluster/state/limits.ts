@@ -1,5 +1,5 @@
-// The limits that are in force. They are replicated, because nodes with limits of their own would refuse different
-// commands. The processes work them out from what the members announce (`budgets/limit-keeper.ts`).
+// Stores the cluster's current limits. They are replicated, because nodes with different limits would refuse different
+// commands. The processes compute them from the members' announcements (`budgets/limit-keeper.ts`).
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from './budgets.js'
 import type { StatePart } from './part.js'
 

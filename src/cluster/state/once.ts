@@ -45,7 +45,7 @@ export interface OnceJob {
 }
 
 const MAX_ONCE_JOBS = 100_000
-/** Memory of a job, excluding its key. Measured. */
+/** Measured memory of a `once` job, in bytes, excluding its key. */
 const JOB_BYTES = 300
 /**
  * How many stored jobs each new claim checks, evicting those that have expired. The larger number applies when the job

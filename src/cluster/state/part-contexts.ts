@@ -1,5 +1,5 @@
-// The context that each part gets with a command. The objects are reused from entry to entry, because creating one for
-// each part would cost more than applying most commands.
+// The context that each part of the state (locks, maps and so on) gets with a command. The objects are reused across
+// log entries, because allocating one per part would cost more than applying most commands.
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { DEFAULT_LIMITS, type StateLimits } from './budgets.js'
 import { fitsInShare } from './memory-share.js'
@@ -39,14 +39,17 @@ export class PartContexts {
     this.#timed = this.all.filter(({ part }) => part.takeDue !== undefined)
   }
 
-  /** Whether the contexts are set to this entry already. Only from version 4 can an entry have several commands. */
+  /**
+   * Returns whether the contexts are already set to this log entry. From state version 4, an entry can have several
+   * commands.
+   */
   continues({ index, timestamp, version }: ApplyContext, limits: StateLimits): boolean {
     const last = this.all[0]?.context
     if (last?.index !== index || last.version < FEATURES.batches.version) return false
     return last.timestamp === timestamp && last.version === version && last.limits === limits
   }
 
-  /** Sets all contexts to the entry of the next command. */
+  /** Updates every part's context for the log entry that is about to be applied. */
   begin({ index, term, timestamp, version = 1 }: ApplyContext, limits: StateLimits): void {
     for (const { context } of this.all) {
       context.index = index
@@ -57,7 +60,7 @@ export class PartContexts {
     }
   }
 
-  /** Lets each part process what is due. */
+  /** Lets each part of the state process its due work, such as expired keys and delayed jobs. */
   takeDue(): void {
     for (const { part, context } of this.#timed) part.takeDue?.(context)
   }

@@ -9,15 +9,18 @@ import type { BudgetUsage, StateLimits } from './budgets.js'
  */
 export type Incarnation = number
 
-/** Information about the log entry being applied, passed to each part of the state machine (locks, maps and so on). Don't keep it. */
+/**
+ * Information about the log entry being applied, passed to each part of the state machine (locks, maps and so on). The
+ * object is reused, so don't keep a reference.
+ */
 export interface PartContext extends ApplyContext {
   /** Returns a new fencing token, greater than all earlier tokens for locks, roles and `once` jobs. */
   nextToken(): number
   /** The state version that is in force. An entry is always applied under the rules of its own version. */
   readonly version: number
-  /** The limits that apply from version 4. */
+  /** The replicated storage limits, which are enforced from state version 4. */
   readonly limits: StateLimits
-  /** Returns whether the state may grow by this many bytes of heap. It applies from version 4. */
+  /** Returns whether the state may grow by this many bytes of heap. Enforced from state version 4. */
   fitsInMemory(bytes: number): boolean
 }
 
@@ -48,8 +51,8 @@ export interface StatePart<Command, Answer> {
    */
   readonly digest: string
   /**
-   * The estimated memory of the part that counts towards `memoryBytes`. It depends only on the replicated data, and
-   * costs O(1). `ClusterState.heapBytes` must name the part.
+   * The part's estimated memory, which counts toward `memoryBytes`. It must depend only on replicated data and take
+   * O(1) to compute. A part that defines it must be added to the sum in `ClusterState.heapBytes`.
    */
   readonly heapBytes?: number
   /** How much of `heapBytes` is a bounded record of past changes, which doesn't use up the part's guaranteed share. */

@@ -121,7 +121,10 @@ export class Processes {
     return { type: 'ended' }
   }
 
-  /** Records the announcement in a command at `index`, which `apply` has answered with `answer`. */
+  /**
+   * Records the versions and limits that a `hello` or `beat` command announces, if `answer` shows that the command was
+   * accepted.
+   */
   recordAnnouncement(command: ProcessCommand, answer: ProcessAnswer, index: number): void {
     if (answer.type !== 'alive' || (command.type !== 'hello' && command.type !== 'beat')) return
     const record = this.#byKey.get(answer.process)
@@ -130,7 +133,7 @@ export class Processes {
 
   save(): readonly object[] {
     const announcements = this.announcements.save()
-    // They go in the header, because older releases would take a record of their own for a process.
+    // Store the announcements in the header, because older releases would mistake a separate record for a process.
     const header: SavedHeader = {
       lastKey: this.#lastKey,
       foundingId: this.#foundingId,
@@ -152,7 +155,8 @@ export class Processes {
     { id, after, aliveMs, foundingId }: Extract<ProcessCommand, { readonly type: 'hello' }>,
     end: (process: Incarnation) => void,
   ): ProcessAnswer {
-    // A cluster that is restored from a backup may reuse the ids for other programs.
+    // Drop the announcements when the cluster is restored from a backup, because its ids may now belong to other
+    // programs.
     if (foundingId !== this.#foundingId) this.announcements.clear()
     this.#foundingId = foundingId
     const before = this.#byId.get(id)

@@ -1,23 +1,23 @@
-// Chooses the counter that a full rate limiter evicts, from state version 4. Counters are ranked by their count. A
-// blocked one is never evicted, because that would give its client a new quota.
+// Chooses which counter a full rate limiter evicts, from state version 4. Counters are ranked by their count. A blocked
+// key's counter is never evicted, because that would give its client a new quota.
 import { SortedBlocks } from './queues/sorted-blocks.js'
 
-/** What the order of eviction depends on. It must not change while the counter is ranked. */
+/** The fields of a counter that decide its eviction order. They must not change while the counter is in the ranking. */
 interface Ranked {
   readonly drawn: number
   readonly limit?: number | undefined
 }
 
 /**
- * The victim is the oldest counter of the lowest ranks that together hold this share of the limiter, so a counter lasts
- * until that share is newer. Otherwise, in a limiter full of higher counts, one new key could evict the previous one,
- * and no key would be limited.
+ * Eviction picks the oldest counter among those with the lowest counts, which make up this fraction of the limiter.
+ * Always evicting the very lowest count would let each new key evict the previous new key, so that no new key would
+ * ever be limited.
  */
 const LOW_SHARE = 0.1
 
 export class RateRanks<Counter extends Ranked> {
   readonly #compare: (one: Counter, other: Counter) => number
-  /** The counters that aren't blocked, by rank. The array has holes. */
+  /** The counters that aren't blocked, indexed by rank (see `rankOf`). The array is sparse. */
   readonly #ranks: (SortedBlocks<Counter> | undefined)[] = []
 
   /** @param compare - the order of eviction, oldest first */
@@ -58,7 +58,7 @@ function isBlocked({ drawn, limit }: Ranked): boolean {
   return limit !== undefined && drawn >= limit
 }
 
-/** Counts below 8 have a rank each; above that, each power of two has one. */
+/** Returns a counter's eviction rank: one rank for each count below 8, and one for each power of two above that. */
 function rankOf({ drawn }: Ranked): number {
   return drawn < 8 ? drawn : 36 - Math.clz32(Math.min(drawn, 2 ** 31))
 }

@@ -22,11 +22,17 @@ export const RATE_LIMITS = {
   endsAtOnce: 1_000,
 } as const
 
-/** Memory of a counter with the longest key. Measured. */
+/** Measured memory of a rate-limit counter with the longest key, in bytes. */
 const COUNTER_BYTES = 335
-/** The share of all counters that one limiter may hold, so that one full of blocked keys leaves some to the others. */
+/**
+ * The fraction of all counters that one limiter may use, so that a limiter full of blocked keys leaves space for other
+ * limiters.
+ */
 const LIMITER_SHARE = 0.9
-/** The distance between the windows that one entry begins. A batch has at most 256 commands. */
+/**
+ * The difference between the ids of rate-limit windows that begin in the same log entry, which has at most 256
+ * commands.
+ */
 const WINDOW_STEP = 1 / 256
 
 /** Returns how many counters all limiters together may hold, from version 4. */
@@ -38,7 +44,7 @@ export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
 interface Draw {
   readonly type: 'draw'
   readonly want: number
-  /** Used only if this starts a new rate-limit window. */
+  /** The length of the rate-limit window, in ms. Used only if this command starts a new window. */
   readonly windowMs: number
   readonly limit?: number
   /** If this draw is the first to exceed `limit`, the window ends this long after it. Ignored before version 4. */
@@ -55,9 +61,9 @@ export type RateCommand = { readonly name: string; readonly key: string } & (
 export type RateAnswer =
   | Drawn
   | { readonly type: 'noted' }
-  /** There are too many limiters. */
+  /** The command was refused, because there are too many named rate limiters. */
   | { readonly type: 'full' }
-  /** There is no space for another counter, because nearly all are blocked. From version 4. */
+  /** There is no space for another counter, because nearly all keys are blocked. From state version 4. */
   | { readonly type: 'crowded' }
 
 /** The result of a `draw` command, which reserves `want` consecutive request numbers starting at `first`. */
@@ -66,18 +72,18 @@ interface Drawn {
   readonly window: number
   readonly first: number
   readonly leftMs: number
-  /** The limiter whose counter was evicted to make space for this one. Only before version 4. */
+  /** The name of the limiter that lost a counter to make space for the new counter. Only before state version 4. */
   readonly crowded?: string
 }
 
 /**
  * The rate-limit counter of one key. The same object is updated in place for the whole window, unless a snapshot
- * replaces the state or a block moves the window's end.
+ * replaces the state or `blockMs` moves the window's end.
  */
 export interface Counter {
   readonly name: string
   readonly key: string
-  /** Index of the entry that began the window, plus a fraction if that entry began an earlier one too. */
+  /** The window's id: the index of the log entry that began it, plus a fraction if that entry began several windows. */
   readonly window: number
   /** When the rate-limit window ends, on the replicated clock. */
   readonly endsAt: number
@@ -186,7 +192,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     }
     const isFull = version < BUDGETS_VERSION && this.#size >= RATE_LIMITS.counters
     const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
-    // The commands of a batch share their index. No snapshot falls between them, so `#lastWindow` needn't be in one.
+    // Give each window a distinct id, although a batch's commands share a log index. Snapshots never split a batch, so
+    // they needn't include `#lastWindow`.
     const window = Math.floor(this.#lastWindow) === index ? this.#lastWindow + WINDOW_STEP : index
     this.#lastWindow = window
     this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit })
@@ -199,13 +206,16 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
       return answer
     const counter = this.#limiters.get(name)?.byKey.get(key)
     if (counter === undefined || answer.first > limit + 1 || answer.first + want <= limit + 1) return answer
-    // A new object, so that the other processes drop what they know of the window.
+    // Replace the counter object instead of updating it, so that each process discards its cached end of the window.
     this.#remove(counter)
     this.#add({ ...counter, endsAt: timestamp + blockMs })
     return { ...answer, leftMs: blockMs }
   }
 
-  /** Returns whether the limiter may add a counter. Above a lowered limit it evicts two, so that the counters shrink. */
+  /**
+   * Evicts to make space for a new counter, and returns whether there is space. Above a lowered limit it evicts two, so
+   * that the total shrinks.
+   */
   #makeSpace(name: string, maxCounters: number): boolean {
     const hasShare = (): boolean => (this.#limiters.get(name)?.byKey.size ?? 0) >= maxCounters * LIMITER_SHARE
     const isFull = (): boolean => hasShare() || this.#size >= maxCounters
@@ -215,7 +225,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
       if (isFull()) evict()
       return true
     }
-    // Blocked keys can exceed a lowered limit until they expire. That mustn't shut out the other limiters.
+    // One limiter's blocked keys can exceed a lowered limit until they expire. The other limiters must still get their
+    // share of counters.
     const ofOthers = this.#size - (this.#limiters.get(this.#largest())?.byKey.size ?? 0)
     return !hasShare() && this.#size > maxCounters && ofOthers + 1 <= maxCounters * (1 - LIMITER_SHARE)
   }
@@ -225,7 +236,10 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     return this.#evict(limiter?.ranks.victim(limiter.byKey.size))
   }
 
-  /** The rule before version 4. Returns the name of the limiter that lost a counter. */
+  /**
+   * Evicts the largest limiter's counter that expires first, which is the rule before state version 4. Returns that
+   * limiter's name.
+   */
   #evictFirstToEnd(): string {
     const largest = this.#largest()
     this.#evict(this.#limiters.get(largest)?.byEnd.first)
@@ -239,7 +253,10 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     return true
   }
 
-  /** Returns the limiter with the most counters. Evicting from it keeps a flood on one from disabling the others. */
+  /**
+   * Returns the limiter with the most counters. Evicting from it keeps a flood on one limiter from disabling the
+   * others.
+   */
   #largest(): string {
     let [largest, most] = ['', 0]
     // Break ties by name, because insertion order may differ on a node that restored a snapshot.

@@ -1,11 +1,11 @@
-// Writes the records of a snapshot into chunks, each as a length followed by MessagePack. Jobs are saved as lists of
-// scalars, up to a million of them, so such fields are written in place: through `msgpackCodec` they take four times
-// as long. The codec reads both alike.
+// Writes a snapshot's records into chunks, each record as a length followed by MessagePack. A snapshot may hold a
+// million jobs, each a list of scalars, so scalars are encoded directly into the chunk: `msgpackCodec` takes four times
+// as long. The codec decodes the output of both.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { isBytes } from '../../values.js'
 
 export const LENGTH_BYTES = 4
-/** The most that a field takes besides its contents. */
+/** The largest MessagePack overhead of one field, in bytes. */
 const HEADER_BYTES = 9
 /** Longer strings are left to the codec, which copies them natively. */
 const MAX_INLINE_CHARACTERS = 31
@@ -22,12 +22,12 @@ export class RecordWriter {
     this.#capacity = capacity
   }
 
-  /** The size of the records that haven't been taken. */
+  /** The size of the records written since the last call of `take`, in bytes. */
   get length(): number {
     return this.#at
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION, as `msgpackCodec.encode` */
+  /** Appends a record to the current chunk. @throws RaftError RAFT_INVALID_OPTION if `msgpackCodec` can't encode it */
   write(record: unknown): void {
     this.#reserve(LENGTH_BYTES + HEADER_BYTES)
     const start = this.#at
@@ -54,7 +54,7 @@ export class RecordWriter {
     }
   }
 
-  /** Returns false, and writes nothing, for a field that needs the codec. */
+  /** Writes a scalar field directly. Returns false, and writes nothing, if the field needs `msgpackCodec`. */
   #scalar(field: unknown): boolean {
     if (typeof field === 'number') return this.#number(field)
     if (typeof field === 'string') return this.#text(field)

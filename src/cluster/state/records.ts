@@ -6,7 +6,7 @@ import { LENGTH_BYTES, RecordWriter } from './record-writer.js'
 
 /** Target size of a snapshot chunk, in bytes. Records aren't split, so a chunk may be larger. */
 const CHUNK_BYTES = 64 * 1024
-/** Space for the record that crosses the target size. */
+/** Extra capacity of a snapshot chunk, so that the record that crosses the target size rarely forces a reallocation. */
 const SPARE_BYTES = 2 * 1024
 
 /** Encodes the records as they are pulled. */

@@ -46,7 +46,9 @@ const NO_BYTES = new Uint8Array(0)
 const chunks = new SharedChunks()
 /** Shared scratch buffer; its contents are valid only until the next call. */
 const scratch = new Uint8Array(SHORT_BYTES)
-/** Node's conversions are several times as fast. A browser lacks them. */
+/**
+ * Node's Buffer converts between strings and bytes several times faster than plain JavaScript. Undefined in a browser.
+ */
 const NodeBuffer = globalThis.process?.getBuiltinModule?.('node:buffer')?.Buffer
 const scratchBuffer = NodeBuffer?.from(scratch.buffer)
 
@@ -68,7 +70,10 @@ export function bytesOfKept(kept: KeptBytes): Uint8Array {
   return scratch.subarray(0, kept.length)
 }
 
-/** Returns the bytes for a snapshot's record. They stay valid, and must not be modified. */
+/**
+ * Returns a stored value as bytes for a snapshot record. The bytes stay valid after later calls, and must not be
+ * modified.
+ */
 export function savedBytes(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
   return kept === '' ? NO_BYTES : (NodeBuffer?.from(kept, 'latin1') ?? copyOfKept(kept))

@@ -70,7 +70,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
     if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers'))
       store.losses.add(command.queue, 'writes', outcome.refused)
-    // Evict at least as much as the command has added, however small the completed jobs are.
+    // Allow enough evictions to free as much memory as the command added, even if the completed jobs are very small.
     const added = Math.max(0, store.heapBytes - heapBefore)
     if (store.hasBudgets) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
     this.#settle(process)

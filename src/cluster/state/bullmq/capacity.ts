@@ -9,17 +9,17 @@ import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import type { Store } from './store.js'
 
-/** What a command would add to one queue. */
+/** The jobs, size and memory that a command would add to one BullMQ queue. */
 export interface Growth {
   readonly queue: string
   readonly jobs?: number
-  /** In characters. */
+  /** The added size, in characters. */
   readonly size: number
-  /** In bytes of heap. The default is two for each character. */
+  /** The added heap, in bytes. Defaults to two bytes per character of `size`. */
   readonly heap?: number
 }
 
-/** A scheduler's job is postponed in a full queue if failed jobs take this part of the queue's memory. */
+/** In a full queue, a scheduler's job is postponed if failed jobs take at least this fraction of the queue's memory. */
 const FAILED_SHARE = 1 / 16
 
 /** Returns the limit that this growth of one or more queues would exceed, or null. */
@@ -44,7 +44,7 @@ export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit 
   return null
 }
 
-/** Like `limitOf`, and reports a refusal. */
+/** Returns the limit that this growth would exceed, like `limitOf`, and also reports the refusal. */
 export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | null {
   const limit = limitOf(store, ...growths)
   if (limit !== null) for (const { queue, jobs } of growths) store.losses.add(queue, 'writes', limit, jobs || 1)
@@ -52,8 +52,8 @@ export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | 
 }
 
 /**
- * Returns the limit that a running job would exceed by storing this much. It gets half of the reserve, because the
- * queues can only be worked off if their jobs can run.
+ * Returns the limit that a running job's progress or log would exceed, or null. Running jobs may use half of the
+ * reserve above the limit, because a full queue can drain only if its jobs can run.
  */
 export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
   const limit = limitOf(store, growth)
@@ -66,13 +66,13 @@ export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
 /** Returns the limit that a parent would exceed by storing this result or failure reason of a child, or null. */
 export function limitOfResult(store: Store, value: string): BullLimit | null {
   if (!store.hasBudgets) return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
-  // The shortest results take no more space than their placeholder.
+  // Always accept a result that is no longer than the placeholder that would replace it.
   if (value.length <= RESULT_NOT_STORED.length) return null
   if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
   return fitsInHalfOfReserve(store, 2 * value.length) ? null : 'memory'
 }
 
-/** Returns the growth of a queue in which one text replaces another. */
+/** Returns how much a queue grows when the stored string `before` is replaced by `after`. */
 export function growthOf(
   queue: string,
   { before, after }: { readonly before: string; readonly after: string },
@@ -81,8 +81,8 @@ export function growthOf(
 }
 
 /**
- * Returns the limit because of which a scheduler's job must not start, or null. Schedulers add their jobs even to full
- * queues, so one whose jobs fail would otherwise fill the memory.
+ * Returns the limit that prevents a scheduler's job from starting, or null. Schedulers add jobs even to full queues, so
+ * without this check a scheduler whose jobs always fail would exhaust the memory.
  */
 export function limitOfSchedulers(store: Store, queue: string): BullLimit | null {
   const table = store.tables.get(queue)
@@ -91,8 +91,8 @@ export function limitOfSchedulers(store: Store, queue: string): BullLimit | null
 }
 
 /**
- * Evicts up to `count` finished jobs while they exceed their budget. The application didn't request it, so no parent is
- * affected.
+ * Evicts up to `count` finished jobs while they exceed their budget. Unlike an explicit removal, eviction doesn't
+ * affect a job's parent.
  */
 export function evictFinished(store: Store, count: number): void {
   for (let left = count; left > 0; left--) {
@@ -115,7 +115,8 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
 function nextToEvict({ hasBudgets, byCompletedSize, completed, failed }: Store): BullJob | undefined {
   if (hasBudgets) return byCompletedSize.first?.stages.completed.first
   if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
-  // Take from the kind that is larger, so that a flood of one kind doesn't push out the other.
+  // Evict from the completed or the failed jobs, whichever are larger, so that a flood of one kind doesn't push out the
+  // other.
   return (completed.size >= failed.size ? completed : failed).jobs.first
 }
 
@@ -135,8 +136,8 @@ function fits(
 }
 
 /**
- * Returns the memory that jobs which take this much must leave free: for other queues and other data, and for the events
- * that working them off will add.
+ * Returns how much memory a queue that uses `heap` bytes must leave free: for other queues and data, and for the events
+ * that processing its jobs will add.
  */
 function reservedMemory({ limits: { memoryBytes }, eventHeap }: Store, heap: number): number {
   return Math.min(heap, Math.floor(memoryBytes * MEMORY_RESERVE) + eventBudgetOf(memoryBytes) - eventHeap)
@@ -146,7 +147,10 @@ function fitsInHalfOfReserve(store: Store, heap: number): boolean {
   return fitsInMemory(store, heap + Math.floor(reservedMemory(store, store.held.heap) / 2))
 }
 
-/** Completed jobs count as free memory. They are evicted at the end of the entry, when no rule is using them. */
+/**
+ * Returns whether `bytes` more fit in memory. Completed jobs count as free, because they can be evicted at the end of
+ * the entry.
+ */
 function fitsInMemory(store: Store, bytes: number): boolean {
   return store.fitsInMemory(bytes - store.completed.heap)
 }

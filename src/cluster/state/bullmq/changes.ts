@@ -113,7 +113,10 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
   return store.put(job, { logs: all.slice(first), logSize }).logs.length
 }
 
-/** From version 4, a running job doesn't fail because its progress or its log can't be stored. */
+/**
+ * Returns whether the job is running under state version 4 or later, where a progress or log update that doesn't fit is
+ * dropped instead of failing the job.
+ */
 function isRunning(store: Store, job: BullJob): boolean {
   return store.hasBudgets && job.stage === 'active'
 }
@@ -129,7 +132,8 @@ function refuse(store: Store, { queue }: BullJob, refused: BullLimit): Outcome {
 
 function revive(store: Store, job: BullJob, isFirst: boolean): Outcome {
   const from = job.stage
-  // From version 4 a failed job is already counted, so it can be retried even if the queues are full.
+  // From state version 4 a failed job already counts toward the limits, so it can be retried even if the queues are
+  // full.
   const isNew = store.hasBudgets ? from === 'completed' : hasEnded(job)
   const refused = isNew ? admit(store, { queue: job.queue, jobs: 1, size: sizeOf(job), heap: heapOfJob(job) }) : null
   if (refused !== null) return { refused }

@@ -123,7 +123,9 @@ export type Fields = readonly (readonly [name: string, value: string])[]
 export type BullRequest =
   /** Adds all the jobs, or none if they exceed a limit. Each job names its own queue. */
   | { readonly type: 'add'; readonly jobs: readonly NewJob[] }
-  /** Like `add`, for jobs that were uploaded under these keys: see `staged-jobs.ts`. From version 4. */
+  /**
+   * Like `add`, for jobs that were uploaded in parts under these keys (see `staged-jobs.ts`). Requires state version 4.
+   */
   | { readonly type: 'addStaged'; readonly keys: readonly string[] }
   | ({ readonly type: 'open' } & ClientPlan)
   /**
@@ -198,13 +200,16 @@ export type Refusal =
   | 'noClient'
   | BullLimit
 
-/** From version 4, the budgets `jobs`, `jobBytes` and `memory` replace `openJobs` and `openSize`. */
+/**
+ * A limit that a BullMQ command can exceed. From state version 4, `jobs`, `jobBytes` and `memory` replace `openJobs`
+ * and `openSize`.
+ */
 export type BullLimit = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize' | BullBudget
 export type BullBudget = 'jobs' | 'jobBytes' | 'memory'
 
 /**
- * Stands for a return value that could not be stored. It is JSON for null in a spelling that `JSON.stringify` never
- * produces, so it can be told from a job's own null.
+ * Placeholder for a return value that couldn't be stored. It parses as JSON null, but its leading space distinguishes
+ * it from a job that really returned null.
  */
 export const RESULT_NOT_STORED = ' null'
 

@@ -56,7 +56,7 @@ export function passKeyOn(store: Store, job: BullJob): void {
   const { next } = key
   if (next !== null && !table.jobs.has(next.id)) {
     store.setKey(table, key.key, { ...key, jobId: next.id, until: 0, next: null })
-    // Redis spends a sequence number here, although the job already has its id.
+    // Increment the queue's id counter to match Redis, which does so even though this job already has an id.
     if (store.hasFixes) store.setHead(table, { lastId: table.head.lastId + 1 })
     enqueue(store, { ...next, timestamp: store.now })
   } else if (key.until === 0) store.setKey(table, key.key, null)
@@ -69,7 +69,10 @@ export function freeKey(store: Store, job: BullJob): void {
   if (key !== undefined) store.setKey(table, key.key, null)
 }
 
-/** From version 4, extending a key with `keepLastIfActive` makes it last until its job finishes, as on Redis. */
+/**
+ * Returns whether a deduplication key that is extended with `keepLastIfActive` lasts until its job finishes. From state
+ * version 4 it does, as on Redis.
+ */
 function endsWithJob(store: Store, rule: Deduplication, holder: BullJob | undefined): boolean {
   return store.hasFixes && rule.ttlMs > 0 && holder !== undefined && holder.key === rule.id && !hasEnded(holder)
 }

@@ -139,7 +139,10 @@ function assign(store: Store, job: BullJob, client: Client): void {
   store.emitOf(job, 'active', 'prev', 'waiting')
 }
 
-/** Returns how many jobs may start per window, or 0. On Redis, a queue's limit of 0 still lets the first job start. */
+/**
+ * Returns how many jobs may start per rate-limit window; 0 for no limit. As on Redis, a queue's explicit limit of 0
+ * allows one job.
+ */
 function maxOf(store: Store, { table, max }: Client): number {
   return Math.max(table.maxOr(max), store.hasFixes && table.head.meta.has('max') ? 1 : 0)
 }
@@ -147,7 +150,8 @@ function maxOf(store: Store, { table, max }: Client): number {
 function countInWindow(store: Store, { table, durationMs }: Client): void {
   const { begun, windowEnd, meta } = table.head
   const ofQueueMs = Math.floor(Math.abs(Number(meta.get('duration')))) || 0
-  // From version 4 the queue's duration wins over the worker's, as its maximum does.
+  // From state version 4, the queue's rate-limit duration takes precedence over the worker's, as the queue's maximum
+  // does.
   const lengthMs = store.hasFixes && meta.has('duration') ? ofQueueMs : durationMs || ofQueueMs
   if (windowEnd > store.logTime) store.setHead(table, { begun: Math.min(begun + 1, Number.MAX_SAFE_INTEGER) })
   else store.setHead(table, { begun: 1, windowEnd: store.logTime + Math.min(lengthMs, MAX_SPAN_MS) })

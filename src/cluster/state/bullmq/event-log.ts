@@ -4,11 +4,14 @@ import { HEAP, heapOfText } from './heap.js'
 
 /** Maximum heap size of the events of all queues, in bytes. Beyond it, the oldest are dropped. */
 const MAX_SIZE = 33_554_432
-/** The log shrinks with the memory limit, but always has space for a few of the largest results. */
+/**
+ * The event log's size scales down with the memory limit, but not below this minimum, which fits a few of the largest
+ * results.
+ */
 const MIN_SIZE = 4_194_304
 const MEMORY_SHARE = 1 / 16
 
-/** Returns the most that events count towards this memory limit. */
+/** Returns the maximum number of bytes that BullMQ events count toward this memory limit. */
 export function eventBudgetOf(memoryBytes: number): number {
   return Math.min(MAX_SIZE, Math.floor(memoryBytes * MEMORY_SHARE))
 }

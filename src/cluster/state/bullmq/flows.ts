@@ -61,7 +61,8 @@ export function ensureFamily({ families }: BullTable, id: string): Family {
 
 export function childCompleted(store: Store, child: BullJob, result: string): void {
   if (kindOf(store, child) !== 'unprocessed') return
-  // Before version 4, a child whose result doesn't fit isn't allowed to complete.
+  // Before state version 4 the result always fits here, because a child whose result is too large isn't allowed to
+  // complete.
   const isStored = !store.hasBudgets || fits(store, child, result)
   list(store, child, 'processed', isStored ? result : RESULT_NOT_STORED)
   wakeIfFree(store, child.parent)
@@ -103,7 +104,7 @@ export function detach(store: Store, child: BullJob): boolean {
   return true
 }
 
-/** Returns whether the parent can store this result or failure reason of its child, and reports it if not. */
+/** Returns whether the parent can store its child's result or failure reason, and reports the loss if it can't. */
 function fits(store: Store, child: BullJob, value: string): boolean {
   const limit = limitOfResult(store, value)
   if (limit !== null) store.losses.add(child.queue, 'childResults', limit)

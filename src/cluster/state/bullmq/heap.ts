@@ -4,10 +4,10 @@
 import type { BullJob } from './job.js'
 
 export const HEAP = {
-  /** A job's record, its boxed numbers, its string headers and its index entries. */
+  /** Heap per job: its record, boxed numbers, string headers and index entries. */
   job: 640,
   parentLink: 120,
-  /** The four maps in which a parent lists its children. */
+  /** Heap for the four maps in which a parent job lists its children. */
   family: 900,
   logRow: 48,
   queue: 3_000,
@@ -19,14 +19,16 @@ export const HEAP = {
 } as const
 
 /**
- * Length of the failure reason that a job keeps even if the queues are full. Every job reserves the space, so that a
- * backlog doesn't grow by failing.
+ * The number of characters of its failure reason that a job keeps even if the queues are full. Every job reserves this
+ * space, so that a backlog's memory doesn't grow when its jobs fail.
  */
 export const SHORT_REASON_LENGTH = 100
 
 const BEYOND_LATIN_1 = /[\u0100-\uffff]/
 
-/** V8 stores a string with two bytes per character as soon as one of them needs it. */
+/**
+ * Returns a string's heap size. V8 uses two bytes per character if any character is outside Latin-1, and otherwise one.
+ */
 export function heapOfText(text: string): number {
   return text.length > 0 && BEYOND_LATIN_1.test(text) ? 2 * text.length : text.length
 }

@@ -7,7 +7,10 @@ export const BULL_LIMITS = {
   /** Maximum number of workers and event readers, across all processes. */
   clients: 20_000,
   schedulers: 10_000,
-  /** Maximum number of unfinished jobs, across all queues. From version 4, `StateLimits` replaces these four. */
+  /**
+   * Maximum number of unfinished jobs, across all queues. From state version 4, `StateLimits` replaces this and the
+   * next three limits.
+   */
   openJobs: 1_000_000,
   /** Maximum total size of unfinished jobs, schedulers, deduplication keys and metrics. */
   openSize: 268_435_456,
@@ -30,13 +33,15 @@ export const BULL_LIMITS = {
   jobsOfWorker: 10_000,
   /** Maximum number of jobs that one log entry promotes, retries, removes or evicts. Later entries handle the rest. */
   atOnce: 1_000,
-  /** Limits on a flow that doesn't fit one command. All its jobs are added while one entry is applied. */
+  /**
+   * Limits on a flow that is uploaded in parts. They bound the work of the single log entry that adds all of its jobs.
+   */
   flowJobs: 25_000,
   flowBytes: 33_554_432,
   stagedParts: 16_384,
   /** Maximum number of jobs that `removeOnComplete` or `removeOnFail` removes in one entry, from version 4. */
   trimmedAtOnce: 10_000,
-  /** How long a scheduler's job waits each time that its queue is found full of failed jobs, in ms. */
+  /** How long a scheduler's job is postponed when its queue is full of failed jobs, in ms. */
   postponedMs: 10_000,
 } as const
 

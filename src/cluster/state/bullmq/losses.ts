@@ -1,4 +1,5 @@
-// Collects what one log entry refused or dropped, so that it is reported once per queue and kind. It is not replicated.
+// Collects the BullMQ data that one log entry refused or dropped, so that each loss is reported once per queue and
+// kind. This isn't part of the replicated state.
 import type { BudgetName, BudgetPressure } from '../budgets.js'
 import type { BullLimit } from './commands.js'
 
@@ -7,7 +8,10 @@ type Loss =
   | 'writes' | 'completedJobs' | 'failedJobs' | 'oldLogRows' | 'newLogRows' | 'progress' | 'errors' | 'childResults' | 'metrics'
   | 'postponedRuns' | 'stoppedSchedulers'
 
-/** A `detail` is given where the budget and the action alone would mislead. */
+/**
+ * How each kind of lost data is reported. `detail` replaces the generic message about a full budget where that would
+ * mislead.
+ */
 // biome-ignore format: a table
 const LOSSES: Readonly<Record<Loss, { readonly action: BudgetPressure['action']; readonly detail?: string }>> = {
   writes: { action: 'refused' },
@@ -41,7 +45,7 @@ export class Losses {
     this.#all.set(key, { budget, owner: queue, count: count + (this.#all.get(key)?.count ?? 0), ...LOSSES[kind] })
   }
 
-  /** Returns what was added since the last call. */
+  /** Returns the losses recorded since the last call, and clears them. */
   take(): readonly BullPressure[] {
     if (this.#all.size === 0) return []
     const all = [...this.#all.values()]

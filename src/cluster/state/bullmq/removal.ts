@@ -100,7 +100,9 @@ function leaveParent(store: Store, job: BullJob): boolean {
   return true
 }
 
-/** Lets a parent whose last child was removed run next. From version 4 it ignores its priority, as on Redis. */
+/**
+ * Makes a parent runnable after its last child was removed. From state version 4 its priority is ignored, as on Redis.
+ */
 function release(store: Store, parent: BullJob): void {
   if (store.hasFixes) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })
   else pushWaiting(store, parent, true)

@@ -70,8 +70,8 @@ export function unschedule(store: Store, table: BullTable, id: string): number {
 }
 
 /**
- * Returns what a declaration adds. From version 4, one that repeats an existing scheduler adds only the difference, so
- * that an application can start while its queues are full.
+ * Returns how much declaring a scheduler adds to its queue. From state version 4, redeclaring an existing scheduler
+ * counts only the difference, so that an application can start while its queues are full.
  */
 function growthOf(store: Store, table: BullTable, command: Schedule, replaced: BullJob | undefined): Growth {
   const sizeOf = ({ name, data, shown }: Schedule | Scheduler): number => 2 * (name.length + data.length) + shown.length
@@ -83,15 +83,19 @@ function growthOf(store: Store, table: BullTable, command: Schedule, replaced: B
 }
 
 /**
- * Returns whether a declaration with an unchanged pattern would skip a run that is already due. On Redis a starting
- * worker usually takes that job before the declaration arrives; here it needs one log entry more.
+ * Returns whether redeclaring a scheduler with the same pattern would skip a run that is already due. On Redis, a
+ * starting worker usually takes that job before the declaration arrives; here the worker needs one more log entry and
+ * is too late.
  */
 function isOverdue(now: number, before: Scheduler, command: Schedule): boolean {
   const isSkipped = before.dueAt <= now && command.dueAt > now && command.startAt <= now
   return isSkipped && before.everyMs + command.everyMs === 0 && patternOf(before.shown) === patternOf(command.shown)
 }
 
-/** Returns the cron pattern and time zone in a scheduler's displayed fields, without parsing what may be malformed. */
+/**
+ * Extracts the cron pattern and time zone from a scheduler's JSON. Uses a regular expression, because the JSON may be
+ * malformed.
+ */
 function patternOf(shown: string): string {
   return shown.match(/(?<=[{,])"(?:tz|pattern)":"[^"]*"/g)?.join() ?? ''
 }
@@ -137,7 +141,7 @@ function slotAfter(now: number, { everyMs, offsetMs }: Pick<Scheduler, 'everyMs'
 function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }: Template): number {
   const { queue, id, name, data, dueAt } = scheduler
   const table = store.touch(queue)
-  // A job that may have to be postponed passes through `delayed`, where that is decided.
+  // If the queue is full, delay the job by at least 1 ms, because only delayed jobs are checked for postponement.
   const delay = Math.max(limitOfSchedulers(store, queue) === null ? 0 : 1, dueAt - store.now)
   store.setScheduler(table, id, scheduler)
   store.setHead(table, { lastId: table.head.lastId + 1 })

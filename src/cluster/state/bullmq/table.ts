@@ -76,7 +76,10 @@ export interface Head extends Readonly<Record<EndStage, Metrics | null>> {
   readonly windowEnd: number
 }
 
-/** What can't be evicted: unfinished and failed jobs, and in `size` and `heap` also schedulers, keys and metrics. */
+/**
+ * The totals of a queue's data that can't be evicted: unfinished and failed jobs. `size` and `heap` also include
+ * schedulers, deduplication keys and metrics.
+ */
 export interface Held {
   jobs: number
   size: number

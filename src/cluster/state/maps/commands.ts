@@ -19,9 +19,11 @@ export interface SetCommand {
   readonly whileAlive?: true
   /** If set, the write leaves the key's existing expiry unchanged. */
   readonly keepsEnd?: true
-  /** The budget of the entry, if it isn't the application's own. Ignored before version 4, as is `maxKeys`. */
+  /**
+   * The budget that the entry counts toward, if it belongs to a session store or cache. Ignored before state version 4.
+   */
   readonly budget?: StoreBudget
-  /** How many entries of that budget the map may hold. */
+  /** Maximum number of session or cache entries in this map; further writes evict. Ignored before state version 4. */
   readonly maxKeys?: number
 }
 
@@ -33,8 +35,8 @@ interface DeleteCommand {
 }
 
 /**
- * Changes the kind of entries, but neither their values nor their versions. From version 4. `mayBecome` says which
- * entries it affects.
+ * Changes the kind of map entries, which decides their budget, without changing their values or versions. `mayBecome`
+ * defines the allowed changes. Requires state version 4.
  */
 export interface MarkCommand {
   readonly type: 'mark'
@@ -45,9 +47,12 @@ export interface MarkCommand {
 
 export type MapAnswer =
   | { readonly type: 'changed'; readonly version: number }
-  /** The key doesn't exist, or its version doesn't match. */
+  /** The command's condition failed: the key doesn't exist, or its version doesn't match. */
   | { readonly type: 'other' }
   | { readonly type: 'full'; readonly limit: MapLimit }
 
-/** `sessions` and `cache`: the entry is larger than that whole budget. */
+/**
+ * A limit that a map write can exceed. `sessions` and `cache` mean that the entry alone is larger than that whole
+ * budget.
+ */
 export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess' | 'memory' | StoreBudget

@@ -13,19 +13,19 @@ export interface MapName {
 }
 
 /**
- * Whose an entry is: the application's, a cache's, or a session store's. A `newSession` hasn't been used again since
- * the request that created it. A `legacy` entry was stored for a store by a release that never evicted, so it belongs
- * to no budget. Snapshots store the index, so the order must not change.
+ * Who owns a map entry: the application (`own`), a cache, or a session store. A `newSession` hasn't been used since the
+ * request that created it. A `legacy` entry was written for a store by a release that never evicted, so it counts
+ * toward no budget. Snapshots store the position in this list, so the order must not change.
  */
 export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session', 'legacy'] as const
 export type EntryKind = (typeof ENTRY_KINDS)[number]
 
-/** Memory of an entry with an expiry and its items in the indexes, excluding its key and value. Measured. */
+/** Measured memory of a map entry with an expiry, including its index items but not its key and value, in bytes. */
 const ENTRY_BYTES = 320
-/** Further memory of a value that is kept as an array of its own, outside the heap. Measured. */
+/** Measured extra memory of a value that is stored in its own Uint8Array instead of a string, in bytes. */
 const ARRAY_BYTES = 200
 const LONGEST_TEXT_BYTES = 256
-/** The objects and fields of a decoded value may take this much more than its encoding, before it is held weakly. */
+/** A cached decoded value is held only weakly if its objects and fields take this many bytes more than its encoding. */
 const DECODED_SLACK_BYTES = 512
 
 /** Returns the estimated memory of a session or cache entry. A character of a key takes up to two bytes. */
@@ -33,7 +33,9 @@ export function storeBytesOf(key: string, valueBytes: number): number {
   return ENTRY_BYTES + 2 * key.length + valueBytes + (valueBytes > LONGEST_TEXT_BYTES ? ARRAY_BYTES : 0)
 }
 
-/** Returns the estimated memory of one of the application's entries, which also keeps its decoded value. */
+/**
+ * Returns the estimated memory of an application's map entry, including the decoded copy of its value that is cached.
+ */
 export function ownBytesOf(key: string, valueBytes: number): number {
   return storeBytesOf(key, valueBytes) + valueBytes
 }
@@ -50,7 +52,10 @@ export interface EntryFields {
    * 0 for other keys.
    */
   readonly owner: Incarnation
-  /** Undefined if the entry was written before version 4. It then counts as the application's own. */
+  /**
+   * Who owns the entry. Undefined if it was written before state version 4, in which case it counts as the
+   * application's.
+   */
   readonly kind?: EntryKind | undefined
 }
 
@@ -64,7 +69,7 @@ export class MapEntry implements EntryFields {
   readonly owner: Incarnation
   readonly kind: EntryKind | undefined
   readonly map: MapName
-  /** The entry's part of the digest. A signed 32-bit integer, which V8 stores without allocating. */
+  /** The entry's contribution to the state digest, as a signed 32-bit integer, which V8 stores without allocating. */
   readonly hash: number
   readonly #bytes: KeptBytes
   #value: unknown = UNREAD
@@ -110,16 +115,18 @@ export class MapEntry implements EntryFields {
 
   #read(): unknown {
     const { value, isFrozen } = storedValue(bytesOfKept(this.#bytes))
-    // The budgets of sessions and caches don't cover decoded values.
+    // Don't cache the decoded value of a session or cache entry, because their budgets don't account for that memory.
     if (!isFrozen || (this.kind ?? 'own') !== 'own') return value
-    // Many tiny objects take far more than `ownBytesOf` allows for, so the garbage collector may take those back.
+    // Cache a value with many tiny objects only weakly, because it takes far more memory than `ownBytesOf` estimates.
     const isBulky = structureBytesOf(value) > this.valueBytes + DECODED_SLACK_BYTES
     this.#value = isBulky ? new WeakRef(value as object) : value
     return value
   }
 }
 
-/** Returns roughly what the objects, arrays and fields of a decoded value take in V8, without its text. */
+/**
+ * Returns the approximate V8 memory of a decoded value's objects, arrays and fields, excluding the contents of strings.
+ */
 function structureBytesOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return 0
   let bytes = 48

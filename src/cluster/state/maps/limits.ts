@@ -23,7 +23,7 @@ export const MAP_LIMITS: MapLimits = {
 }
 
 /**
- * Maximum number of keys expired, or evicted for a lowered limit, per log entry. The rest expire in later entries, so that a million simultaneous
- * expiries don't block the node.
+ * Maximum number of keys that one log entry expires, or evicts after a limit was lowered. Later entries handle the
+ * rest, so that a million simultaneous expiries don't block the node.
  */
 export const MAX_EXPIRIES_PER_ENTRY: number = 1_000

@@ -1,4 +1,4 @@
-// The maps in a snapshot.
+// The records in which the replicated maps are stored in a snapshot.
 import { ENTRY_KINDS, type EntryFields, type MapEntry } from './entry.js'
 import type { Incarnation } from '../part.js'
 
@@ -8,7 +8,10 @@ export interface MapRecord {
   readonly version: number
 }
 
-/** `kind` is an index into `ENTRY_KINDS`. It is absent for an entry from before version 4. */
+/**
+ * A map entry in a snapshot. `kind` is an index into `ENTRY_KINDS`, and is absent for an entry written before state
+ * version 4.
+ */
 export type EntryRecord = readonly [
   key: string,
   bytes: Uint8Array,

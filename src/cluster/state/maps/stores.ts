@@ -1,16 +1,18 @@
-// The sessions and cache entries in the maps, from state version 4. Each kind has a budget of its own, and makes space
-// by evicting. This index chooses what to evict; `maps.ts` removes it.
+// Chooses which sessions and cache entries to evict, from state version 4. Sessions and caches each have their own
+// budget. This index only selects the entry; `maps.ts` removes it.
 import { SortedBlocks } from '../queues/sorted-blocks.js'
 import { type EntryKind, type MapEntry, type MapName, storeBytesOf } from './entry.js'
 
 export type StoreBudget = 'sessions' | 'cache'
 
 /**
- * The share of a full session store that is left to sessions that haven't been used again. Without it, a store full of
- * returning users would evict each login before the browser's next request.
+ * The fraction of a full session store that is reserved for new sessions. Without it, a store full of returning users
+ * would evict each new login before the browser's next request.
  */
 const NEW_SESSION_SHARE = 0.1
-/** Once used sessions take the first share of a store, the second share of them, the oldest, is close to eviction. */
+/**
+ * Once used sessions fill `CROWDED_SHARE` of a store, the oldest `AT_RISK_SHARE` of them count as close to eviction.
+ */
 const CROWDED_SHARE = 0.8
 const AT_RISK_SHARE = 0.5
 
@@ -25,7 +27,7 @@ class Segment {
   readonly entries = new SortedBlocks<MapEntry>((one, other) => one.version - other.version)
   bytes = 0
 
-  /** Returns the first entry other than `spared`. */
+  /** Returns the least recently written entry other than `spared`. */
   firstBut(spared: MapEntry | undefined): MapEntry | undefined {
     const { first } = this.entries
     return first === spared ? this.entries.slice(1, 2)[0] : first
@@ -33,17 +35,20 @@ class Segment {
 }
 
 interface Segments {
-  /** Cache entries, or sessions that were never used again. */
+  /** The entries to evict first: cache entries, and sessions that no request has used since their creation. */
   readonly probation: Segment
-  /** Sessions that were used again. */
+  /** Sessions that a request has used since their creation, which are protected from floods of new sessions. */
   readonly protected: Segment
 }
 
-/** The entry that space is needed for. It replaces `before`, which is therefore not worth evicting. */
+/**
+ * A session or cache entry that needs space. `before` is the entry that it replaces, which must not be chosen for
+ * eviction.
+ */
 export interface Newcomer {
   readonly map: MapName
   readonly before: MapEntry | undefined
-  /** Its size if it is a new session, and otherwise 0. */
+  /** The entry's size if it is a new session, and otherwise 0. */
   readonly probationBytes: number
 }
 
@@ -80,8 +85,8 @@ export class StoreIndex {
   }
 
   /**
-   * Returns the entry to evict when the budget is exceeded. It comes from the map with the most bytes on probation, so
-   * that a flood on one store spares the others.
+   * Returns the entry to evict when the byte budget is exceeded. It comes from the map with the most evictable bytes,
+   * so that a flood on one store doesn't evict from the others.
    */
   victimForBytes(maxBytes: number, { before, probationBytes }: Newcomer): MapEntry | undefined {
     const order = this.#isProbationFull(maxBytes, probationBytes) ? PROBATION_FIRST : PROTECTED_FIRST
@@ -89,15 +94,18 @@ export class StoreIndex {
   }
 
   /**
-   * Returns an entry to evict although no write needs its space. It is never a session that was used again, because a
-   * member with little memory lowers the limit just by joining.
+   * Returns an entry to evict while the store is above a lowered limit. Sessions that were used again are never chosen,
+   * because a member with little memory lowers the limit just by joining.
    */
   surplus(maxBytes: number): MapEntry | undefined {
     const hasSurplus = this.bytes > maxBytes && this.#isProbationFull(maxBytes, 0)
     return hasSurplus ? this.#fromLargest('probation', undefined) : undefined
   }
 
-  /** Returns whether this is a used session that further logins could soon evict. No replicated rule depends on it. */
+  /**
+   * Returns whether new logins could soon evict this used session. The result is only a local hint, and affects no
+   * replicated state.
+   */
   isAtRisk(entry: MapEntry, maxBytes: number, maxKeys: number): boolean {
     const used = this.#byMap.get(entry.map)?.protected.entries
     if (entry.kind !== 'session' || used === undefined) return false
@@ -117,7 +125,8 @@ export class StoreIndex {
     let victim: MapEntry | undefined
     let most = 0
     for (const [map, { [name]: segment }] of this.#byMap) {
-      // Break ties by number, because insertion order may differ on a node that restored a snapshot.
+      // Break ties by the map's number, because the iteration order of the maps may differ on a node that restored a
+      // snapshot.
       const isLarger = segment.bytes > most || (segment.bytes === most && map.number < (victim?.map.number ?? 0))
       const first = isLarger ? segment.firstBut(spared) : undefined
       if (first !== undefined) [victim, most] = [first, segment.bytes]

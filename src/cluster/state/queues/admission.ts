@@ -1,5 +1,5 @@
-// Decides whether a command fits the limits of the queues: the fixed ones of versions 2 and 3, or the budgets from
-// version 4. It changes nothing, so `cluster.write` can ask before it applies anything.
+// Decides whether a command fits the limits of the queues: fixed limits in state versions 2 and 3, and budgets from
+// version 4. These checks have no side effects, so `cluster.write` can run them before it applies anything.
 import { BUDGETS_VERSION } from '../versions.js'
 import type { PartContext } from '../part.js'
 import type { AddCommand, QueueCommand, QueueLimit, ScheduleCommand } from './commands.js'
@@ -39,7 +39,7 @@ export class Admission {
       (command.type === 'pause' && command.isPaused)
     if (table === undefined && makesOne && tables.size >= QUEUE_LIMITS.queues) return 'queues'
     if (command.type === 'schedule') return this.#limitOfSchedule(command, context)
-    // From version 4 a failed job already counts, so it can always be retried.
+    // From state version 4 a failed job already counts toward the limits, so it can always be retried.
     if (command.type !== 'retry' || context.version >= BUDGETS_VERSION) return null
     const job = table?.jobs.get(command.id)
     return job?.state === 'failed' ? this.#fixedLimitOf({ jobs: 1, bytes: sizeOf(job) }) : null
@@ -74,7 +74,10 @@ export class Admission {
     return null
   }
 
-  /** Returns whether a job may grow from `before` to `after`, which has an error. */
+  /**
+   * Returns whether the limits leave space to store a job's error. `before` and `after` are the job without and with
+   * that error.
+   */
   fitsError({ before, after }: { readonly before: Job; readonly after: Job }, context: PartContext): boolean {
     const bytes = sizeOf(after) - sizeOf(before)
     if (context.version < BUDGETS_VERSION) return this.#fixedLimitOf({ jobs: 0, bytes }) === null
@@ -82,7 +85,7 @@ export class Admission {
     return this.#contents.budget.limitOf(before.queue, { own, all: own }, context) === null
   }
 
-  /** Like `limitOfJobs` for one job, without the sums for each queue if its queue exists. */
+  /** Fast path of `limitOfJobs` for a single job, which avoids building per-queue totals if the job's queue exists. */
   #limitOfJob(command: AddCommand, context: PartContext): QueueLimit | null {
     const { tables, budget } = this.#contents
     if (context.version < BUDGETS_VERSION || !tables.has(command.queue)) return this.limitOfJobs([command], context)
@@ -96,8 +99,8 @@ export class Admission {
     const bytes = (id ?? LONGEST_ID).length + data.length + group.length
     const heapBytes = heapOfNewJob(id ?? LONGEST_ID, data, group)
     if (before === undefined || version < BUDGETS_VERSION) return { jobs: 1, bytes, heapBytes }
-    // The job replaces a failed or cancelled one. What that frees beyond its own size isn't credited, because one write
-    // may name the same id twice.
+    // The new job replaces a failed or cancelled job with the same id. Credit the freed space only up to the new job's
+    // size, because one write may name the same id twice.
     const freedHeap = heapOfJob({ ...before, run: null })
     return { jobs: 0, bytes: Math.max(0, bytes - sizeOf(before)), heapBytes: Math.max(0, heapBytes - freedHeap) }
   }

@@ -30,7 +30,7 @@ export interface CapacityCommand {
   /** Concurrency limits that apply to the whole queue from now on. Ignored if `room` is 0. */
   readonly atOnceInAll?: number | undefined
   readonly atOncePerGroup?: number | undefined
-  /** Whether a job that waits for a retry holds back its group. Ignored before version 4. */
+  /** Whether a job that is waiting for a retry blocks the later jobs of its group. Ignored before state version 4. */
   readonly isOrdered?: true | undefined
 }
 
@@ -46,7 +46,7 @@ interface OfRun {
 
 /** How a run ended. */
 export type RunEnd =
-  /** The job returned. `error` says why its result can't be stored; it is stored from version 4. */
+  /** The job succeeded. `error` is set if its result couldn't be stored; that reason is kept from state version 4. */
   | { readonly how: 'done'; readonly result?: Uint8Array | undefined; readonly error?: string }
   /** The job threw. With `isFinal`, it fails regardless of its remaining attempts. */
   | { readonly how: 'failed'; readonly error?: string; readonly stack?: string; readonly isFinal?: boolean }
@@ -105,7 +105,10 @@ export type QueueCommand =
       readonly dueAt?: number | undefined
     }
 
-/** `openJobs` and `openBytes` apply before version 4, and the last three from then on. */
+/**
+ * A limit that a queue command can exceed. From state version 4, `jobs`, `jobBytes` and `memory` replace `openJobs` and
+ * `openBytes`.
+ */
 export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes' | 'jobs' | 'jobBytes' | 'memory'
 
 export interface Batch {

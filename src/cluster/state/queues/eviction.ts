@@ -1,5 +1,5 @@
-// Removes finished jobs: those past their retention time, and those that exceed a limit. Everything except the expiry
-// of done jobs is reported.
+// Removes finished jobs that are past their retention time or exceed a limit. Every removal is reported in a `pressure`
+// event, except the routine expiry of successful jobs.
 import type { BudgetName } from '../budgets.js'
 import { BUDGETS_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
@@ -28,7 +28,9 @@ export class Eviction {
     this.#contents = contents
   }
 
-  /** Removes a bounded number of jobs. Later entries remove the rest. */
+  /**
+   * Removes expired or over-budget finished jobs, up to a fixed number per log entry. Later entries remove the rest.
+   */
   takeDue(context: PartContext): void {
     const victims: Victim[] = []
     while (victims.length < QUEUE_LIMITS.dueAtOnce) {
@@ -41,7 +43,7 @@ export class Eviction {
     this.#report(victims)
   }
 
-  /** Evicts done jobs until the state fits in memory, or they have made up for the bytes that were just added. */
+  /** Evicts done jobs until the state fits in memory, or until as many bytes are freed as the command just added. */
   makeSpace(addedBytes: number, context: PartContext): void {
     if (context.version < BUDGETS_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
     const victims: Victim[] = []
@@ -61,7 +63,10 @@ export class Eviction {
     return next === null || job === undefined ? null : [job, next.budget]
   }
 
-  /** Before version 4, done and failed jobs share one limit, and whichever kind takes more space gives way. */
+  /**
+   * Returns the job to evict before state version 4, when done and failed jobs share one limit. The larger of the two
+   * kinds loses a job.
+   */
   #overFixedLimit(): Victim | null {
     const { jobs, budget } = this.#contents
     if (budget.done.bytes + jobs.failedBytes <= QUEUE_LIMITS.endedBytes) return null
@@ -79,7 +84,7 @@ export class Eviction {
   #report(victims: readonly Victim[]): void {
     if (victims[0] === undefined) return
     const [{ queue: owner }, exceeded] = victims[0]
-    // With a full budget, each job that is done evicts one, and most often from the same queue.
+    // Fast path for the common case with a full budget: all evicted jobs are from one queue, so one event reports them.
     if (exceeded !== null && victims.every((victim) => victim[0].queue === owner && victim[1] === exceeded))
       return this.#queueEvent('pressure', { budget: exceeded, action: 'evicted', count: victims.length, owner })
     const counts = new Map<string, { readonly owner: string; readonly budget: BudgetName | null; count: number }>()

@@ -5,20 +5,29 @@ import { bytesPerCharacter, type Job } from './job.js'
 import { SHORT_ERROR_BYTES } from './limits.js'
 import type { Schedule } from './queue-table.js'
 
-/** An empty queue with its indexes and a few workers. */
+/** Memory of an empty queue, with its indexes and a few workers. */
 export const QUEUE_HEAP_BYTES = 3_000
-/** A job's record, its boxed numbers, and its entries in the queue's map and in an index. */
+/** Memory per job: its record, its boxed numbers, and its entries in the queue's map and in an index. */
 const JOB_BYTES = 300
-/** A group's index. Every job with a group pays for one, because a delayed or failed job may need it later. */
+/**
+ * Memory of a group's index. It is charged to every job with a group, because a delayed or failed job may need its own
+ * index later.
+ */
 const GROUP_BYTES = 270
 const RUN_BYTES = 160
 const ERROR_BYTES = 40
 const SCHEDULE_BYTES = 700
-/** A string's header and padding. */
+/** Memory overhead of a string: its header and padding. */
 const STRING_BYTES = 24
-/** A Uint8Array and its buffer. The contents are outside the heap, but count as well. */
+/**
+ * Memory overhead of a Uint8Array and its buffer. The contents are counted separately, although they are outside the
+ * heap.
+ */
 const ARRAY_BYTES = 200
-/** Every unfinished job reserves the memory for a shortened error, so that it can always fail. */
+/**
+ * Memory that every unfinished job reserves for a truncated error, so that its failure can be recorded even in a full
+ * queue.
+ */
 const RESERVED_ERROR_BYTES: number = ERROR_BYTES + STRING_BYTES + SHORT_ERROR_BYTES
 
 export function heapOfJob({ id, data, group, state, run, result, error }: Job): number {
@@ -29,14 +38,14 @@ export function heapOfJob({ id, data, group, state, run, result, error }: Job): 
   return bytes + runBytes + (group === '' ? 0 : GROUP_BYTES) + Math.max(errorBytes, RESERVED_ERROR_BYTES)
 }
 
-/** Returns the estimate for a job that is about to be added. */
+/** Returns the estimated memory of a job that is about to be added. */
 export function heapOfNewJob(id: string, data: Uint8Array, group: string): number {
   const groupBytes = group === '' ? 0 : GROUP_BYTES + heapOfText(group)
   return JOB_BYTES + heapOfText(id) + heapOfKept(data) + groupBytes + RESERVED_ERROR_BYTES
 }
 
 export function heapOfSchedule({ name, template }: Pick<Schedule, 'name' | 'template'>): number {
-  // The name is also part of the id of the latest job.
+  // Count the schedule's name twice, because it is also part of the id of the schedule's latest job.
   return SCHEDULE_BYTES + 2 * heapOfText(name) + template.data.length + heapOfText(template.group ?? '')
 }
 

@@ -6,7 +6,7 @@ export const byTime = (one: Job, other: Job): number => one.at - other.at || one
 
 export class JobIndex {
   readonly #queues = new Map<string, SortedBlocks<Job>>()
-  /** The earliest job of each queue. */
+  /** The earliest job of each queue, sorted by time. */
   readonly #heads = new SortedBlocks(byTime)
 
   /** The earliest job of all queues. */
@@ -28,7 +28,7 @@ export class JobIndex {
     return this.#heads.slice(0, Math.min(due, limit))
   }
 
-  /** Adds a job, or removes it. */
+  /** Adds a job to the index (`by` is 1), or removes it (-1). */
   count(job: Job, by: 1 | -1): void {
     let jobs = this.#queues.get(job.queue)
     if (jobs === undefined) this.#queues.set(job.queue, (jobs = new SortedBlocks(byTime)))

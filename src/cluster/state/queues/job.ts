@@ -71,7 +71,9 @@ export interface Moment {
   readonly number: number
 }
 
-/** Up to this length, as for ids, a loop is faster than a regular expression. */
+/**
+ * Strings up to this length, such as ids, are scanned with a loop, which is faster for them than a regular expression.
+ */
 const SHORT_TEXT = 16
 const LOW_DIGITS = 5
 const LOW_HALF: number = 36 ** LOW_DIGITS
@@ -120,14 +122,17 @@ export function withRun(job: Job, run: Run): Job {
   return next
 }
 
-/** For the transitions that every job makes. V8 is several times slower at spreading an object with large numbers. */
+/**
+ * Copies a job field by field. This is a hot path, and V8 is several times slower at spreading an object with large
+ * numbers.
+ */
 function copyOf(job: Job): { -readonly [Field in keyof Job]: Job[Field] } {
-  // biome-ignore format: one line for what was given, one for what became of it
+  // biome-ignore format: one line for the job's options, and one for its current state
   const {
     queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
     state, place, at, failures, stalls, run, result, error,
   } = job
-  // biome-ignore format: as above
+  // biome-ignore format: one line for the job's options, and one for its current state
   return {
     queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
     state, place, at, failures, stalls, run, result, error,
@@ -174,7 +179,10 @@ function backoffOf({ retryMs, failures }: Job): number {
   return pauseMs
 }
 
-/** Returns the job with only the beginning of its error's message, which always fits. */
+/**
+ * Returns the job with its error message truncated and its stack dropped, so that the error fits the job's reserved
+ * memory.
+ */
 export function withShortError(job: Job): Job {
   if (job.error === null) return job
   const { message } = job.error

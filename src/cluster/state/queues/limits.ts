@@ -26,11 +26,13 @@ export const QUEUE_LIMITS = {
   stalls: 3,
 } as const
 
-/** The reserve for small queues above `limits.jobs` and `limits.jobBytes`, as a fraction of each. */
+/**
+ * Extra capacity above `limits.jobs` and `limits.jobBytes` that only small queues may use, as a fraction of each limit.
+ */
 export const QUEUE_RESERVE = 0.25
 /** The fraction of `limits.memoryBytes` that a large queue must leave free. */
 export const MEMORY_RESERVE = 0.1
-/** The memory for the message of an error that doesn't fit the budgets, in bytes. */
+/** The size to which a job's error message is truncated if the full error doesn't fit the budgets, in bytes. */
 export const SHORT_ERROR_BYTES = 100
 
 export const DEFAULT_ATTEMPTS = 5

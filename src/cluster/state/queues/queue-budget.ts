@@ -1,7 +1,7 @@
-// The budgets of the queues from state version 4: what may still be added, and which done job gives way. Unfinished
-// jobs, failed jobs and schedules are never evicted, so a full budget refuses new ones.
-//
-// Small queues have a reserve. It lies above the limits on jobs and bytes (`reserve.ts`), and below the limit on memory.
+// The budgets of the queues from state version 4: decides what may still be added, and which done job to evict.
+// Unfinished jobs, failed jobs and schedules are never evicted, so a full budget refuses new jobs and schedules. Small
+// queues have a reserve: extra capacity above the job and byte limits (`reserve.ts`), and memory that large queues must
+// leave free.
 import type { BudgetPressure, StateLimits } from '../budgets.js'
 import type { PartContext } from '../part.js'
 import type { QueueLimit } from './commands.js'
@@ -9,7 +9,7 @@ import { MEMORY_RESERVE } from './limits.js'
 import { type Amount, noAmount, type QueueTable } from './queue-table.js'
 import { fitsWithReserve } from './reserve.js'
 
-/** The `pressure` events of the queues. */
+/** The event that reports jobs which a queue evicted or refused. */
 export interface QueuePressure extends BudgetPressure {
   /** Set if failed jobs were evicted because their retention time had passed, not to make space. */
   readonly isExpired?: true
@@ -21,16 +21,16 @@ type Budgets = Pick<PartContext, 'limits' | 'fitsInMemory'>
 
 export class QueueBudget {
   readonly #tables: ReadonlyMap<string, QueueTable>
-  /** The unfinished jobs, failed jobs and schedules of all queues. */
+  /** The totals of the unfinished jobs, failed jobs and schedules of all queues. */
   readonly held: Amount = noAmount()
-  /** The done jobs of all queues. */
+  /** The totals of the done jobs of all queues. */
   readonly done: Amount = noAmount()
 
   constructor(tables: ReadonlyMap<string, QueueTable>) {
     this.#tables = tables
   }
 
-  /** Adds an amount to a queue and to the total, or subtracts it. */
+  /** Adds an amount to a queue's totals and to those of all queues (`by` is 1), or subtracts it (-1). */
   count(table: QueueTable, kind: 'held' | 'done', amount: Amount, by: 1 | -1): void {
     addTo(kind === 'held' ? table.held : table.done, amount, by)
     addTo(kind === 'held' ? this.held : this.done, amount, by)
@@ -65,7 +65,7 @@ export class QueueBudget {
     return budgets.fitsInMemory(reservedMemory(table.done.heapBytes, limits)) ? null : { table, budget: 'memory' }
   }
 
-  /** Returns the queue that holds the most of the budget with this limit. */
+  /** Returns the queue that uses the most jobs, bytes or memory, depending on `limit`. */
   largestHolder(limit: 'jobs' | 'jobBytes' | 'memory'): QueueTable | undefined {
     return this.#largest('held', limit === 'jobs' ? 'jobs' : limit === 'jobBytes' ? 'bytes' : 'heapBytes')
   }
@@ -91,7 +91,7 @@ export function addTo(sum: Amount, { jobs, bytes, heapBytes }: Amount, by: 1 | -
   sum.heapBytes += by * heapBytes
 }
 
-/** Returns the memory that a queue which holds this much must leave free for other queues and other data. */
+/** Returns how much memory a queue that uses `heapBytes` must leave free for other queues and other data. */
 function reservedMemory(heapBytes: number, { memoryBytes }: StateLimits): number {
   return Math.min(heapBytes, Math.floor(memoryBytes * MEMORY_RESERVE))
 }

@@ -44,7 +44,7 @@ export interface Schedule {
   readonly lastJob: string
 }
 
-/** What some jobs or schedules take of the budgets. */
+/** The job count, size and memory that a set of jobs or schedules counts toward the budgets. */
 export interface Amount {
   jobs: number
   bytes: number
@@ -60,15 +60,15 @@ export class QueueTable {
   readonly jobs: Map<string, Job> = new Map()
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
   readonly readyQueue: ReadyQueue = new ReadyQueue()
-  /** All waiting jobs, longest-waiting first. Only for listing them. */
+  /** All waiting jobs, longest-waiting first. Used only by `queue.list`, not for dispatching. */
   readonly waiting: SortedBlocks<Job> = new SortedBlocks(byTime)
   readonly workers: Set<Worker> = new Set()
   /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)
   readonly schedules: Map<string, Schedule> = new Map()
-  /** The queue's unfinished jobs, failed jobs and schedules. */
+  /** The totals of this queue's unfinished jobs, failed jobs and schedules. */
   readonly held: Amount = noAmount()
-  /** The queue's done jobs. */
+  /** The totals of this queue's done jobs. */
   readonly done: Amount = noAmount()
   /** Whether the current command has changed the queue, so that it may have jobs to dispatch. */
   isTouched = false
@@ -85,7 +85,9 @@ export class QueueTable {
     return !this.isPaused && (this.atOnceInAll === 0 || this.counts.running < this.atOnceInAll)
   }
 
-  /** Names each field, because V8 looks a computed key up in a slow table once it has seen several. */
+  /**
+   * Updates the number of jobs in a stage. Each field is accessed by name, because a computed key is much slower in V8.
+   */
   countStage(stage: JobStage, by: 1 | -1): void {
     const { counts } = this
     if (stage === 'running') counts.running += by
@@ -94,7 +96,7 @@ export class QueueTable {
     else counts[stage] += by
   }
 
-  /** Returns the worker that would start a new job at once; undefined if the job may have to wait. */
+  /** Returns the worker that can start this new job immediately; undefined if the job may have to wait. */
   workerFor({ state, group }: Job): Worker | undefined {
     const isNext = state === 'waiting' && group === '' && this.readyQueue.next === undefined
     return isNext && this.isOpen ? this.free.first : undefined

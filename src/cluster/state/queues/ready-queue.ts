@@ -7,9 +7,9 @@ import { SortedBlocks } from './sorted-blocks.js'
 interface Group {
   readonly waiting: SortedBlocks<Job>
   running: number
-  /** The number of jobs that wait for a retry. */
+  /** The number of the group's jobs that are waiting for a retry. */
   retrying: number
-  /** The waiting jobs that have run before. In an ordered queue they go first, whatever the others' priority. */
+  /** The group's waiting jobs that have run before. In an ordered queue they go first, regardless of priority. */
   begun?: SortedBlocks<Job>
 }
 
@@ -25,7 +25,10 @@ export class ReadyQueue {
   readonly #suspects = new SortedBlocks(inOrder)
   #runningSuspects = 0
   readonly #groups = new Map<string, Group>()
-  /** Groups whose next job depends on the settings, because one of their jobs is running or has run. */
+  /**
+   * The groups with a job that is running or has run. Only their next job changes if `groupConcurrency` or `ordered`
+   * changes.
+   */
   readonly #busy = new Set<Group>()
   #groupConcurrency = 0
   #isOrdered = false
@@ -40,7 +43,7 @@ export class ReadyQueue {
     return this.#groupConcurrency
   }
 
-  /** Whether a job that waits for a retry holds back its group. */
+  /** Whether a job that is waiting for a retry blocks the later jobs of its group. */
   get isOrdered(): boolean {
     return this.#isOrdered
   }
@@ -52,7 +55,7 @@ export class ReadyQueue {
     for (const group of this.#busy) this.#enqueue(this.#headOf(group))
   }
 
-  /** Adds an unfinished job to the counts, or removes it. */
+  /** Adds an unfinished job to this queue's dispatch order and group counts (`by` is 1), or removes it (-1). */
   count(job: Job, by: 1 | -1): void {
     if (job.state === 'delayed' && (job.group === '' || job.failures === 0)) return
     if (job.state === 'running' && isSuspect(job)) this.#runningSuspects += by
@@ -99,7 +102,10 @@ export class ReadyQueue {
   }
 }
 
-/** A retry in an ordered queue has its first place again, unlike a failed job that the application has retried. */
+/**
+ * Returns whether the job was interrupted, or is being retried in its original position. A failed job that the
+ * application has retried gets a new position, and so doesn't count.
+ */
 function hasBegun({ stalls, failures, place, number }: Job): boolean {
   return stalls > 0 || (failures > 0 && place === number)
 }

@@ -1,16 +1,16 @@
-// How queues share a limit on jobs or bytes, for both `cluster.queue` and BullMQ. One queue may use the whole limit. So
-// that it can't starve the others, a reserve lies above it, which a queue may use only while it holds less than what is
-// left of it.
+// Decides how queues share a limit on jobs or bytes, for both `cluster.queue` and BullMQ. One queue may use the whole
+// limit. To keep that queue from starving the others, there is a reserve above the limit, which a queue may use only
+// while it is smaller than the remaining reserve.
 import { QUEUE_RESERVE } from './limits.js'
 
 interface Demand {
-  /** What all queues hold. */
+  /** The number of jobs or bytes that all queues currently hold. */
   readonly total: number
-  /** What the entry adds to all queues. */
+  /** The number of jobs or bytes that the log entry adds across all queues. */
   readonly more: number
-  /** What the queue would hold afterwards. */
+  /** The number of jobs or bytes that this queue would hold after the entry. */
   readonly own: number
-  /** Returns the most that one queue holds. It is called only above the limit, because it visits every queue. */
+  /** Returns the size of the largest queue. It visits every queue, so it is called only when the limit is exceeded. */
   readonly largest: () => number
 }
 
@@ -18,7 +18,8 @@ export function fitsWithReserve({ total, more, own, largest }: Demand, limit: nu
   if (total + more <= limit) return true
   const reserve = Math.ceil(limit * QUEUE_RESERVE)
   if (own > reserve) return false
-  // One queue may be far above the limit, for example if it was lowered. That doesn't use up the reserve of the others.
+  // If one queue is far above the limit, for example after the limit was lowered, its excess doesn't use up the other
+  // queues' reserve.
   const excess = Math.max(0, largest() - limit)
   return Math.max(own, more) <= limit + reserve - (total - excess)
 }
