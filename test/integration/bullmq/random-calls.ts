@@ -35,7 +35,7 @@ const WEIGHTS: Record<string, number> = {
 
 type Kind = readonly [draw: () => unknown, run: (side: Side, args: any) => Promise<unknown>]
 
-/** Returns a random call. @param view - what Redis holds before the call */
+/** Returns a random BullMQ call. @param view - the state of Redis before the call */
 export function randomCall(random: SeededRandom, view: View, prefix: string): Call {
   const draw = new Draw(random, view, prefix)
   const isRunning = view[`${draw.queue}.active`].length > 0

@@ -55,7 +55,10 @@ async function viewAfter(call: Call, side: Side): Promise<View> {
   return { answer: normalized(answer), ...(await side.view()) }
 }
 
-/** Makes random calls on Redis and the cluster and compares the effects. Stops early once their jobs have diverged. */
+/**
+ * Makes random calls on Redis and the cluster and compares the effects. Stops early once the two sides' jobs have
+ * diverged.
+ */
 async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side], tally: Tally): Promise<void> {
   const [random, history] = [new SeededRandom(seed), [] as string[]]
   const earlier: Difference['earlier'][number][] = []

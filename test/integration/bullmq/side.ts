@@ -13,7 +13,9 @@ export const STATES = [
   'failed',
 ] as const
 export const KEYS = ['k', 'l'] as const
-/** All lifetimes are multiples of this, so that nothing expires during the test, which can't control Redis's clock. */
+/**
+ * Every TTL and delay in the test is a multiple of this, so that nothing expires: the test can't control Redis's clock.
+ */
 export const LONG_MS = 360_000_000
 
 export type QueueName = (typeof QUEUES)[number]
@@ -122,7 +124,7 @@ async function fieldsOf(job: Job | undefined, isParent: boolean): Promise<object
   return { ...fields, traces: stacktrace?.length, children, logs }
 }
 
-/** Sorts the keys of objects, and treats null as absent. */
+/** Normalizes a value for comparison: sorts the keys of objects, and treats null as absent. */
 export function normalized(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(normalized)
   if (typeof value !== 'object' || value === null) return value ?? undefined

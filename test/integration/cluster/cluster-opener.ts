@@ -6,7 +6,10 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 const secret = 'known to the processes of these tests'
 
-/** The processes of one test share `directory`. Those that are still open close when the test ends. */
+/**
+ * Returns functions that start and stop cluster processes in a shared temporary directory. Any still open are closed
+ * after the test.
+ */
 export function clusterOpener() {
   const directory = tempDirectory('helios-open-')
   const open = new Set<Cluster>()

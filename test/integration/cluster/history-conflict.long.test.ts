@@ -1,4 +1,5 @@
-// A process of `openCluster` whose committed entries are contradicted, because the other two disks were rolled back (H131).
+// Tests an `openCluster` process whose committed entries conflict with its cluster's, because the other two disks were
+// rolled back (H131).
 import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { openCluster } from 'helios-raft/cluster'
@@ -10,7 +11,10 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const PATIENT = { timeoutMs: 30_000 }
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
 
-/** Keeps the two histories from using the same terms, because entries with equal index and term count as identical. */
+/**
+ * Raises the stored term, so that the two histories use different terms: entries with equal index and term would count
+ * as identical.
+ */
 async function skipTerms(directory: string): Promise<void> {
   const { logStore } = walStorage({ directory })
   const { hardState } = await logStore.open()
@@ -18,7 +22,7 @@ async function skipTerms(directory: string): Promise<void> {
   await logStore.close()
 }
 
-test('a process of openCluster stays off after a history conflict, keeps its folder, and rejoins once the marker is deleted', async () => {
+test('an openCluster process stays stopped after a log history conflict, keeps its folder, and rejoins once the conflict marker file is deleted', async () => {
   const [directory, copies] = [tempDirectory('helios-conflict-'), tempDirectory('helios-conflict-')]
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger }

@@ -92,7 +92,7 @@ it('node-cron never starts a run twice across kills, and reports interrupted and
     await office.kill(leader)
     await office.next(isRun)
     office.start(leader)
-    // SIGUSR2 would kill a process that is still starting.
+    // Wait until the process has started, because SIGUSR2 would kill it before its signal handler is installed.
     await office.next(({ id, role }) => id === leader && role !== undefined)
     await office.next(isRun)
   }
@@ -100,7 +100,7 @@ it('node-cron never starts a run twice across kills, and reports interrupted and
   office.signal('b', 'SIGUSR2')
   const stuck = await office.next(({ isStuck }) => isStuck === true)
   await office.kill('b')
-  // Runs that the earlier kills interrupted may still be reported first, once their process's lease has expired.
+  // Wait for the report of this specific run, because runs that the earlier kills interrupted may be reported first.
   const report = await office.next(({ lost }) => lost === stuck.begun)
   expect(report.reason).toBe('broken')
   office.start('b')

@@ -1,4 +1,4 @@
-// A process that returns with an empty disk, over TCP and with real files (H49).
+// Tests that a process which restarts with an empty disk doesn't split its cluster, over TCP and with real files (H49).
 import dns from 'node:dns'
 import { readdir, rename, rm, truncate } from 'node:fs/promises'
 import { createServer, type Socket } from 'node:net'
@@ -70,7 +70,7 @@ async function expectRejoined(cluster: Cluster): Promise<void> {
   expect(cluster.map('m').get('colour')).toBe('green')
 }
 
-test('a first process that restarts empty, without join, is dialled by its cluster and rejoins it', async () => {
+test('the process that bootstrapped a cluster rejoins it after restarting with an empty disk and without join, because the other members dial it', async () => {
   await growFromOne()
   await kill('a')
   await wipe('a')
@@ -79,7 +79,7 @@ test('a first process that restarts empty, without join, is dialled by its clust
   expect([failures, logged.filter((line) => line.includes('the whole cluster'))]).toEqual([[], []])
 })
 
-test('a second cluster, created while the first was down, stops when that returns, and rejoins it only after its folder is renamed', async () => {
+test('a process that created a second cluster while the original was down stops when the original returns, and rejoins it only after its data folder is renamed', async () => {
   await growFromOne()
   await kill('a', 'b', 'c')
   await wipe('a')
@@ -98,7 +98,7 @@ test('a second cluster, created while the first was down, stops when that return
   await expectRejoined(await start('a', { listen: at.a }))
 })
 
-test('a restarted cluster of one keeps serving its own data beside the last voter of a cluster that was given up', async () => {
+test('a restarted single-node cluster keeps serving its own data when an abandoned older cluster with the same id contacts it', async () => {
   await (await start('a', { listen: at.a })).map('m').set('colour', 'green')
   await kill('a')
   await rename(join(directory, 'node-a'), join(directory, 'given-up'))
@@ -117,7 +117,7 @@ test('a restarted cluster of one keeps serving its own data beside the last vote
   expect([failures, again.map('m').get('colour')]).toEqual([[], 'red'])
 })
 
-test('a plain first node that restarts empty, without join, is dialled by its cluster and acknowledges no write', async () => {
+test('a RaftNode that bootstrapped a cluster and restarts with an empty disk acknowledges no write once its old cluster dials it', async () => {
   await growFromOne()
   await kill('a')
   const node = new RaftNode({
@@ -133,7 +133,7 @@ test('a plain first node that restarts empty, without join, is dialled by its cl
   expect(node.status().explanation).toContain('Waiting to be added')
 })
 
-test('an empty initial member at a new address waits while the lookup of join fails temporarily, and then rejoins', async () => {
+test('an initial member with an empty disk and a new address waits while the DNS lookup of its join address fails temporarily, and then rejoins', async () => {
   await growFromOne()
   await kill('a')
   await wipe('a')
@@ -149,7 +149,7 @@ test('an empty initial member at a new address waits while the lookup of join fa
   await expectRejoined(a)
 })
 
-test('an empty initial member creates its cluster if the name in join does not exist', async () => {
+test('an initial member with an empty disk bootstraps a cluster if the host name in join does not exist', async () => {
   const lookup = dns.lookup as (...args: unknown[]) => void
   vi.spyOn(dns, 'lookup').mockImplementation(((host: string, options: object, done: (error: Error) => void) => {
     if (host === 'service.test') setImmediate(done, Object.assign(new Error('unknown'), { code: 'ENOTFOUND' }))
@@ -160,7 +160,7 @@ test('an empty initial member creates its cluster if the name in join does not e
   expect(a.node.isLeader).toBe(true)
 })
 
-test('an empty initial member waits while something at a join address accepts connections and stays silent', async () => {
+test('an initial member with an empty disk does not bootstrap while a join address accepts connections but never responds', async () => {
   const sockets: Socket[] = []
   const frozen = createServer((socket) => void sockets.push(socket.on('error', () => {})))
   await new Promise<void>((done) => frozen.listen(Number(at.b.split(':')[1]), '127.0.0.1', done))
@@ -174,7 +174,7 @@ test('an empty initial member waits while something at a join address accepts co
   }
 })
 
-test('a member that returns empty at a new address is added again although join names only a follower', async () => {
+test('a member that restarts with an empty disk at a new address rejoins even if join names only a follower', async () => {
   await growFromOne()
   await kill('c')
   await wipe('c')
@@ -182,7 +182,7 @@ test('a member that returns empty at a new address is added again although join 
 })
 
 test.each(['with join', 'without join'])(
-  'an empty first process %s serves no empty cluster beside two damaged members',
+  'the first process, restarted with an empty disk and %s, does not serve an empty cluster while the other two members have corrupt logs',
   async (how) => {
     await growFromOne()
     await kill('a', 'b', 'c')

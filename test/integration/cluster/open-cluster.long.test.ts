@@ -1,4 +1,4 @@
-// Members of `openCluster` restart at new addresses or without their disks.
+// Tests members of `openCluster` that restart at new addresses or without their disks.
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Cluster } from 'helios-raft/cluster'

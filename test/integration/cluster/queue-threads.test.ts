@@ -50,7 +50,7 @@ it('a job runs in a worker thread, and its result or error is returned', async (
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })
 
-it("a job is done although its progress and its result can't leave its thread", async () => {
+it("a threaded job still succeeds if its progress and result can't be copied out of its worker thread, but result() rejects", async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   await expect(resultOf(queue, { uncloneable: true }, { id: 'x' })).rejects.toThrow(

@@ -1,5 +1,5 @@
-// A process with a Socket.IO server, for socket-io.long.test.ts. After a `doom` event, it kills itself when asked for its
-// sockets.
+// A Socket.IO server process for socket-io.long.test.ts. After a `doom` event, it kills itself when another server asks
+// for its sockets.
 import { createServer } from 'node:http'
 import { consoleLogger } from 'helios-raft'
 import { openCluster, socketIoAdapter } from 'helios-raft/cluster'

@@ -55,7 +55,7 @@ async function two() {
 }
 
 describe('socketIoAdapter', () => {
-  it('waits for the other servers in the first questions of a new namespace', async () => {
+  it('the first fetchSockets or serverSideEmitWithAck in a new Socket.IO namespace includes the other servers', async () => {
     const { a, b } = await two()
     for (const name of ['/one', '/two']) b.io.of(name).on('who', (answer: (id: string) => void) => answer('b'))
     await clientAt(b.port, '/one')
@@ -64,14 +64,14 @@ describe('socketIoAdapter', () => {
     expect(await a.io.of('/only-here').fetchSockets()).toEqual([])
   })
 
-  it('finds a server that has just got a namespace which it lacked at an earlier question', async () => {
+  it('serverCount includes a Socket.IO server that created the namespace after an earlier serverCount call', async () => {
     const { a, b } = await two()
     expect(await a.io.of('/late').adapter.serverCount()).toBe(1)
     b.io.of('/late')
     expect(await a.io.of('/late').adapter.serverCount()).toBe(2)
   })
 
-  it("finds the other servers if Socket.IO doesn't call init, as before 4.8.2", async () => {
+  it("the Socket.IO adapter finds the other servers even if Socket.IO doesn't call init, as before version 4.8.2", async () => {
     const { a, b } = await two()
     await new Promise((resolve) => b.io.of('/old').on('connection', resolve) && void clientAt(b.port, '/old'))
     const adapter = new (a.io.adapter() as any)({ name: '/old', server: a.io, sockets: new Map() })
@@ -79,7 +79,7 @@ describe('socketIoAdapter', () => {
     expect(await adapter.serverCount()).toBe(2)
   })
 
-  it('delivers a packet of several MB in its place among small ones', async () => {
+  it('the Socket.IO adapter delivers packets of several MB in order with the small packets around them', async () => {
     const { a, b } = await two()
     const lengths: number[] = []
     b.client.on('news', ({ length }: string | Buffer) => lengths.push(length))
@@ -88,7 +88,7 @@ describe('socketIoAdapter', () => {
     expect(lengths).toEqual([1, 3_000_000, 2_000_000, 2])
   })
 
-  it('loses nothing of a burst that exceeds the backlog of a stalled peer', async () => {
+  it('the Socket.IO adapter delivers every message of a 30 MB burst to a server that keeps reading', async () => {
     const { a, b } = await two()
     const missed = vi.fn()
     for (const { io } of [a, b]) io.of('/').adapter.on('missed', missed)

@@ -1,4 +1,5 @@
-// `openCluster` with a state on disk, over TCP and with real files: its folder, and what becomes of a damaged one.
+// Tests `openCluster` with an on-disk state machine, over TCP and with real files: where its folder is, and recovery
+// from corruption.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -14,7 +15,7 @@ import { Counter } from '../../unit/node/disks/disk-cluster.js'
 
 const PATIENT = { timeoutMs: 60_000 }
 
-/** Keeps its total and its receipts in one file. */
+/** A counter state machine that stores its total and its receipts in one file. */
 class FileCounter extends Counter {
   folder = ''
   reportCorruption = (_error: unknown): void => undefined
@@ -56,7 +57,7 @@ async function threeProcesses() {
   return { directory, start, c: all[2] }
 }
 
-it('a restarted process finds its state in its own folder, and does not restore it', async () => {
+it('a restarted process reopens its on-disk state machine from its own folder, without restoring a snapshot or replaying entries', async () => {
   const { directory, start, c } = await threeProcesses()
   await c.cluster.close()
   const { cluster, data, memory } = await start('c')
@@ -66,7 +67,7 @@ it('a restarted process finds its state in its own folder, and does not restore 
 })
 
 it.each(['reports damage', 'was deleted'])(
-  'a process whose state %s sets its folder aside and rejoins',
+  'a process whose on-disk state %s quarantines its data folder and rejoins the cluster',
   async (fault) => {
     const { directory, start, c } = await threeProcesses()
     if (fault === 'reports damage') c.data.reportCorruption(new Error('a value fails its checksum'))
@@ -80,25 +81,28 @@ it.each(['reports damage', 'was deleted'])(
   },
 )
 
-it.each([walStorage, levelStorage])('the lock of %o keeps a second node from opening the state', async (storage) => {
-  const directory = tempDirectory('helios-states-')
-  const make = (stateMachine: FileCounter) => {
-    const bootstrap = [{ id: 'a', address: 'a' }]
-    const transport = new MemoryNetwork().transport('a')
-    const node = new RaftNode({
-      id: 'a',
-      bootstrap,
-      transport,
-      logger: SILENT,
-      stateMachine,
-      ...storage({ directory }),
-    })
-    onTestFinished(() => node.stop())
-    return node
-  }
-  const [first, second] = [new FileCounter(), new FileCounter()]
-  await make(first).start()
-  await expect(make(second).start()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
-  expect([first.folder, second.folder]).toEqual([join(directory, 'states', 'main'), ''])
-  expect((await stat(first.folder)).mode & 0o777).toBe(0o700)
-})
+it.each([walStorage, levelStorage])(
+  'the directory lock of %o prevents a second node from opening the same on-disk state machine',
+  async (storage) => {
+    const directory = tempDirectory('helios-states-')
+    const make = (stateMachine: FileCounter) => {
+      const bootstrap = [{ id: 'a', address: 'a' }]
+      const transport = new MemoryNetwork().transport('a')
+      const node = new RaftNode({
+        id: 'a',
+        bootstrap,
+        transport,
+        logger: SILENT,
+        stateMachine,
+        ...storage({ directory }),
+      })
+      onTestFinished(() => node.stop())
+      return node
+    }
+    const [first, second] = [new FileCounter(), new FileCounter()]
+    await make(first).start()
+    await expect(make(second).start()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+    expect([first.folder, second.folder]).toEqual([join(directory, 'states', 'main'), ''])
+    expect((await stat(first.folder)).mode & 0o777).toBe(0o700)
+  },
+)

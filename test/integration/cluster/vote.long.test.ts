@@ -83,7 +83,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and prints the way out afterwards', async () => {
+  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and then prints how to exclude it', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
     machines.vote.start(BOOTSTRAP)
     await startServers(members)
@@ -101,7 +101,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect(await membersOf('a')).toEqual(['a', 'b', 'vote'])
   })
 
-  it('a tiebreaker without a vote leaves when the server adds a state machine', async () => {
+  it('a non-voting tiebreaker leaves the cluster and exits when the application adds a custom state machine', async () => {
     const command = [...JOIN.slice(0, -1), 'a:7100']
     startServer('a', { a: 'a:7100' })
     await machines.a.ready(8080, '/write')

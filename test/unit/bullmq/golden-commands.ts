@@ -57,7 +57,7 @@ const REQUESTS: readonly BullRequest[] = [
 const rule = { ...schedule, id: 'daily', everyMs: 0, shown: '{"pattern":"0 0 * * *"}' }
 const waiting = { ...parent, onFailure: 'waits' } as const
 
-/** The rules that version 4 changes, on a queue of their own. */
+/** Commands that exercise the BullMQ rules that state version 4 changes. They use a separate queue. */
 const CORRECTED: readonly BullRequest[] = [
   {
     type: 'meta',

@@ -62,16 +62,19 @@ function usedHeap(): number {
   return process.memoryUsage().heapUsed
 }
 
-it.each(Object.entries(STATES))('the estimate for %s is between 0.9 and 2 times the real heap', async (name, fill) => {
-  const replica = new BullReplica(4)
-  const before = usedHeap()
-  fill(replica)
-  const estimate = replica.state.parts.bullmq.heapBytes
-  const live = estimate / (usedHeap() - before)
-  await replica.restart()
-  const restored = estimate / (usedHeap() - before)
-  if (process.env['HEAP_REPORT']) console.log(name, estimate, live.toFixed(2), restored.toFixed(2))
-  expect(replica.state.parts.bullmq.heapBytes).toBe(estimate)
-  expect(Math.min(live, restored)).toBeGreaterThan(0.9)
-  expect(live).toBeLessThan(2)
-})
+it.each(Object.entries(STATES))(
+  'the estimated memory of a BullMQ state with %s is between 0.9 and 2 times its measured heap',
+  async (name, fill) => {
+    const replica = new BullReplica(4)
+    const before = usedHeap()
+    fill(replica)
+    const estimate = replica.state.parts.bullmq.heapBytes
+    const live = estimate / (usedHeap() - before)
+    await replica.restart()
+    const restored = estimate / (usedHeap() - before)
+    if (process.env['HEAP_REPORT']) console.log(name, estimate, live.toFixed(2), restored.toFixed(2))
+    expect(replica.state.parts.bullmq.heapBytes).toBe(estimate)
+    expect(Math.min(live, restored)).toBeGreaterThan(0.9)
+    expect(live).toBeLessThan(2)
+  },
+)

@@ -1,4 +1,4 @@
-// Calls that are larger than one command or one turn of the event loop.
+// Tests BullMQ calls that are too large for one command, or too long for one turn of the event loop.
 import { FlowProducer } from 'bullmq'
 import { describe, expect, it, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
@@ -14,7 +14,7 @@ const stagedIn = ({ state }: typeof a) => state.parts.maps.table('')?.entries.si
 const jobsIn = ({ state }: typeof a) => state.parts.bullmq.store.held.jobs
 
 describe('a flow above limits.commandBytes', () => {
-  it('is added at once, and its parent runs after every child', async () => {
+  it('a BullMQ flow larger than limits.commandBytes is added atomically, and its parent runs after every child', async () => {
     const counts = new Set<number>()
     b.state.events.on('bullmq', () => counts.add(jobsIn(b)))
     await sim.settled(addFlow(childrenOf(30, 'x'.repeat(100_000))))
@@ -27,13 +27,13 @@ describe('a flow above limits.commandBytes', () => {
     expect(seen).toEqual(Array(30).fill(100_000))
   })
 
-  it('fits its parts to a lower limit', async () => {
+  it('a large BullMQ flow is uploaded in smaller parts if limits.commandBytes is lowered', async () => {
     a.node.reconfigure({ limits: { commandBytes: 20_000 } })
     await sim.settled(addFlow(childrenOf(200, 1)))
     expect(jobsIn(a)).toBe(201)
   })
 
-  it('leaves nothing behind if its process dies during the upload', async () => {
+  it('a large BullMQ flow leaves no jobs or uploaded parts if its process dies during the upload', async () => {
     const dying = sim.followers[0]!
     const survivor = sim.leader
     survivor.state.events.on('changed', () => stagedIn(survivor) === 2 && void sim.kill(dying))
@@ -46,26 +46,34 @@ describe('a flow above limits.commandBytes', () => {
   it.each([
     [childrenOf(40, 'x'.repeat(900_000)), 'may have 25000 jobs and 33554432 bytes'],
     [childrenOf(1, 'x'.repeat(1_100_000)), 'commandBytes'],
-  ])('is refused beyond its limits (%#)', async (children, message) => {
-    await expect(sim.settled(addFlow(children))).rejects.toThrow(message)
-    expect([jobsIn(a), stagedIn(a)]).toEqual([0, 0])
-  })
+  ])(
+    'a BullMQ flow that exceeds the size limit for flows or for one job is refused, and stores nothing (%#)',
+    async (children, message) => {
+      await expect(sim.settled(addFlow(children))).rejects.toThrow(message)
+      expect([jobsIn(a), stagedIn(a)]).toEqual([0, 0])
+    },
+  )
 
-  it.each([[['missing']], [['garbage']], [['other value']]])('is refused by the state if its parts are %j', (keys) => {
-    const state = new ClusterState()
-    let index = 0
-    const apply = (command: any): any => state.apply(command, { index: ++index, term: 1, timestamp: 1, version: 4 })
-    apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])
-    for (const [key, value] of [
-      ['garbage', Uint8Array.of(0x95)],
-      ['other value', Uint8Array.of(0x91, 1)],
-    ])
-      apply(['maps', 1, { type: 'set', map: '', key, value }])
-    expect(apply(['bullmq', 1, { type: 'addStaged', queue: 'q', now: 1, keys }]).outcome).toEqual({ refused: 'noJob' })
-  })
+  it.each([[['missing']], [['garbage']], [['other value']]])(
+    'the cluster state refuses a BullMQ flow whose uploaded parts are missing or malformed: %j',
+    (keys) => {
+      const state = new ClusterState()
+      let index = 0
+      const apply = (command: any): any => state.apply(command, { index: ++index, term: 1, timestamp: 1, version: 4 })
+      apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])
+      for (const [key, value] of [
+        ['garbage', Uint8Array.of(0x95)],
+        ['other value', Uint8Array.of(0x91, 1)],
+      ])
+        apply(['maps', 1, { type: 'set', map: '', key, value }])
+      expect(apply(['bullmq', 1, { type: 'addStaged', queue: 'q', now: 1, keys }]).outcome).toEqual({
+        refused: 'noJob',
+      })
+    },
+  )
 })
 
-it('addBulk says how many jobs it had added before it failed', async () => {
+it("BullMQ's addBulk reports in its error how many jobs were added before it failed", async () => {
   produceIn(a)
   const jobs = [1, 2, 'x'.repeat(1_100_000)].map((data) => ({ name: 'mail', data }))
   await expect(sim.settled(queue.addBulk(jobs))).rejects.toThrow('after the first 2 of 3 jobs')
@@ -75,7 +83,7 @@ describe('clean', () => {
   const fill = (length: number, timestamp: number) =>
     sim.settled(queue.addBulk(Array.from({ length }, () => ({ name: 'mail', data: 1, opts: { timestamp } }))))
 
-  it('reads only as many jobs as its limit needs', async () => {
+  it("BullMQ's queue.clean stops scanning jobs once it has reached its limit", async () => {
     produceIn(a)
     await fill(3_000, 1)
     const slice = vi.spyOn(a.state.parts.bullmq.store.tables.get('bull:mails')!.stages.wait, 'slice')
@@ -83,7 +91,7 @@ describe('clean', () => {
     expect(slice.mock.results.flatMap(({ value }) => value).length).toBeLessThan(1_000)
   })
 
-  it('finds old jobs behind pages of new ones', async () => {
+  it("BullMQ's queue.clean finds old jobs that are queued after several pages of newer jobs", async () => {
     produceIn(a)
     await fill(1_200, Date.now())
     await fill(700, 1)

@@ -3,8 +3,8 @@ import { onTestFinished, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 
 /**
- * Until the test ends, the processes in the returned set announce `version` as their newest, or nothing without it.
- * Call it before they start. Deleting an id from the set upgrades that process.
+ * Makes the processes in the returned set announce `version` as their newest state version, or no version if it is
+ * omitted, until the test ends. Call this before they start. Deleting an id from the set upgrades that process.
  */
 export function poseAsOlderRelease(ids: readonly string[], version?: number): Set<string> {
   const olderIds = new Set(ids)

@@ -15,7 +15,7 @@ export const LONG_GONE_MS: number = 60 * ALIVE_MS
 const IGNORED_WARNINGS = ['Stepping down']
 
 export interface ProcessOptions extends ClusterOptions {
-  /** Added to the default options of the node. */
+  /** The node option `maxVersion`, which is merged into the test's default node options. */
   readonly maxVersion?: number
 }
 

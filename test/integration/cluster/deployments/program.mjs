@@ -33,7 +33,10 @@ answerCalls({
     await once(placeholder.listen(Number(listen.split(':')[1]), '127.0.0.1'), 'listening')
     return `127.0.0.1:${placeholder.address().port}`
   },
-  /** @param diskRelease - makes the application use `counters`, which has a `disk` if this is the process's release */
+  /**
+   * Opens the cluster.
+   * @param diskRelease - makes the application write to `counters`, which is on disk if this process runs that release
+   */
   async start({ log, hasDisk, directory, diskRelease, snapshot, maxVersion, ...options }) {
     if (diskRelease !== undefined)
       counters = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
@@ -56,7 +59,7 @@ answerCalls({
   },
   async keys({ timeoutMs }) {
     await cluster.sync({ timeoutMs })
-    // A write that was applied twice counts as lost.
+    // Report only keys that were counted exactly once, so that the test also detects a write that was applied twice.
     if (counters) return [...counters.counts()].filter(([, count]) => count === 1).map(([key]) => key)
     return [...cluster.map('writes')].map(([key]) => key)
   },
@@ -75,7 +78,9 @@ answerCalls({
   async counts() {
     return cluster.queue('jobs').counts
   },
-  /** Starts the worker and declares the schedules of the upgrade test. A job's data says whether it fails. */
+  /**
+   * Starts the upgrade test's queue worker and declares its schedules. Each job's data decides whether the job fails.
+   */
   async workOnOrders() {
     cluster.queue('orders').work(({ data, attempt }) => {
       if (data === 'fails' || (data === 'fails once' && attempt === 1)) throw new Error('the partner answers 503')

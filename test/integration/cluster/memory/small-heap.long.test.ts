@@ -1,4 +1,4 @@
-// A real process with a heap of 256 MiB and default limits: it refuses or evicts before it runs out of memory.
+// Tests that a real process with a 256 MiB heap and default limits refuses or evicts data before it runs out of memory.
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -15,7 +15,7 @@ it.each([
   ['maps', 'RAFT_OVERLOADED', 80_000],
   ['sessions', undefined, 15_000],
 ])(
-  'a process with a small heap survives being filled with %s, restarts, and works them off',
+  'a process with a 256 MiB heap does not run out of memory when it is filled with %s, and can restart and remove that data',
   { timeout: 600_000 },
   async (kind, code, least) => {
     const directory = mkdtempSync(join(tmpdir(), 'helios-heap-'))

@@ -363,7 +363,7 @@ it.each<[string, () => Date]>([
   ['returns an invalid date', () => new Date(Number.NaN)],
   ['returns a past date', () => new Date(MINUTE_MS)],
   ['throws', () => JSON.parse('')],
-])('a task whose getNextRun %s keeps running, and no run is reported as lost', async (_, getNextRun) => {
+])('a node-cron task keeps running if its getNextRun %s, and no run is reported as lost', async (_, getNextRun) => {
   const server = new Server(all[0].cluster)
   server.task.getNextRun = getNextRun
   expect([await server.run(5), await server.run(6), lost]).toEqual([true, true, []])

@@ -1,4 +1,4 @@
-// Rate limits with refunds, with a limit that the store doesn't know, and with a block.
+// Tests that rate limits count exactly with refunds, with a limit given as a function, and with `blockMs`.
 import { type RateLimitStore, rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { EngineCluster } from '../engine-cluster.js'
@@ -23,13 +23,16 @@ async function hitsOf(count: number, storeAt: (at: number) => RateLimitStore, is
   return hits
 }
 
-it.each([() => 5, 100])('counts only one request at a time if all are refunded, with the limit %s', async (limit) => {
-  for (const store of stores) store.init({ windowMs: HOUR, limit })
-  const hits = await sim.settled(hitsOf(120, (at) => stores[at % 3]!, true))
-  expect(new Set(hits)).toEqual(new Set([1]))
-})
+it.each([() => 5, 100])(
+  "a rate limiter's count stays at 1 if every request is refunded, with the limit %s",
+  async (limit) => {
+    for (const store of stores) store.init({ windowMs: HOUR, limit })
+    const hits = await sim.settled(hitsOf(120, (at) => stores[at % 3]!, true))
+    expect(new Set(hits)).toEqual(new Set([1]))
+  },
+)
 
-it('counts exactly with a limit that is a function, when a client changes its process', async () => {
+it("a rate limiter whose limit is a function counts exactly when a client's requests move between processes", async () => {
   for (const store of stores) store.init({ windowMs: HOUR, limit: () => 200 })
   const hits = await sim.settled(hitsOf(300, (at) => stores[Math.floor(at / 101)]!, false))
   expect(hits).toEqual(hits.map((_, at) => at + 1))
@@ -38,27 +41,30 @@ it('counts exactly with a limit that is a function, when a client changes its pr
 it.each([
   { windowMs: 2_000, blockMs: 10_000 },
   { windowMs: HOUR, blockMs: 10_000 },
-])('blocks every process for blockMs, which later requests leave alone, in a window of $windowMs', async (times) => {
-  const take = (at: number) => sim.settled(stores[at % 3]!.take('ada', { limit: 2, ...times }))
-  expect([await take(0), await take(1)]).toMatchObject([1, 2].map((hits) => ({ allowed: true, hits })))
-  await sim.run(200)
-  expect(await take(0)).toMatchObject({ allowed: false, hits: 3, leftMs: expect.closeTo(10_000, -3) })
-  await sim.run(8_000)
-  expect(await take(1)).toMatchObject({ allowed: false, leftMs: expect.closeTo(2_000, -3) })
-  await sim.run(2_500)
-  expect(await take(1)).toMatchObject({ allowed: true, hits: 1 })
-})
+])(
+  "exceeding a rate limit blocks the key on every process for blockMs, and later requests don't extend that time (windowMs: $windowMs)",
+  async (times) => {
+    const take = (at: number) => sim.settled(stores[at % 3]!.take('ada', { limit: 2, ...times }))
+    expect([await take(0), await take(1)]).toMatchObject([1, 2].map((hits) => ({ allowed: true, hits })))
+    await sim.run(200)
+    expect(await take(0)).toMatchObject({ allowed: false, hits: 3, leftMs: expect.closeTo(10_000, -3) })
+    await sim.run(8_000)
+    expect(await take(1)).toMatchObject({ allowed: false, leftMs: expect.closeTo(2_000, -3) })
+    await sim.run(2_500)
+    expect(await take(1)).toMatchObject({ allowed: true, hits: 1 })
+  },
+)
 
-it('reports the end of a block in the process whose allowed request was applied together with its start', async () => {
+it('a rate limiter reports the remaining blockMs even if an allowed request shared a log entry with the request that blocked the key', async () => {
   const rule = { limit: 1, windowMs: HOUR, blockMs: 10_000 }
   const takeInAll = () => sim.settled(Promise.all(stores.map((store) => store.take('ada', rule))))
-  // Two stores of one process, whose draws share an entry.
+  // Use two stores in one process, so that their `draw` commands are batched into one log entry.
   stores = [1_000, 2_000].map((waitMs) => rateLimitStore(sim.leader.cluster, 'api', { waitMs }))
   await takeInAll()
   const refused = { allowed: false, leftMs: expect.closeTo(10_000, -3) }
   expect(await takeInAll()).toMatchObject([refused, refused])
 })
 
-it('refuses a blockMs that is no duration', async () => {
+it('a rate limiter rejects a negative blockMs', async () => {
   await expect(stores[0]!.take('ada', { limit: 1, windowMs: 1, blockMs: -1 })).rejects.toThrow('blockMs is -1')
 })

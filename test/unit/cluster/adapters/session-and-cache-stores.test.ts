@@ -1,4 +1,4 @@
-// Logouts, answers that a process can't be sure of, and Keyv without a key prefix, in virtual time.
+// Tests session logouts, session reads on a partitioned process, and Keyv without a key prefix, in virtual time.
 import { promisify } from 'node:util'
 import { keyvStore, sessionStore } from 'helios-raft/cluster'
 import { Keyv } from 'keyv'
@@ -40,7 +40,7 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     return { here, there }
   }
 
-  it('outlasts the save of a request that began before it', async () => {
+  it('a destroyed session is not restored when a request that began before the logout saves it', async () => {
     const { here, there } = await twoStores()
     await there('destroy', 'id')
     expect(await here('get', 'id')).toBeNull()
@@ -49,7 +49,7 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     expect(warnings).toEqual([expect.stringContaining('the save was dropped')])
   })
 
-  it("outlasts a save from a process that hasn't applied it yet", async () => {
+  it("a destroyed session is not restored by a save from a process that hasn't applied the logout yet", async () => {
     const { here, there } = await twoStores()
     sim.delay(sim.followers[0]!, 40)
     await there('destroy', 'id')
@@ -58,23 +58,26 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     expect(await there('get', 'id')).toBeNull()
   })
 
-  it('leaves concurrent saves of a live session alone', async () => {
+  it('concurrent saves of a live session all succeed without a warning, and the last save wins', async () => {
     const { here, there } = await twoStores()
     await sim.settled(Promise.all([1, 2, 3].map((page) => here.begin('set', 'id', { page }))))
     expect([await there('get', 'id'), warnings]).toMatchObject([{ page: 3 }, []])
   })
 
-  it.each([0, 1_000])('lets the id be used again after a logoutMs of %i', async (logoutMs) => {
-    const { here, there } = await twoStores({ logoutMs })
-    await here('destroy', 'id')
-    await sim.run(logoutMs)
-    await here('set', 'id', { user: 'bob' })
-    expect(await there('get', 'id')).toMatchObject({ user: 'bob' })
-  })
+  it.each([0, 1_000])(
+    "a destroyed session's id can be saved again once a logoutMs of %i has passed",
+    async (logoutMs) => {
+      const { here, there } = await twoStores({ logoutMs })
+      await here('destroy', 'id')
+      await sim.run(logoutMs)
+      await here('set', 'id', { user: 'bob' })
+      expect(await there('get', 'id')).toMatchObject({ user: 'bob' })
+    },
+  )
 })
 
 describe('sessions', () => {
-  it('a logout that a process learns from a snapshot is final too', async () => {
+  it("a session can't be saved again if the process learned of its logout from a snapshot", async () => {
     const [process, store] = [sim.leader, storeIn(sim.leader)]
     const chunks = []
     for await (const chunk of process.state.snapshot()) chunks.push(chunk)
@@ -89,7 +92,7 @@ describe('sessions', () => {
     expect(propose).not.toHaveBeenCalled()
   })
 
-  it('a session that expired during a request is saved again', async () => {
+  it('a session that expired during a request can be saved again, unlike a destroyed session', async () => {
     const store = storeIn(sim.leader, { ttlMs: 500 })
     await store('set', 'id', { user: 'ada' })
     await sim.runUntil(() => !sim.leader.cluster.map('sessions').has('id'))
@@ -97,7 +100,7 @@ describe('sessions', () => {
     expect(sim.leader.cluster.map('sessions').has('id')).toBe(true)
   })
 
-  it('a process that is cut off serves what it knows, and fails for a login that it may have missed', async () => {
+  it('a partitioned process serves the sessions that it has, and returns an error for an unknown session id instead of reporting no session', async () => {
     const isolated = sim.followers[0]!
     const [here, there] = [storeIn(isolated), storeIn(sim.leader)]
     for (const id of ['known', 'ended']) await here('set', id, { id })
@@ -108,7 +111,7 @@ describe('sessions', () => {
     await expect(here('get', 'missed')).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
-  it("counts sessions without decoding them, and leaves out the application's keys", async () => {
+  it("the session store counts sessions without decoding them, and ignores the application's other keys in the map", async () => {
     const store = storeIn(sim.leader)
     await sim.run(3_000)
     await sim.settled(Promise.all(Array.from({ length: 50 }, (_, at) => store.begin('set', `${at}`, { at }))))
@@ -127,7 +130,7 @@ describe('Keyv with useKeyPrefix: false', () => {
   const storeBare = (key: string, value: string) =>
     sim.settled(sim.leader.cluster.map('cache').set(key, JSON.stringify({ value })))
 
-  it('keeps namespaces apart, lists its keys as given, and clears only its own', async () => {
+  it('Keyvs with useKeyPrefix: false keep their namespaces apart, list their keys unprefixed, and clear only their own keys', async () => {
     const [users, orders] = [keyvOf('users'), keyvOf('orders')]
     await sim.settled(Promise.all([users.set('7', 'Ada'), orders.set('7', 'a book')]))
     const listed = []
@@ -137,7 +140,7 @@ describe('Keyv with useKeyPrefix: false', () => {
     expect([await users.get('7'), await orders.get('7')]).toEqual([undefined, 'a book'])
   })
 
-  it('reads, replaces, deletes and clears the bare keys of an older release', async () => {
+  it('a Keyv with useKeyPrefix: false reads, replaces, deletes and clears the unprefixed keys that an older release stored', async () => {
     for (const key of ['read', 'replaced', 'deleted']) await storeBare(key, 'old')
     const cache = keyvOf('cache')
     await sim.settled(Promise.all([cache.set('replaced', 'new'), cache.delete('deleted')]))
@@ -149,7 +152,7 @@ describe('Keyv with useKeyPrefix: false', () => {
   })
 })
 
-it('warns if two Keyvs with different namespaces share one store', () => {
+it('keyvStore warns if two Keyvs with different namespaces share one store', () => {
   const store = keyvStore(sim.leader.cluster.map('cache'))
   const warningsAfter = (namespace: string) => new Keyv({ store, namespace }) && [...warnings]
   expect(['users', 'users', 'orders'].map(warningsAfter)).toEqual([
@@ -159,7 +162,7 @@ it('warns if two Keyvs with different namespaces share one store', () => {
   ])
 })
 
-it('entryOf has the expiry of a key with a TTL only', async () => {
+it('map.entryOf returns expiresAt only for a key with a TTL', async () => {
   const map = sim.leader.cluster.map('codes')
   await sim.settled(Promise.all([map.set('stays', 1), map.set('ends', 2, { ttlMs: 60_000 })]))
   expect(map.entryOf('stays')).toEqual({ value: 1, version: 1 })

@@ -11,7 +11,7 @@ beforeEach(async () => {
   sim = new EngineCluster()
   adapters = []
   await sim.startAll()
-  // The in-memory network has no connections of its own.
+  // Report every peer as connected, because the in-memory network emits no connection events.
   for (const one of 'abc') for (const other of 'abc'.replace(one, '')) sim.network.local(one).peerStatus(other, 'up')
 })
 afterEach(async () => {
@@ -27,7 +27,7 @@ function adapterIn({ cluster }: Process, onEmit: (packet: unknown[]) => void = (
   return adapter
 }
 
-it("keeps a listener's error on one line of the log", async () => {
+it("the Socket.IO adapter logs a listener's error on one line, even if the error message contains a newline", async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
   adapterIn(sim.leader, ([text]) => {
     throw new Error(`unknown command ${text}`)
@@ -37,7 +37,7 @@ it("keeps a listener's error on one line of the log", async () => {
   expect(warn.mock.calls[0]![0]).toMatch(/^[^\n]*unknown command x[^\n]*forged$/)
 })
 
-it('goes on sending after a serverSideEmit that waited for the other servers has failed', async () => {
+it('the Socket.IO adapter keeps sending after a serverSideEmit that waited for the other servers has failed', async () => {
   const heard: unknown[] = []
   const adapter = adapterIn(sim.leader)
   for (const follower of sim.followers) adapterIn(follower, ([text]) => heard.push(text))

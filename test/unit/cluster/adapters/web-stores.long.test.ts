@@ -166,7 +166,7 @@ describe('rateLimitStore', () => {
     await expect(passed([store!], 1, 5)).rejects.toThrow('give a limiter a fixed name')
   })
 
-  it('a rate limiter that counts locally keeps 100,000 blocked keys, and lets further ones pass', async () => {
+  it('a partitioned rate limiter keeps up to 100,000 blocked keys locally, and allows requests for further keys', async () => {
     const [store] = await storesOf([all[0]!])
     sim.cutOff(all[0]!)
     const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed

@@ -1,4 +1,5 @@
-// The budgets as an application sees them: agreeing on limits, stores under a flood, upgrades, usage and log lines.
+// Tests the storage budgets through the public API: agreement on limits, floods of sessions and cache entries,
+// upgrades, usage and logs.
 import { promisify } from 'node:util'
 import { type Cluster, type ClusterLimits, keyvStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
@@ -23,7 +24,9 @@ async function inTurn(names: readonly string[], call: (name: string) => Promise<
   await all.settled(names.reduce<Promise<unknown>>((last, name) => last.then(() => call(name)), Promise.resolve()))
 }
 
-/** `maxVersion` keeps the cluster from state version 4, as a member with an older release does. */
+/**
+ * Opens a process with these limits. Pass `maxVersion` in `node` to block state version 4, as an older member would.
+ */
 function open(id: string, limits?: ClusterLimits, node: object = {}): Promise<Cluster> {
   const warn = (_: object, text: string): void => void all.warnings.push(`${id}: ${text}`)
   const logger = { debug() {}, info() {}, warn, error: warn }
@@ -50,7 +53,7 @@ function sessionsOf(cluster: Cluster, options = {}) {
 describe('the option limits', () => {
   const inForce = (): unknown[] => [...all.running.values()].map((cluster) => cluster.usage().jobs.maxItems)
 
-  it('the lowest value applies everywhere, also while its member is down, and rises with the last member', async () => {
+  it('the lowest limit of any member applies to the whole cluster, even while that member is down, and rises once every member has raised it', async () => {
     await all.bootstrap(IDS, (id) => ({ limits: { jobs: id === 'c' ? 10 : 20 } }))
     await all.run(3 * ALIVE_MS)
     expect(inForce()).toEqual([10, 10, 10])
@@ -64,14 +67,14 @@ describe('the option limits', () => {
     expect(inForce()).toEqual([30, 30, 30])
   })
 
-  it('a process without a disk lowers no limit, and says so', async () => {
+  it("a diskless process with lower limits does not lower the cluster's limits, and logs a warning", async () => {
     await all.bootstrap(['a'], () => ({ limits: { jobs: 20 } }))
     await all.add('script', { storage: undefined, limits: { jobs: 1, memoryBytes: 1_024 } })
     await all.run(3 * ALIVE_MS)
     expect([inForce(), logged('script: The cluster allows more').length]).toEqual([[20, 20], 1])
   })
 
-  it('holds for the first writes of a new cluster, and for the first writes after it was lowered', async () => {
+  it('the option limits applies to the first writes of a new cluster, and to the first writes after a restart with lower limits', async () => {
     const accepted = async (calls: Promise<unknown>[]): Promise<number> =>
       (await all.settled(Promise.allSettled(calls))).filter(({ status }) => status === 'fulfilled').length
     const first = await open('a', { mapBytes: 5_100, jobs: 20 })
@@ -86,7 +89,7 @@ describe('the option limits', () => {
     expect(await accepted(namesOf('j', 30).map((data) => lowered.queue('q').add(data)))).toBe(5)
   })
 
-  it('holds for jobs that are the very first writes of a cluster', async () => {
+  it('the limit on jobs applies even if the jobs are the very first writes of a new cluster', async () => {
     const queue = (await open('a', { jobs: 5 })).queue('q')
     await all.settled(Promise.allSettled(namesOf('j', 30).map((data) => queue.add(data))))
     expect(queue.counts.waiting).toBe(5)
@@ -104,22 +107,25 @@ describe('the budgets of stores and jobs', () => {
   it.each([
     ['sessionBytes', {}],
     ['maxSessions', { maxSessions: 20 }],
-  ])('a flood of visitors beyond %s logs no returning user out, and blocks no login or write', async (_, options) => {
-    const store = sessionsOf(cluster, options)
-    await inTurn(['reads', 'touches'], store.save)
-    await all.settled(Promise.all([store.get('reads'), store.touch('touches')]))
-    await inTurn([...namesOf('visitor', 100), 'login', 'next visitor'], store.save)
-    await all.settled(cluster.map('settings').set('banner', TEXT))
-    await all.run(100)
-    const found = ['reads', 'touches', 'login', 'visitor0'].map((id) => cluster.map('sessions').has(id))
-    expect(found).toEqual([true, true, true, false])
-    const { ratio, evicted, items } = cluster.usage().sessions
-    expect([ratio > 0.9 && ratio <= 1, evicted + items]).toEqual([true, 104])
-    expect([cluster.usage().maps.ratio < 0.5, cluster.usage().memory.ratio < 0.5]).toEqual([true, true])
-    expect(logged('items were evicted')).toHaveLength(1)
-  })
+  ])(
+    "a flood of new sessions beyond %s evicts no returning user's session, and blocks no login or map write",
+    async (_, options) => {
+      const store = sessionsOf(cluster, options)
+      await inTurn(['reads', 'touches'], store.save)
+      await all.settled(Promise.all([store.get('reads'), store.touch('touches')]))
+      await inTurn([...namesOf('visitor', 100), 'login', 'next visitor'], store.save)
+      await all.settled(cluster.map('settings').set('banner', TEXT))
+      await all.run(100)
+      const found = ['reads', 'touches', 'login', 'visitor0'].map((id) => cluster.map('sessions').has(id))
+      expect(found).toEqual([true, true, true, false])
+      const { ratio, evicted, items } = cluster.usage().sessions
+      expect([ratio > 0.9 && ratio <= 1, evicted + items]).toEqual([true, 104])
+      expect([cluster.usage().maps.ratio < 0.5, cluster.usage().memory.ratio < 0.5]).toEqual([true, true])
+      expect(logged('items were evicted')).toHaveLength(1)
+    },
+  )
 
-  it('a full cache evicts and stops no login, and a store with evict: false is refused instead', async () => {
+  it('a full Keyv cache evicts old entries without blocking logins, while a full store with evict: false refuses writes', async () => {
     const [cache, tokens] = [keyvStore(cluster.map('cache')), keyvStore(cluster.map('tokens'), { evict: false })]
     await inTurn(namesOf('page', 100), (key) => cache.set(key, TEXT))
     await all.settled(sessionsOf(cluster).save('login'))
@@ -133,7 +139,7 @@ describe('the budgets of stores and jobs', () => {
     expect(cluster.usage().maps.refused).toBe(1)
   })
 
-  it('jobs are refused when the memory is full', async () => {
+  it('adding a job fails with RAFT_OVERLOADED when the memory budget is full', async () => {
     const queue = cluster.queue('q')
     await expect(inTurn(namesOf('j', 100), () => queue.add(TEXT))).rejects.toMatchObject(OVERLOADED)
     expect(cluster.usage().memory).toMatchObject({ refused: 1, ratio: expect.closeTo(1, 0) })
@@ -149,7 +155,7 @@ describe('entries of an older release', () => {
     old = await open('a', undefined, { maxVersion: 2 })
   })
 
-  it('sessions above the budget survive the upgrade, a renewal and a flood, unlike new visitors', async () => {
+  it("returning users' sessions from an older release survive an upgrade to a lower budget and a flood of visitors, while unused sessions are evicted", async () => {
     const users = namesOf('user', 30)
     await inTurn(users, (id) => old.map('sessions').set(id, SESSION))
     await inTurn(namesOf('visitor', 30), (id) => old.map('sessions').set(id, { ...SESSION, isNew: true }))
@@ -166,18 +172,21 @@ describe('entries of an older release', () => {
   it.each([
     ['a namespace', 'keyv', 1],
     ['no namespace', undefined, 0],
-  ])("a Keyv store with %s evicts neither its own nor the application's", async (_, namespace, ownKeys) => {
-    const keys = ['own', ...namesOf('keyv:old', 30)]
-    await inTurn(keys, (key) => old.map('cache').set(key, TEXT))
-    const cluster = await restart('a', { cacheBytes: 10_000 })
-    const cache = Object.assign(keyvStore(cluster.map('cache')), { namespace })
-    await all.run(3 * ALIVE_MS)
-    await inTurn(namesOf('keyv:new', 30), (key) => cache.set(key, TEXT))
-    expect([held(cluster, 'cache', keys), await cache.has('keyv:new0')]).toEqual([31, false])
-    expect(cluster.usage().maps.items).toBe(ownKeys)
-  })
+  ])(
+    "a Keyv store with %s evicts neither its entries from an older release nor the application's keys in the same map",
+    async (_, namespace, ownKeys) => {
+      const keys = ['own', ...namesOf('keyv:old', 30)]
+      await inTurn(keys, (key) => old.map('cache').set(key, TEXT))
+      const cluster = await restart('a', { cacheBytes: 10_000 })
+      const cache = Object.assign(keyvStore(cluster.map('cache')), { namespace })
+      await all.run(3 * ALIVE_MS)
+      await inTurn(namesOf('keyv:new', 30), (key) => cache.set(key, TEXT))
+      expect([held(cluster, 'cache', keys), await cache.has('keyv:new0')]).toEqual([31, false])
+      expect(cluster.usage().maps.items).toBe(ownKeys)
+    },
+  )
 
-  it("a session store leaves the application's keys in its map alone", async () => {
+  it("a session store never evicts the application's own keys in the same map", async () => {
     await inTurn(['own'], (key) => old.map('sessions').set(key, { isNew: true }))
     const cluster = await restart('a', { sessionBytes: 10_000 })
     const store = sessionsOf(cluster)
@@ -186,7 +195,7 @@ describe('entries of an older release', () => {
     expect([cluster.map('sessions').has('own'), cluster.usage().maps.items]).toEqual([true, 1])
   })
 
-  it("sessions that aren't claimed yet cause no refusal of the application's writes", async () => {
+  it("right after an upgrade, sessions from an older release don't cause the application's writes to be refused for lack of memory", async () => {
     const users = namesOf('user', 1_500)
     await all.settled(Promise.all(users.map((id) => old.map('sessions').set(id, SESSION))))
     await all.close('a')
@@ -198,7 +207,7 @@ describe('entries of an older release', () => {
   })
 })
 
-it('a member with little memory logs no user out by joining, and is named when the data nears its limit', async () => {
+it("a member with little memory evicts no returning user's session by joining, and a warning names it when the data nears its limit", async () => {
   await all.bootstrap(['a'])
   const store = sessionsOf(all.of('a'))
   await all.run(3 * ALIVE_MS)
@@ -214,7 +223,7 @@ it.each([
   ['bytes', { sessionBytes: 20_000 }, {}],
   ['number', {}, { maxSessions: 20 }],
 ])(
-  'logins beyond the limit on the %s of sessions evict an idle user, but not one who only reads',
+  "when logins exceed the limit on the %s of sessions, an idle user's session is evicted, but not that of a user who keeps reading",
   async (_, limits, options) => {
     await all.bootstrap(['a'], () => ({ limits }))
     const store = sessionsOf(all.of('a'), options)
@@ -226,7 +235,7 @@ it.each([
   },
 )
 
-it('a member that is down is named if it keeps a limit from rising', async () => {
+it("a warning names the stopped member whose lower limit keeps the cluster's limit from rising", async () => {
   await all.bootstrap(IDS, () => ({ limits: { mapBytes: 2_100 } }))
   await all.run(3 * ALIVE_MS)
   await inTurn(namesOf('key', 4), (key) => all.of('a').map('m').set(key, TEXT))
@@ -236,7 +245,7 @@ it('a member that is down is named if it keeps a limit from rising', async () =>
   expect(logged('b: Another member lowers')).toHaveLength(1)
 })
 
-it('a cache that is given evict: false keeps its entries', async () => {
+it('a Keyv store that is reopened with evict: false keeps the entries that it wrote as a cache', async () => {
   const first = await open('a', { cacheBytes: 10_000 })
   await all.run(3 * ALIVE_MS)
   await all.settled(keyvStore(first.map('tokens')).set('token', TEXT))
@@ -254,7 +263,7 @@ describe('a flood of rate-limit keys', () => {
     ['in the cluster', 1, false],
     ['in the cluster, when all its keys are blocked', 3, false],
     ['during an outage', 3, true],
-  ])('frees no blocked key %s', async (_, hits, isCutOff) => {
+  ])('a flood of new rate-limit keys does not unblock a blocked key %s', async (_, hits, isCutOff) => {
     const store = rateLimitStore(all.of('a'), 'logins')
     await all.run(3 * ALIVE_MS)
     if (isCutOff) all.cutOff('a')
@@ -265,7 +274,7 @@ describe('a flood of rate-limit keys', () => {
     expect(logged('a: A budget of the cluster is full')).not.toEqual([])
   })
 
-  it('with failOpen: false, fails a new key while all others are blocked', async () => {
+  it('a rate limiter with failOpen: false throws for a new key when it is full of blocked keys', async () => {
     const store = rateLimitStore(all.of('a'), 'logins', { failOpen: false })
     const flood = inTurn(namesOf('k', 19), (key) => store.take(key, { ...RULE, limit: 1 }))
     await expect(flood).rejects.toThrow('nearly all of its keys are blocked')
@@ -273,7 +282,7 @@ describe('a flood of rate-limit keys', () => {
 })
 
 describe('seeing a limit coming', () => {
-  it('the warning at 80% repeats only after the budget was below 70%', async () => {
+  it('the warning that a budget is 80% full is repeated only after usage has fallen below 70%', async () => {
     const map = (await open('a', { mapBytes: 10_000 })).map('m')
     const counts: number[] = []
     for (const percent of [79, 81, 75, 85, 60, 85]) {
@@ -284,7 +293,7 @@ describe('seeing a limit coming', () => {
     expect(counts).toEqual([0, 1, 1, 1, 1, 2])
   })
 
-  it('refusals are logged once a minute, and a replay after a restart neither logs nor counts them', async () => {
+  it('writes refused by a full budget are logged once a minute, and are neither logged nor counted again when the log is replayed', async () => {
     const cluster = await open('a', { mapBytes: 1_024 })
     await all.run(3 * ALIVE_MS)
     await inTurn(namesOf('k', 5), (key) =>
@@ -303,23 +312,26 @@ describe('seeing a limit coming', () => {
   it.each([
     [{}, 'node="a",budget="maps"'],
     [{ budget: 'ours' }, 'node="a",budget="ours",raft_budget="maps"'],
-  ])('the metrics show each budget and no name of a map, with the labels %j', async (labels, text) => {
-    const register = new Registry()
-    const cluster = await open(
-      'a',
-      { mapBytes: 2_000 },
-      { instrumentation: [prometheusInstrumentation({ register, labels })] },
-    )
-    await inTurn(['k', 'l'], (key) =>
-      cluster
-        .map('private')
-        .set(key, 'x'.repeat(1_496))
-        .catch(() => {}),
-    )
-    await register.metrics()
-    const page = await register.metrics()
-    expect(page).toContain(`raft_budget_used_ratio{${text}} 0.75\n`)
-    expect(page).toContain(`raft_budget_refused_total{${text}} 1\n`)
-    expect(page).not.toContain('private')
-  })
+  ])(
+    "the Prometheus metrics report each budget's usage without exposing map names, with the labels %j",
+    async (labels, text) => {
+      const register = new Registry()
+      const cluster = await open(
+        'a',
+        { mapBytes: 2_000 },
+        { instrumentation: [prometheusInstrumentation({ register, labels })] },
+      )
+      await inTurn(['k', 'l'], (key) =>
+        cluster
+          .map('private')
+          .set(key, 'x'.repeat(1_496))
+          .catch(() => {}),
+      )
+      await register.metrics()
+      const page = await register.metrics()
+      expect(page).toContain(`raft_budget_used_ratio{${text}} 0.75\n`)
+      expect(page).toContain(`raft_budget_refused_total{${text}} 1\n`)
+      expect(page).not.toContain('private')
+    },
+  )
 })

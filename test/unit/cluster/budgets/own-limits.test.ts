@@ -1,4 +1,4 @@
-// The option `limits`, and the defaults that follow from a process's memory.
+// Tests the option `limits`, and the default limits that are derived from a process's memory.
 import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { expect, it, onTestFinished } from 'vitest'
@@ -19,24 +19,24 @@ it.each([256, 512, 1024, 2048, 4096])('limits.md lists the default limits for a 
   expect(page).toContain(`| ${heap} | ${cells.join(' | ')} |`)
 })
 
-it('a container that is smaller than the heap limit decides the default of memoryBytes', () => {
+it("the default memoryBytes is based on the container's memory if that is below the heap limit", () => {
   expect(limitsFor(4096, 512).memoryBytes).toBe(128 * MIB)
 })
 
-it("on Bun, which has no heap limit and reports a made-up one, the machine's memory decides", () => {
+it("on Bun, which has no real heap limit, the default limits are based on the machine's memory", () => {
   Object.assign(process.versions, { bun: '1.5.0' })
   onTestFinished(() => void Reflect.deleteProperty(process.versions, 'bun'))
   const totalBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())
   expect(resolveLimits()).toEqual(resolveLimits({}, { heapBytes: Number.POSITIVE_INFINITY, totalBytes }))
 })
 
-it('--max-old-space-size decides if V8 reports a much larger heap, as in Node 24', () => {
+it('the default limits are based on --max-old-space-size if V8 reports a much larger heap, as in Node 24', () => {
   process.execArgv.push('--max-old-space-size=256')
   onTestFinished(() => void process.execArgv.pop())
   expect(resolveLimits().limits).toEqual(limitsFor(256))
 })
 
-it('a heap of 2 GiB allows a million jobs of 200 bytes in one queue of either kind', () => {
+it('the default limits for a 2 GiB heap allow a million jobs of 200 bytes in one cluster.queue or BullMQ queue', () => {
   const replica = new BudgetReplica()
   const adds = [
     ['queues', 1, { type: 'add', queue: 'q', data: new Uint8Array(200) }],
@@ -51,7 +51,7 @@ it('a heap of 2 GiB allows a million jobs of 200 bytes in one queue of either ki
   }
 })
 
-it('the default budgets shrink with a given memoryBytes, and a given budget stays', () => {
+it('setting memoryBytes scales down the other default limits, but not a limit that is set explicitly', () => {
   const { limits } = resolveLimits({ memoryBytes: 1_000_000, cacheBytes: 200 * MIB })
   expect(limits).toMatchObject({ sessionBytes: 150_000, cacheBytes: 200 * MIB, rateLimitBytes: 40_000 })
 })
@@ -64,6 +64,6 @@ it.each([
   [{ memoryBytes: '1gb' }, "limits.memoryBytes is '1gb'"],
   [{ jobs: 0 }, 'limits.jobs is 0'],
   [{ jobs: 1_000_001 }, 'can only be lowered'],
-])('the limits %j are refused', (limits, text) => {
+])('the option limits rejects the invalid value %j', (limits, text) => {
   expect(() => resolveLimits(limits as never)).toThrow(text)
 })

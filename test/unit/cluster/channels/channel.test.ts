@@ -247,7 +247,7 @@ describe('flow control per peer', () => {
     },
   )
 
-  it('a disconnected peer gets the smaller backlog', async () => {
+  it('a channel drops the oldest message for a disconnected peer once the backlog exceeds waitingBytes', async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     setPeerStatus(sim, ['a', 'b'], 'closed')

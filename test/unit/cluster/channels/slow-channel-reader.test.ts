@@ -1,9 +1,12 @@
-// How long a link keeps messages, depending on whether its peer keeps reading.
+// Tests how long a channel buffers messages for a peer, depending on whether that peer keeps reading.
 import { expect, it } from 'vitest'
 import type { ChannelBatch } from '../../../../src/core/channel-messages.js'
 import { Link } from '../../../../src/node/channels/link.js'
 
-/** Returns how many of 200 messages of 500 kB are sent, if the peer acknowledges a window in each of the first ticks. */
+/**
+ * Queues 200 messages of 500 kB, and returns how many are sent if the peer acknowledges every `ticksPerWindow` ticks
+ * until `readingTicks`.
+ */
 function sentWith(readingTicks: number, ticksPerWindow: number): number {
   const batches: ChannelBatch[] = []
   const link = new Link({ boot: 1, link: 1 }, (batch) => batches.push(batch))
@@ -19,6 +22,7 @@ function sentWith(readingTicks: number, ticksPerWindow: number): number {
   return batches.length
 }
 
-it('keeps a burst for a peer that reads it within 30 s', () => expect(sentWith(400, 4)).toBe(200))
-it('drops what a slower peer has left after 30 s', () => expect(sentWith(400, 10)).toBe(3 * 30))
-it('drops the backlog 3 s after the peer has stopped reading', () => expect(sentWith(8, 4)).toBe(3 * 3))
+it('a channel delivers a whole burst to a peer that reads it within 30 s', () => expect(sentWith(400, 4)).toBe(200))
+it('a channel drops the messages that a slow peer has not read after 30 s', () =>
+  expect(sentWith(400, 10)).toBe(3 * 30))
+it("a channel drops a peer's backlog 3 s after the peer stops reading", () => expect(sentWith(8, 4)).toBe(3 * 3))

@@ -1,4 +1,4 @@
-// Concurrent calls of a process share log entries from state version 4.
+// Tests that a process's concurrent calls are batched into shared log entries from state version 4.
 import { afterEach, describe, expect, it } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
 
@@ -13,7 +13,7 @@ async function startFollower(maxVersion?: number): Promise<Process> {
   return cluster.followers[0]!
 }
 
-/** Runs the calls, and returns how many entries they took. */
+/** Runs the calls, and returns how many log entries they appended. */
 async function entriesOf({ node }: Process, calls: () => Promise<unknown>[]): Promise<number> {
   const before = node.status().lastIndex
   await cluster.settled(Promise.all(calls()))
@@ -24,7 +24,7 @@ const sets = ({ cluster: own }: Process, count: number) =>
   Array.from({ length: count }, (_, at) => own.map('m').set(`${at}`, at))
 
 describe('concurrent calls of a process', () => {
-  it('share an entry across maps and queues, and each gets its own answer or refusal', async () => {
+  it('concurrent map and queue calls of one process share a log entry, and each gets its own result or error', async () => {
     const process = await startFollower()
     const [map, queue] = [process.cluster.map('m'), process.cluster.queue('q')]
     await cluster.settled(queue.add(0))
@@ -43,7 +43,7 @@ describe('concurrent calls of a process', () => {
     expect(new Set([...cluster.processes.values()].map(({ state }) => state.digest())).size).toBe(1)
   })
 
-  it('concurrent calls take an entry each while maxVersion holds version 4 back', async () => {
+  it('concurrent calls take one log entry each while maxVersion blocks state version 4', async () => {
     const process = await startFollower(3)
     expect(await entriesOf(process, () => sets(process, 50))).toBe(50)
   })

@@ -16,7 +16,10 @@ async function start(maxVersion?: number): Promise<void> {
   own = sim.followers[0]!
 }
 
-/** Has the process declared dead unawares. It makes one call before it learns of that, and then one each millisecond. */
+/**
+ * Gets the process declared dead without its knowledge. It makes one call before it finds out, and then one call per
+ * millisecond.
+ */
 async function callsAcrossRegistrations<T>(call: (step: number) => Promise<T>): Promise<T[]> {
   sim.cutOff(own)
   await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
@@ -49,14 +52,14 @@ const jobsOf = (name: string): unknown[] =>
     .map(({ data }) => data)
 
 describe('calls across registrations', () => {
-  it('the last set wins when a process that was declared dead has to resend the earlier ones', async () => {
+  it('map sets apply in call order when a process that was declared dead has to resend some of them', async () => {
     const map = own.cluster.map<number>('status')
     const versions = await callsAcrossRegistrations((step) => map.set('step', step))
     expect(versions.map((version) => version! - 1)).toEqual(rising(versions))
     expect(map.get('step')).toBe(versions.length - 1)
   })
 
-  it('jobs keep their order when a process that was declared dead has to resend the earlier ones', async () => {
+  it('jobs are added in call order when a process that was declared dead has to resend some of them', async () => {
     await sim.settled(own.cluster.queue('first').add(null))
     const added = await callsAcrossRegistrations((step) => own.cluster.queue('mails').add(step, { group: 'ada' }))
     expect(jobsOf('mails')).toEqual(rising(added))
@@ -64,7 +67,10 @@ describe('calls across registrations', () => {
 })
 
 describe("commands for the application's state machine", () => {
-  /** The test's state machine has only the cluster's own parts, so a map write stands in for such a command. */
+  /**
+   * Proposes a map write as if it were a command for the application's state machine, which this test's cluster doesn't
+   * have.
+   */
   function proposeAsUser(key: string, timeoutMs = 5_000): Promise<unknown> {
     const set = { type: 'set', map: 'status', key, value: Uint8Array.of(1) }
     const command = Object.assign(['maps', sim.leader.engine.liveness.registration!.process, set], { part: 'orders' })
@@ -84,7 +90,7 @@ describe("commands for the application's state machine", () => {
     }
   }
 
-  it("a command doesn't overtake the earlier set of a process that was declared dead", async () => {
+  it("a command for the application's state machine doesn't overtake an earlier map.set of a process that was declared dead", async () => {
     sim.cutOff(own)
     await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
     const calls = [own.cluster.map('status').set('first', 1), proposeAsUser('second')]
@@ -92,7 +98,7 @@ describe("commands for the application's state machine", () => {
     expect(await sim.settled(Promise.all(calls))).toMatchObject([1, { version: 2 }])
   })
 
-  it('a command that times out while it waits for an earlier call is rejected, and holds back no later one', async () => {
+  it("a command that times out while it waits for an earlier call is rejected, and doesn't block later calls", async () => {
     const map = own.cluster.map('status')
     sim.cutOff(own)
     await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
@@ -103,7 +109,7 @@ describe("commands for the application's state machine", () => {
     expect(await sim.settled(Promise.all([first, third]))).toEqual([1, 2])
   })
 
-  it('a command that waits for an upgrade holds back later commands for its state, but no map write', async () => {
+  it('a command that waits for a version upgrade delays later commands for the same state machine, but not map writes', async () => {
     const upgrade = awaitUpgrade()
     const first = proposeAsUser('first')
     expect(await sim.settled(own.cluster.map('status').set('other', 1), 100)).toBe(1)
@@ -112,7 +118,7 @@ describe("commands for the application's state machine", () => {
     expect(await sim.settled(Promise.all(calls))).toMatchObject([{ version: 2 }, { version: 3 }])
   })
 
-  it('a command that times out behind one that waits for an upgrade rejects with RAFT_VERSION', async () => {
+  it('a command that times out while an earlier command waits for a version upgrade rejects with RAFT_VERSION', async () => {
     const upgrade = awaitUpgrade()
     const first = proposeAsUser('first')
     const second = proposeAsUser('second', 1_000)
@@ -123,7 +129,7 @@ describe("commands for the application's state machine", () => {
 })
 
 describe('calls that wait', () => {
-  it("a worker's command that is retried after an overload isn't overtaken by its next one", async () => {
+  it("a worker's command that is retried after RAFT_OVERLOADED isn't overtaken by the worker's next command", async () => {
     const { engine } = own
     const send = (key: string) =>
       engine.proposeUntilApplied(engine.liveness.registration!.process, 'maps', {
@@ -136,7 +142,7 @@ describe('calls that wait', () => {
     expect(await sim.settled(Promise.all([first, send('second')]))).toMatchObject([{ version: 1 }, { version: 2 }])
   })
 
-  it("the first jobs of a cluster keep their order while they wait for the queues' version", async () => {
+  it("a cluster's first jobs keep their order while they wait for the state version that supports queues", async () => {
     await sim.stop()
     await start(3)
     const queue = own.cluster.queue('mails')
@@ -167,7 +173,7 @@ describe('calls that wait', () => {
     expect(own.engine.turns.isIdle).toBe(true)
   })
 
-  it('a set waits for an update that keeps conflicting for longer than the timeout of a call', async () => {
+  it("map.set waits for an earlier update of its key, even if that update's retries take longer than the call timeout", async () => {
     const map = own.cluster.map('status')
     const until = sim.clock.now() + 6_000
     sim.delay(own, 100)
@@ -179,7 +185,7 @@ describe('calls that wait', () => {
     expect(map.get('step')).toBe('newer')
   })
 
-  it("a set that waits for an update isn't overtaken by a later set of another map", async () => {
+  it("a map.set that waits for an earlier update isn't overtaken by a later set on another map", async () => {
     const [data, flags] = [own.cluster.map('data'), own.cluster.map('flags')]
     const order: string[] = []
     const updated = data.update('page', () => 'draft')
@@ -188,14 +194,14 @@ describe('calls that wait', () => {
     expect(order).toEqual(['set 0', 'set 1'])
   })
 
-  it('an update holds back no change of another key', async () => {
+  it("a pending map.update doesn't delay a set of another key", async () => {
     const map = own.cluster.map<number>('status')
     const calls = [map.set('busy', 1), map.update('busy', (value = 0) => value + 1), map.set('other', 1)]
     await sim.settled(Promise.all(calls))
     expect([map.entryOf('other')?.version, map.entryOf('busy')?.version]).toEqual([2, 3])
   })
 
-  it("a set doesn't overtake a write of its key that waits behind a burst of jobs", async () => {
+  it("map.set doesn't overtake an earlier cluster.write of the same key that is queued after a burst of jobs", async () => {
     const [queue, map] = [own.cluster.queue('mails'), own.cluster.map('status')]
     await sim.settled(queue.add(null))
     const burst = Array.from({ length: 30 }, () => queue.add(new Uint8Array(100_000)))
@@ -205,7 +211,7 @@ describe('calls that wait', () => {
     expect(own.engine.turns.isIdle).toBe(true)
   })
 
-  it('a write waits for an earlier update of its key, and later jobs wait for the write', async () => {
+  it('cluster.write waits for an earlier update of its key, and later jobs wait for that write', async () => {
     const [queue, map] = [own.cluster.queue('mails'), own.cluster.map<number>('status')]
     await sim.settled(own.cluster.queue('first').add(null))
     const calls = [map.set('step', 1), map.update('step', (value = 0) => value + 1)]
@@ -217,7 +223,7 @@ describe('calls that wait', () => {
     expect([map.get('step'), jobsOf('mails')]).toEqual([10, [0, 1]])
   })
 
-  it("a long key that begins with a byte order mark isn't overtaken once every member can store it", async () => {
+  it("a map.set of a long key that begins with a byte order mark isn't overtaken by a later set, once every member supports such keys", async () => {
     const map = own.cluster.map('status')
     await sim.runUntil(() => own.engine.versions.isSupported)
     expect(await sim.settled(Promise.all([map.set(`\ufeff${'k'.repeat(100)}`, 1), map.set('plain', 1)]))).toEqual([

@@ -1,10 +1,10 @@
-// Processes that wait for a snapshot, or restore one, for many times the failure detector's grace period.
+// Tests processes that wait for a snapshot, or restore one, for much longer than the failure detector's grace period.
 import type { ClusterOptions } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { CHUNK_BYTES, CHUNK_COUNT, SlowState } from '../../../support/slow-snapshots.js'
 import { ALIVE_MS, GONE_MS, LONG_GONE_MS, ProcessCluster } from '../process-cluster.js'
 
-/** Two minutes with the default `aliveMs`. */
+/** The duration of a slow snapshot or restore: two minutes with the default `aliveMs`. */
 const LONG_MS = 12 * ALIVE_MS
 
 let sim: ProcessCluster
@@ -16,7 +16,7 @@ beforeEach(async () => {
   await sim.bootstrap(['a', 'b', 'c'], optionsOf)
   await sim.add('spare', optionsOf('spare'))
   await compactLog()
-  // Until a checkpoint replaces the first, full snapshot, a peer would get that one without waiting.
+  // Wait until a checkpoint has replaced the first full snapshot, which a peer could otherwise receive without waiting.
   await sim.until(() => sim.leader.node.status().snapshotBytes < CHUNK_BYTES)
 })
 afterEach(() => sim.stop())
@@ -37,7 +37,7 @@ async function compactLog(): Promise<void> {
   await sim.run(200)
 }
 
-/** Returns the id of a voter that has been killed, and needs a snapshot when it returns. */
+/** Kills a voter and leaves it so far behind that it needs a snapshot when it returns. Returns its id. */
 async function leaveVoterBehind(): Promise<string> {
   const [id = ''] = sim.followers
   await sim.kill(id)
@@ -49,7 +49,7 @@ const stallWarnings = (): readonly string[] => sim.warnings.filter((line) => lin
 
 describe('a process that needs a long snapshot', { timeout: 180_000 }, () => {
   it.each(['snapshot', 'restore'] as const)(
-    'a voter keeps its vote and is not blamed during a long %s',
+    'a voter that needs a snapshot keeps its vote and is not reported as stalled during a slow %s',
     async (work) => {
       const id = await leaveVoterBehind()
       stateOf(work === 'snapshot' ? sim.leader.node.id : id).takesMs[work] = LONG_MS / CHUNK_COUNT
@@ -68,7 +68,7 @@ describe('a process that needs a long snapshot', { timeout: 180_000 }, () => {
     ['with a disk', {}],
     ['without a disk', { storage: undefined }],
   ])(
-    'a new process %s is added once and gets one snapshot, although writing and restoring are long',
+    'a new process %s is added once and receives one snapshot, even if writing and restoring the snapshot are slow',
     async (_, more) => {
       const leader = stateOf(sim.leader.node.id)
       leader.takesMs.snapshot = stateOf('d').takesMs.restore = LONG_MS / CHUNK_COUNT
@@ -84,7 +84,7 @@ describe('a process that needs a long snapshot', { timeout: 180_000 }, () => {
     },
   )
 
-  it('a voter whose restore hangs is reported and loses its vote once its allowance has passed', async () => {
+  it('a voter whose snapshot restore hangs is reported as stalled, and loses its vote after the grace period', async () => {
     const id = await leaveVoterBehind()
     stateOf(id).takesMs.restore = 1_000 * LONG_GONE_MS
     await sim.open(id, optionsOf(id))

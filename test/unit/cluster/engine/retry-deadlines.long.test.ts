@@ -1,4 +1,4 @@
-// Retries end: those of a call at its deadline, and those of a command that can't be encoded immediately.
+// Tests that retries end: a call gives up at its deadline, and a command that can't be encoded isn't retried at all.
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
@@ -14,7 +14,7 @@ beforeEach(async () => {
 })
 afterEach(() => sim.stop())
 
-/** Updates a key while another process's write comes first for `forMs`. */
+/** Calls `map.update` on a key while another process keeps overwriting that key for `forMs`. */
 function contendedUpdate(forMs: number): Promise<unknown> {
   const map = follower.cluster.map<string>('m')
   const until = sim.clock.now() + forMs
@@ -25,7 +25,7 @@ function contendedUpdate(forMs: number): Promise<unknown> {
   })
 }
 
-it('map.update succeeds after it has lost every race for 29 seconds', async () => {
+it("map.update succeeds after 29 seconds of conflicts with another process's writes", async () => {
   expect(await sim.settled(contendedUpdate(29_000), 31_000)).toBe('updated')
 })
 

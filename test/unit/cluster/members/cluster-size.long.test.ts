@@ -1,4 +1,5 @@
-// A cluster keeps fewer copies of a write only when the operator says so, and logs a warning when it does.
+// Tests that a cluster reduces its number of voters only when the operator asks for that, and logs a warning when it
+// does.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, LONG_GONE_MS, ProcessCluster } from '../process-cluster.js'
@@ -17,7 +18,7 @@ const sizeWarnings = (): readonly string[] => sim.warnings.filter((text) => /vot
 
 describe('without shrinkOnClose', () => {
   it.each([undefined, 3])(
-    'a crash, a restart much later and a lost disk lose no confirmed write (voters: %s)',
+    'no confirmed write is lost when one voter crashes, a second closes much later, and the third is lost with its disk (voters: %s)',
     async (voters) => {
       await sim.bootstrap(['a', 'b', 'c'], () => ({ voters }))
       await sim.kill('c')
@@ -36,18 +37,21 @@ describe('without shrinkOnClose', () => {
     ['listed', 5 * ALIVE_MS],
     ['grown', 200],
     ['grown', 5 * ALIVE_MS],
-  ])('a %s cluster that is stopped with pauses of %i ms restarts without the last process', async (kind, pauseMs) => {
-    await (kind === 'listed' ? sim.bootstrap(['a', 'b', 'c']) : sim.grow(['a', 'b', 'c']))
-    for (const id of ['a', 'b', 'c']) {
-      await sim.close(id)
-      await sim.run(pauseMs)
-    }
-    for (const id of ['a', 'b']) await sim.open(id)
-    await write('b')
-  })
+  ])(
+    'a %s cluster of three whose processes are stopped %i ms apart can restart without the process that stopped last',
+    async (kind, pauseMs) => {
+      await (kind === 'listed' ? sim.bootstrap(['a', 'b', 'c']) : sim.grow(['a', 'b', 'c']))
+      for (const id of ['a', 'b', 'c']) {
+        await sim.close(id)
+        await sim.run(pauseMs)
+      }
+      for (const id of ['a', 'b']) await sim.open(id)
+      await write('b')
+    },
+  )
 
   it.each(['members', 'voters'])(
-    'five voters that %s asks for are stopped slowly, and restart without the last two',
+    'a cluster with five voters set by the option %s is stopped one process at a time, and can restart without the last two',
     async (option) => {
       const options = option === 'voters' ? { voters: 5 } : {}
       await (option === 'voters' ? sim.grow([...'abcde'], options) : sim.bootstrap([...'abcde']))
@@ -60,7 +64,7 @@ describe('without shrinkOnClose', () => {
     },
   )
 
-  it('five voters that no option asks for become three when two close, with a warning', async () => {
+  it('a cluster that grew to five voters without the option voters shrinks to three when two close, and logs a warning', async () => {
     await sim.grow([...'abcde'])
     for (const id of 'de') await sim.close(id)
     await sim.run(GONE_MS + ALIVE_MS)
@@ -77,7 +81,7 @@ describe('without shrinkOnClose', () => {
     expect(sim.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('a rollout that kills each of three processes ends with three voters, and tolerates a failure', async () => {
+  it('a rolling deployment that kills and replaces each of three processes ends with three voters, and tolerates a failure', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const [old = '', fresh = ''] of ['ad', 'be', 'cf']) {
       const cluster = await sim.open(fresh)
@@ -97,7 +101,7 @@ describe('without shrinkOnClose', () => {
     expect(sim.warnings).toContainEqual(expect.stringMatching(/^a: .*nothing can be written until 'a' is back/))
   })
 
-  it('the second of two listed members gets its vote back, so that writes are on two disks again', async () => {
+  it('a demoted member of a two-entry members list is promoted again after a restart, so that writes are stored on two disks', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.makeLeader('a')
     // Earlier releases demote one of two voters when it closes, so every rolling upgrade passes through this state.
@@ -107,7 +111,7 @@ describe('without shrinkOnClose', () => {
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('the replacement of the last of two listed members stays a spare until that one closes', async () => {
+  it('a process that replaces one of two listed members stays a non-voter until the remaining voter closes', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('b', { leave: true })
     await sim.add('c', { members: { a: 'a', b: 'b' } })
@@ -116,7 +120,7 @@ describe('without shrinkOnClose', () => {
     await write('c')
   })
 
-  it('a cluster that went to two voters for a lost disk does not go on to one', async () => {
+  it('a cluster that shrank to two voters because a disk was lost does not shrink further to one voter', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const [wiped = '', other = ''] = sim.followers
     const leader = sim.leader.node.id
@@ -144,16 +148,19 @@ describe('without shrinkOnClose', () => {
 })
 
 describe('with shrinkOnClose', () => {
-  it.each(['cb', 'ab', 'ba'])('a cluster of three shrinks to one when %s close in turn, and warns', async (order) => {
-    await sim.grow(['a', 'b', 'c'], SHRINKS)
-    for (const id of order) await sim.close(id)
-    const [last = ''] = sim.running.keys()
-    await write(last)
-    expect(sim.voters).toEqual([last])
-    expect(sizeWarnings()).toContainEqual(expect.stringContaining(`${last}: Only '${last}' votes now`))
-  })
+  it.each(['cb', 'ab', 'ba'])(
+    'with shrinkOnClose, a cluster of three shrinks to one voter and logs a warning when the processes %s close one after the other',
+    async (order) => {
+      await sim.grow(['a', 'b', 'c'], SHRINKS)
+      for (const id of order) await sim.close(id)
+      const [last = ''] = sim.running.keys()
+      await write(last)
+      expect(sim.voters).toEqual([last])
+      expect(sizeWarnings()).toContainEqual(expect.stringContaining(`${last}: Only '${last}' votes now`))
+    },
+  )
 
-  it('a voter that crashed keeps its vote, and so does one that closes much later', async () => {
+  it('with shrinkOnClose, a crashed voter keeps its vote, and so does a second voter that closes much later', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => SHRINKS)
     await sim.kill('c')
     await sim.run(5 * ALIVE_MS)
@@ -161,7 +168,7 @@ describe('with shrinkOnClose', () => {
     expect(votersAt('a')).toBe(3)
   })
 
-  it('a voter that was restarted without the option keeps its vote', async () => {
+  it('a voter that was restarted without shrinkOnClose keeps its vote when it closes', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => SHRINKS)
     await sim.close('c')
     await sim.add('c')
@@ -169,7 +176,7 @@ describe('with shrinkOnClose', () => {
     expect(votersAt('a')).toBe(3)
   })
 
-  it('writes continue while one of two voters restarts, and it gets its vote back', async () => {
+  it('with shrinkOnClose, writes continue while one of two voters restarts, and the restarted process gets its vote back', async () => {
     await sim.bootstrap(['a', 'b'], () => SHRINKS)
     await sim.close('a')
     await write('b')
@@ -178,14 +185,14 @@ describe('with shrinkOnClose', () => {
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('two voters that close at the same moment both restart', async () => {
+  it('with shrinkOnClose, two voters that close at the same moment can both restart and become ready', async () => {
     await sim.bootstrap(['a', 'b'], () => SHRINKS)
     await Promise.all(['a', 'b'].map((id) => sim.close(id)))
     for (const id of ['a', 'b']) await sim.open(id, SHRINKS)
     await sim.until(() => sim.of('a').health().ready && sim.of('b').health().ready)
   })
 
-  it('a tiebreaker is not left as the only voter', async () => {
+  it('shrinkOnClose never leaves a tiebreaker as the only voter', async () => {
     await sim.bootstrap(['a', 'b'], (id) => (id === 'b' ? { leadership: 'avoid' } : SHRINKS))
     await sim.run(ALIVE_MS)
     await sim.close('a')
@@ -198,7 +205,7 @@ describe('the warning about fewer than three voters', () => {
     ['leave', () => sim.close('c', { leave: true })],
     ['exclude', () => sim.settled(sim.of('a').exclude('c'))],
     ['removeMember', () => sim.settled(sim.of('a').node.removeMember('c'))],
-  ])('each remaining process warns once when %s leaves two voters', async (_, remove) => {
+  ])('each remaining process logs one warning when %s reduces the cluster to two voters', async (_, remove) => {
     await sim.bootstrap(['a', 'b', 'c'])
     await remove()
     await sim.run(ALIVE_MS)
@@ -207,9 +214,10 @@ describe('the warning about fewer than three voters', () => {
       expect(sizeWarnings().filter((each) => each.startsWith(`${id}: ${text}`))).toHaveLength(1)
   })
 
-  it('a process that catches up does not warn about a past reduction of the voters', async () => {
+  it('a new process that replays the log does not warn about an earlier reduction in the number of voters', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
-    // Many messages of entries, so that the new process sees the old configurations one by one.
+    // Write enough data for many AppendEntries messages, so that the new process sees the old configurations one by
+    // one.
     for (let at = 0; at < 20; at++) await sim.settled(sim.of('a').map('m').set('k', 'x'.repeat(500_000)))
     await sim.close('c', { leave: true })
     await sim.add('d')

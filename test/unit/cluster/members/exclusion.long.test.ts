@@ -1,4 +1,4 @@
-// `cluster.exclude` and `cluster.readmit`.
+// Tests `cluster.exclude`, which keeps a process out of the cluster, and `cluster.readmit`, which lets it return.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, ProcessCluster } from '../process-cluster.js'
@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 describe('exclude', () => {
-  it('concurrent calls for every voter leave one process that can readmit the others', async () => {
+  it('concurrent exclude calls for all three voters leave one member, which can readmit the others', async () => {
     const calls = ['a', 'b', 'c'].map((id) => sim.of('a').exclude(id === 'a' ? 'b' : id === 'b' ? 'c' : 'a'))
     const outcomes = await sim.settled(Promise.allSettled(calls))
 
@@ -23,48 +23,54 @@ describe('exclude', () => {
     await sim.until(() => sim.of('b').health().ready)
   })
 
-  it.each(['a', 'c'])('a running leader excluded by %s loses its role, and a spare takes its vote', async (caller) => {
-    await sim.add('spare')
-    await sim.settled(sim.leader.node.transferLeadership('c'))
-    let signal: AbortSignal | undefined
-    sim.of('c').lead('mailer', (held) => new Promise(() => (signal = held.signal)))
-    await sim.until(() => signal !== undefined)
+  it.each(['a', 'c'])(
+    'a running leader that is excluded by process %s loses its lead() role, and a non-voter takes over its vote',
+    async (caller) => {
+      await sim.add('spare')
+      await sim.settled(sim.leader.node.transferLeadership('c'))
+      let signal: AbortSignal | undefined
+      sim.of('c').lead('mailer', (held) => new Promise(() => (signal = held.signal)))
+      await sim.until(() => signal !== undefined)
 
-    await sim.settled(sim.of(caller).exclude('c'))
-    await sim.run(GONE_MS)
+      await sim.settled(sim.of(caller).exclude('c'))
+      await sim.run(GONE_MS)
 
-    expect([signal?.aborted, sim.leader.leaderOf('mailer')]).toEqual([true, null])
-    expect([sim.members, sim.voters]).toEqual([0, 1].map(() => ['a', 'b', 'spare']))
-    expect(sim.leader.health().excluded).toEqual(['c'])
-    expect(sim.of('c').health()).toMatchObject({ ready: false, text: expect.stringMatching(TEXT) })
-  })
+      expect([signal?.aborted, sim.leader.leaderOf('mailer')]).toEqual([true, null])
+      expect([sim.members, sim.voters]).toEqual([0, 1].map(() => ['a', 'b', 'spare']))
+      expect(sim.leader.health().excluded).toEqual(['c'])
+      expect(sim.of('c').health()).toMatchObject({ ready: false, text: expect.stringMatching(TEXT) })
+    },
+  )
 
   it.each([
     ['running', 'its disk'],
     ['down', 'its disk'],
     ['down', 'an empty disk'],
     ['down', 'no disk'],
-  ])('a process excluded while %s stays out after a restart with %s, and says why', async (state, disk) => {
-    if (state === 'down') await sim.kill('c')
-    await sim.settled(sim.of('a').exclude('c'))
-    if (state === 'running') await sim.close('c')
-    sim.warnings.length = 0
-    const voters = new Set<string>()
-    sim.of('a').node.on('configuration', () => voters.add(sim.voters.join()))
-    const diskless = { storage: undefined, members: undefined, join: 'a' }
-    const options = disk === 'its disk' ? {} : disk === 'no disk' ? diskless : { storage: memoryStorage() }
+  ])(
+    'a process that was excluded while %s stays out of the cluster after a restart with %s, and logs the reason',
+    async (state, disk) => {
+      if (state === 'down') await sim.kill('c')
+      await sim.settled(sim.of('a').exclude('c'))
+      if (state === 'running') await sim.close('c')
+      sim.warnings.length = 0
+      const voters = new Set<string>()
+      sim.of('a').node.on('configuration', () => voters.add(sim.voters.join()))
+      const diskless = { storage: undefined, members: undefined, join: 'a' }
+      const options = disk === 'its disk' ? {} : disk === 'no disk' ? diskless : { storage: memoryStorage() }
 
-    const back = await sim.open('c', options)
-    let hasRun = false
-    back.lead('mailer', () => void (hasRun = true))
-    await sim.run(2 * GONE_MS)
+      const back = await sim.open('c', options)
+      let hasRun = false
+      back.lead('mailer', () => void (hasRun = true))
+      await sim.run(2 * GONE_MS)
 
-    expect([hasRun, sim.members, [...voters]]).toEqual([false, ['a', 'b'], ['a,b']])
-    expect(sim.warnings).toContainEqual(expect.stringMatching(TEXT))
-    await expect(sim.settled(back.map('m').set('k', 1))).rejects.toThrow(TEXT)
-  })
+      expect([hasRun, sim.members, [...voters]]).toEqual([false, ['a', 'b'], ['a,b']])
+      expect(sim.warnings).toContainEqual(expect.stringMatching(TEXT))
+      await expect(sim.settled(back.map('m').set('k', 1))).rejects.toThrow(TEXT)
+    },
+  )
 
-  it('an excluded process that was just added gets aliveMs to answer before the leader removes it', async () => {
+  it('an excluded process that was just added as a member gets aliveMs to respond before the leader removes it', async () => {
     await sim.kill('c')
     await sim.settled(sim.of('a').exclude('c'))
     const { node } = sim.leader
@@ -95,7 +101,7 @@ describe('readmit', () => {
     expect([sim.voters, sim.leader.health().excluded]).toEqual([['a', 'b', 'c'], undefined])
   })
 
-  it('a running process whose address is unknown returns at its next start, as its health says', async () => {
+  it("a readmitted process whose address the cluster doesn't know rejoins at its next start, and its health() advises that restart", async () => {
     await sim.settled(sim.of('a').exclude('d'))
     await sim.open('d')
     await sim.run(GONE_MS)

@@ -1,4 +1,5 @@
-// Growing, replacing and stopping clusters of up to three processes with plain closes, and readiness on the way.
+// Tests growing, replacing and stopping clusters of up to three processes with a plain `close()`, and when each process
+// is ready.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
@@ -13,7 +14,7 @@ afterEach(() => sim.stop())
 const write = (id: string): Promise<unknown> => sim.settled(sim.of(id).map('m').set('k', id))
 
 describe('a sole voter and its spare', () => {
-  it('a single process is replaced by a plain close, twice in a row and without a warning', async () => {
+  it('the only process of a cluster can be replaced by starting another and calling close(), twice in a row and without a warning', async () => {
     await sim.bootstrap(['v1'])
     for (const [old, fresh] of [
       ['v1', 'v2'],
@@ -28,7 +29,7 @@ describe('a sole voter and its spare', () => {
     expect(sim.warnings).toEqual([])
   })
 
-  it('a single process keeps writing when its replacement crashes, also after a restart', async () => {
+  it('a sole voter keeps accepting writes after its intended replacement crashes, even after restarting itself', async () => {
     await sim.grow(['old', 'new'])
     await sim.run(ALIVE_MS)
     await sim.kill('new')
@@ -38,7 +39,7 @@ describe('a sole voter and its spare', () => {
     await write('old')
   })
 
-  it('a sole voter keeps its vote when it closes while its spare is cut off', async () => {
+  it('a sole voter keeps its vote when it closes while the only non-voter is partitioned', async () => {
     await sim.grow(['old', 'new'])
     sim.cutOff('new')
     await write('old')
@@ -53,18 +54,21 @@ describe('a sole voter and its spare', () => {
     ['old', 'new', 20],
     ['new', 'old', 0],
     ['new', 'old', 20],
-  ])('a sole voter and its spare restart after %s and %s closed %i ms apart', async (first, second, gapMs) => {
-    await sim.grow(['old', 'new'])
-    await write('old')
-    const closing = sim.close(first)
-    if (gapMs > 0) await sim.run(gapMs)
-    await Promise.all([closing, sim.close(second)])
-    for (const id of ['old', 'new']) await sim.open(id)
-    await sim.settled(sim.of('new').sync())
-    expect([sim.voters.length, sim.of('new').map('m').get('k')]).toEqual([1, 'old'])
-  })
+  ])(
+    'a sole voter and its non-voter can both restart after the %s and the %s process closed %i ms apart',
+    async (first, second, gapMs) => {
+      await sim.grow(['old', 'new'])
+      await write('old')
+      const closing = sim.close(first)
+      if (gapMs > 0) await sim.run(gapMs)
+      await Promise.all([closing, sim.close(second)])
+      for (const id of ['old', 'new']) await sim.open(id)
+      await sim.settled(sim.of('new').sync())
+      expect([sim.voters.length, sim.of('new').map('m').get('k')]).toEqual([1, 'old'])
+    },
+  )
 
-  it('a sole voter neither hands its vote to a tiebreaker nor may leave it behind', async () => {
+  it('a sole voter does not hand its vote to a tiebreaker when it closes, and may not leave if only a tiebreaker remains', async () => {
     await sim.bootstrap(['a'])
     await sim.add('vote', { leadership: 'avoid' })
     await expect(sim.close('a', { leave: true })).rejects.toThrow('it is the last voter')
@@ -72,21 +76,21 @@ describe('a sole voter and its spare', () => {
     expect(sim.of('vote').node.status().suffrage).toBe('learner')
   })
 
-  it('health() of a sole voter and of its spare says that one disk confirms the writes', async () => {
+  it('health() on a sole voter and on its non-voter reports that writes are confirmed by only one disk', async () => {
     await sim.grow(['a', 'b'])
     const text =
       "1 of 1 voter answers: none may fail. 'b' is a spare: writes are confirmed by one disk until a third process joins"
     for (const id of ['a', 'b']) expect(sim.of(id).health()).toMatchObject({ ready: true, voters: 1, wanted: 5, text })
   })
 
-  it('a spare that the operator promotes stays the second voter', async () => {
+  it('a non-voter that the operator promotes to second voter is not demoted automatically', async () => {
     await sim.grow(['a', 'b'])
     await sim.settled(sim.of('a').node.promote('b'))
     await sim.run(5 * ALIVE_MS)
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('earlier releases read a target of one voter only while a sole voter keeps a spare', async () => {
+  it('the member metadata tells older releases to keep one voter only while the cluster has a sole voter and one non-voter', async () => {
     const recorded = (): string | undefined =>
       sim.of('a').node.status().configuration.members[0]?.metadata?.['helios.voters']
     await sim.grow(['a', 'b'])
@@ -97,7 +101,7 @@ describe('a sole voter and its spare', () => {
 })
 
 describe('stopping', () => {
-  it.each([0, 20])('three processes that close %i ms apart do not advise starting each other', async (gapMs) => {
+  it.each([0, 20])('three processes that close %i ms apart do not warn that writes have stopped', async (gapMs) => {
     await sim.bootstrap(['a', 'b', 'c'])
     const closing: Promise<void>[] = []
     for (const id of [...sim.followers, sim.leader.node.id]) {
@@ -126,7 +130,7 @@ describe('readiness', () => {
   it.each([
     ['third', ['a', 'b']],
     ['fifth', ['a', 'b', 'c', 'd']],
-  ])('the %s process is not ready before it has its vote', async (_, ids) => {
+  ])('the %s process of a cluster is not ready until it has been promoted to voter', async (_, ids) => {
     await sim.grow(ids)
     expect(await suffrageWhenReady(() => sim.open('new'))).toBe('voter')
   })
@@ -136,7 +140,7 @@ describe('readiness', () => {
     expect(await suffrageWhenReady(() => sim.open('new'))).toBe('voter')
   })
 
-  it('a voter that restarts just after another was killed is not ready until that one is back', async () => {
+  it('a voter that restarts just after another voter was killed is not ready until the killed voter is back', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.kill('a')
     await sim.kill('c')
@@ -154,7 +158,7 @@ describe('readiness', () => {
     expect(await suffrageWhenReady(() => sim.open(id, { storage: memoryStorage() }))).toBe('voter')
   })
 
-  it('a spare becomes ready even if the leader never makes the promotion that the spare expects', async () => {
+  it('a non-voter that expects to be promoted becomes ready after a timeout even if the leader never promotes it', async () => {
     await sim.grow(['a', 'b', 'c', 'd'])
     sim.leader.node.changeMembership = () => Promise.reject(new Error('never'))
     const cluster = await sim.open('e')
@@ -163,7 +167,7 @@ describe('readiness', () => {
   })
 })
 
-it('a process that is redirected to a leader which never answers asks again after three election timeouts', async () => {
+it('a joining process that is redirected to an unresponsive leader retries after three election timeouts', async () => {
   await sim.bootstrap(['a', 'b', 'c'])
   await sim.makeLeader('a')
   sim.network.cut('d', 'a')

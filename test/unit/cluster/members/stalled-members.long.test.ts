@@ -1,4 +1,5 @@
-// Processes that are reachable but can't store or apply entries, and ones that are merely slow.
+// Tests that the cluster detects reachable processes that can't store or apply entries, and tolerates processes that
+// are merely slow.
 import { memoryStorage, type StateMachine, type Transport } from 'helios-raft'
 import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -60,7 +61,8 @@ async function inject(id: string, fault: Fault): Promise<void> {
   faults.set(id, fault)
   const other = [...sim.running.values()].find(({ node }) => node.id !== id)!
   await sim.settled(other.state('app').propose('x'.repeat(2_000)))
-  // An unanswered write blocks the process's session, so that it can't release its role itself.
+  // Start a write that never completes. It blocks the process's session, so that the process can't release its role
+  // itself.
   void sim
     .of(id)
     .map('m')
@@ -87,49 +89,55 @@ describe('a process that makes no progress', () => {
     ['follower', 'link'],
     ['leader', 'disk'],
     ['leader', 'apply'],
-  ] as const)('a %s with a stalled %s loses its role and its vote, is named, and returns', async (role, fault) => {
-    await sim.bootstrap(['a', 'b', 'c'], faulty)
-    await sim.add('spare', faulty('spare'))
-    const id = role === 'leader' ? sim.leader.node.id : sim.followers[0]!
-    await holdRole(id)
+  ] as const)(
+    'a %s whose %s stalls loses its lead() role and its vote, is named in a warning, and rejoins when the stall ends',
+    async (role, fault) => {
+      await sim.bootstrap(['a', 'b', 'c'], faulty)
+      await sim.add('spare', faulty('spare'))
+      const id = role === 'leader' ? sim.leader.node.id : sim.followers[0]!
+      await holdRole(id)
 
-    await inject(id, fault)
+      await inject(id, fault)
 
-    const takeoverMs = role === 'leader' ? 2 * ALIVE_MS : 0
-    await sim.until(() => ![id, null].includes(sim.of('spare').leaderOf('mailer')), 2 * ALIVE_MS + takeoverMs)
-    await sim.until(() => othersThan(id).every((other) => other.health().missing.includes(id)), 100)
-    await sim.until(() => sim.voters.includes('spare') && !sim.voters.includes(id), GONE_MS + ALIVE_MS)
-    // A former leader that can't store the new term doesn't answer at all.
-    const isSilent = role === 'leader' && fault === 'disk'
-    const warning = isSilent ? 'was silent for too long' : `'${id}' is reachable but doesn't store or apply`
-    expect(sim.warnings).toContainEqual(expect.stringContaining(warning))
-    expect(sim.of(id).health().ready).toBe(false)
+      const takeoverMs = role === 'leader' ? 2 * ALIVE_MS : 0
+      await sim.until(() => ![id, null].includes(sim.of('spare').leaderOf('mailer')), 2 * ALIVE_MS + takeoverMs)
+      await sim.until(() => othersThan(id).every((other) => other.health().missing.includes(id)), 100)
+      await sim.until(() => sim.voters.includes('spare') && !sim.voters.includes(id), GONE_MS + ALIVE_MS)
+      // A former leader that can't store the new term doesn't answer at all.
+      const isSilent = role === 'leader' && fault === 'disk'
+      const warning = isSilent ? 'was silent for too long' : `'${id}' is reachable but doesn't store or apply`
+      expect(sim.warnings).toContainEqual(expect.stringContaining(warning))
+      expect(sim.of(id).health().ready).toBe(false)
 
-    faults.clear()
-    await sim.until(() => sim.of(id).health().ready && sim.leader.health().missingNonVoters === undefined)
-  })
+      faults.clear()
+      await sim.until(() => sim.of(id).health().ready && sim.leader.health().missingNonVoters === undefined)
+    },
+  )
 
   it.each([
     ['spare', 'disk'],
     ['spare', 'apply'],
     ['diskless process', 'apply'],
     ['diskless process', 'link'],
-  ] as const)('a %s with a stalled %s loses its role, is named everywhere, and stays a member', async (kind, fault) => {
-    await sim.bootstrap(['a', 'b', 'c'], faulty)
-    await sim.add('d', { ...faulty('d'), ...(kind !== 'spare' && { storage: undefined }) })
-    await holdRole('d')
+  ] as const)(
+    'a %s whose %s stalls loses its lead() role and is reported by every process, but stays a member',
+    async (kind, fault) => {
+      await sim.bootstrap(['a', 'b', 'c'], faulty)
+      await sim.add('d', { ...faulty('d'), ...(kind !== 'spare' && { storage: undefined }) })
+      await holdRole('d')
 
-    await inject('d', fault)
-    await sim.run(2 * GONE_MS)
+      await inject('d', fault)
+      await sim.run(2 * GONE_MS)
 
-    expect(['a', 'b', 'c']).toContain(sim.leader.leaderOf('mailer'))
-    const text = "3 of 3 voters answer: one more may fail. Missing non-voters: 'd'"
-    for (const other of othersThan('d')) expect(other.health()).toMatchObject({ missingNonVoters: ['d'], text })
-    expect(sim.of('d').health().text).toMatch(/^This process hears a leader, but applies no entries/)
-    expect(sim.members).toContain('d')
-  })
+      expect(['a', 'b', 'c']).toContain(sim.leader.leaderOf('mailer'))
+      const text = "3 of 3 voters answer: one more may fail. Missing non-voters: 'd'"
+      for (const other of othersThan('d')) expect(other.health()).toMatchObject({ missingNonVoters: ['d'], text })
+      expect(sim.of('d').health().text).toMatch(/^This process hears a leader, but applies no entries/)
+      expect(sim.members).toContain('d')
+    },
+  )
 
-  it('a follower that still applies entries, but is far behind, loses its role and is named', async () => {
+  it('a follower that still applies entries, but is far behind, loses its lead() role and is listed as missing in health()', async () => {
     await sim.bootstrap(['a', 'b', 'c'], faulty)
     const [id = ''] = sim.followers
     await holdRole(id)
@@ -143,7 +151,7 @@ describe('a process that makes no progress', () => {
     expect(sim.leader.health().missing).toEqual([id])
   })
 
-  it('a leader whose state machine hangs blames no healthy process in its log', async () => {
+  it('a leader whose state machine hangs does not log healthy processes as dead or stalled', async () => {
     await sim.bootstrap(['a', 'b', 'c'], faulty)
     const { id } = sim.leader.node
 
@@ -171,7 +179,7 @@ describe('a process that makes no progress', () => {
 })
 
 describe('a process that is slow', () => {
-  it('no voter is demoted while the disks of all voters are slow, although a fast spare exists', async () => {
+  it('no voter is demoted while the disks of all voters are slow, even if a non-voter with a fast disk is available', async () => {
     await sim.bootstrap(['a', 'b', 'c'], faulty)
     await sim.add('spare', faulty('spare'))
     for (const id of ['a', 'b', 'c']) writeMs.set(id, 1.5 * ALIVE_MS)
@@ -190,7 +198,7 @@ describe('a process that is slow', () => {
     expect([sim.voters, sim.warnings.filter((text) => text.includes('is reachable'))]).toEqual([['a', 'b', 'c'], []])
   })
 
-  it('a killed voter is not reported as stalled, even if the leader needs nearly aliveMs to find it silent', async () => {
+  it('a killed voter is not reported as stalled, even if the leader takes almost aliveMs to notice that it is down', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const { node } of sim.running.values()) node.reconfigure({ electionTimeoutMs: ALIVE_MS / 2 })
     await sim.run(250)

@@ -1,5 +1,5 @@
-// What keeps a queue's work from being lost or repeated, on a cluster of one process in virtual time: failed jobs,
-// values that can't be stored, and schedules whose rule fails.
+// Tests that a queue neither loses nor repeats work when jobs fail, values can't be stored, or a schedule's rule fails.
+// Runs on a cluster of one process in virtual time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Queue } from '../../../../src/cluster/index.js'
 import { DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/budgets.js'
@@ -30,7 +30,10 @@ const limit = (limits: Partial<StateLimits>): unknown =>
 const resultOf = async (data: unknown, options = {}) =>
   sim.settled((await sim.settled(queue.add(data, options))).result())
 
-/** Replaces the cluster with one whose process lacks version 4, until the returned set is cleared. */
+/**
+ * Replaces the test's cluster with one whose process doesn't support state version 4. Clearing the returned set
+ * upgrades that process.
+ */
 async function stayOnVersion2(): Promise<Set<string>> {
   await sim.stop()
   const older = poseAsOlderRelease(['a'], 3)
@@ -45,7 +48,7 @@ async function failJobs(count: number): Promise<void> {
 }
 
 describe('failed jobs', () => {
-  it('a queue that is full of failed jobs refuses adds and writes, and names the calls that free it', async () => {
+  it('a queue that is full of failed jobs refuses add and cluster.write, with an error that suggests retryFailed and deleteFailed', async () => {
     await failJobs(3)
     limit({ jobs: 3 })
     const message =
@@ -56,14 +59,14 @@ describe('failed jobs', () => {
     expect((await sim.settled(queue.add(1))).added).toBe(true)
   })
 
-  it('an add that is refused for memory names the heap', async () => {
+  it('the error for a job that exceeds the memory limit states that limit and suggests a larger heap', async () => {
     await failJobs(1)
     limit({ memoryBytes: 1_000 })
     await expect(sim.settled(queue.add(1))).rejects.toThrow(/1000 bytes of heap.*--max-old-space-size/)
   })
 
   it.each([2, 4])(
-    'under version %i, retryFailed runs each failed job once, although they fail again',
+    'under state version %i, retryFailed runs each failed job only once, even if the jobs fail again',
     async (version) => {
       if (version === 2) await stayOnVersion2()
       await failJobs(5)
@@ -82,7 +85,7 @@ describe('failed jobs', () => {
     expect(queue.counts.failed).toBe(1)
   })
 
-  it('a deleteFailed that is refused for an old member leaves no request for version 4', async () => {
+  it('a deleteFailed call that is refused because a member runs an older release does not request state version 4', async () => {
     await stayOnVersion2()
     await failJobs(1)
     await expect(sim.settled(queue.deleteFailed())).rejects.toMatchObject({
@@ -92,7 +95,7 @@ describe('failed jobs', () => {
     expect([own.state.wantedVersion, own.state.versionInForce, queue.counts.failed]).toEqual([2, 2, 1])
   })
 
-  it('deleteFailed waits for a member that is being upgraded', async () => {
+  it('deleteFailed waits while a member runs an older release, and succeeds once that member is upgraded', async () => {
     const older = await stayOnVersion2()
     await failJobs(1)
     const deleted = queue.deleteFailed()
@@ -101,7 +104,7 @@ describe('failed jobs', () => {
     expect(await sim.settled(deleted)).toBe(1)
   })
 
-  it('the expiry of failed jobs is logged', async () => {
+  it('a warning is logged when failed jobs are removed after their retention time', async () => {
     await failJobs(2)
     const { failed } = RETENTION_MS
     Object.assign(RETENTION_MS, { failed: 1 })
@@ -121,7 +124,7 @@ describe("values that can't be stored", () => {
     ['a cycle', cyclic, 4],
     ['too many bytes', 'x'.repeat(1_000_001), 4],
   ])(
-    'a job whose result has %s is done and keeps its id, and only result() rejects (%#)',
+    "a job whose result can't be stored because it has %s still counts as done and keeps its id, and only result() rejects (%#)",
     async (_, result, version) => {
       if (version === 2) await stayOnVersion2()
       let runs = 0
@@ -141,7 +144,7 @@ describe("values that can't be stored", () => {
     },
   )
 
-  it('under version 2, result() also rejects if it is called after the job is done', async () => {
+  it("under state version 2, result() rejects for a result that couldn't be stored, even if it is called after the job is done", async () => {
     await stayOnVersion2()
     queue.work(({ data }) => (data === 'date' ? new Date(0) : undefined))
     const [date, nothing] = await sim.settled(Promise.all([queue.add('date'), queue.add('nothing')]))
@@ -151,7 +154,7 @@ describe("values that can't be stored", () => {
     expect(queue.get(date.id)).not.toHaveProperty('result')
   })
 
-  it('a result or an error that exceeds the command size limit does not change how the run ended', async () => {
+  it("a job's run still counts as a success or failure if its result or error exceeds the command size limit", async () => {
     const propose = own.engine.proposeUntilApplied.bind(own.engine)
     own.engine.proposeUntilApplied = (process, part, command) =>
       JSON.stringify(command).length > 500
@@ -168,7 +171,7 @@ describe("values that can't be stored", () => {
     expect(linesWith('progress could not be stored')).toHaveLength(1)
   })
 
-  it('a caller that waits for a result gets it, although the job is evicted by the next entry', async () => {
+  it('a caller that is waiting in result() gets the result even if the job is evicted by the next log entry', async () => {
     const outcome = (await sim.settled(queue.add(1))).result()
     limit({ doneJobBytes: 0 })
     queue.work(() => 'sent')
@@ -185,16 +188,19 @@ describe('schedules', () => {
     ['an invalid date', () => new Date(Number.NaN)],
     ['nothing', () => undefined],
     ['an error', () => JSON.parse('')],
-  ])('a rule that gives %s for a stretch of time is logged, and its schedule resumes afterwards', async (_, fail) => {
-    const badUntil = sim.clock.wallTime() + 2_000
-    const next = (after: Date) => (after.getTime() < badUntil ? (fail(after) as Date) : everySecond(after))
-    queue.work(() => {})
-    await sim.settled(queue.schedule('digest', { next }, 1))
-    await sim.runUntil(() => queue.counts.done >= 2, 8_000)
-    expect(linesWith('rule returned no date')).toHaveLength(2)
-  })
+  ])(
+    'a schedule whose next function temporarily produces %s logs the failure, and resumes afterwards',
+    async (_, fail) => {
+      const badUntil = sim.clock.wallTime() + 2_000
+      const next = (after: Date) => (after.getTime() < badUntil ? (fail(after) as Date) : everySecond(after))
+      queue.work(() => {})
+      await sim.settled(queue.schedule('digest', { next }, 1))
+      await sim.runUntil(() => queue.counts.done >= 2, 8_000)
+      expect(linesWith('rule returned no date')).toHaveLength(2)
+    },
+  )
 
-  it('a run that fell due during a restart is made up, although the rule fails for the stored time', async () => {
+  it("a scheduled run that fell due during a restart still runs, even if the schedule's next function fails for the last stored time", async () => {
     const start = sim.clock.wallTime()
     const due = new Date(start + 4_000)
     const next = (after: Date) => (after.getTime() < start + 2_000 ? new Date(0) : after < due ? due : null)
@@ -207,21 +213,24 @@ describe('schedules', () => {
     expect(queue.list('waiting').map(({ id }) => id)).toEqual([`digest@${due.getTime()}`])
   })
 
-  it.each(['interval', 'rule'])('a schedule by %s runs once if its process restarts at the due time', async (kind) => {
-    const due = new Date(sim.clock.wallTime() + 10_000)
-    const rule = kind === 'rule' ? { next: (after: Date) => (after < due ? due : null) } : { everyMs: 10_000 }
-    await sim.settled(queue.schedule('digest', rule, 1))
-    await sim.run(9_500)
-    await sim.kill(own)
-    await sim.run(1_000)
-    queue = (await sim.start('a')).cluster.queue('mails')
-    await sim.settled(queue.schedule('digest', rule, 1))
-    queue.work(() => {})
-    await sim.run(3_000)
-    expect(queue.counts.done).toBe(1)
-  })
+  it.each(['interval', 'rule'])(
+    'a schedule defined by %s runs exactly once if its process restarts at the due time',
+    async (kind) => {
+      const due = new Date(sim.clock.wallTime() + 10_000)
+      const rule = kind === 'rule' ? { next: (after: Date) => (after < due ? due : null) } : { everyMs: 10_000 }
+      await sim.settled(queue.schedule('digest', rule, 1))
+      await sim.run(9_500)
+      await sim.kill(own)
+      await sim.run(1_000)
+      queue = (await sim.start('a')).cluster.queue('mails')
+      await sim.settled(queue.schedule('digest', rule, 1))
+      queue.work(() => {})
+      await sim.run(3_000)
+      expect(queue.counts.done).toBe(1)
+    },
+  )
 
-  it('a scheduled run that is skipped because its queue is full is logged', async () => {
+  it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {
     await failJobs(1)
     limit({ jobs: 1 })
     await sim.settled(queue.schedule('digest', { everyMs: 500 }, 1))

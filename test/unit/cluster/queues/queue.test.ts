@@ -319,7 +319,7 @@ describe('schedules', () => {
   })
 })
 
-it('queues use version 2 while a member lacks version 4, and move on by themselves once it is upgraded', async () => {
+it('queues use state version 2 while a member lacks version 4, and upgrade automatically once that member does', async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
   await sim.stop()
   const older = poseAsOlderRelease(['c'], 3)
@@ -333,7 +333,7 @@ it('queues use version 2 while a member lacks version 4, and move on by themselv
   expect(versions()).toEqual([4, 4, 4])
 })
 
-it('the first job names the member that has never said which versions it supports', async () => {
+it("the error for a cluster's first job names the member that blocks the upgrade by never announcing its versions", async () => {
   await sim.stop()
   poseAsOlderRelease(['c'])
   await start()

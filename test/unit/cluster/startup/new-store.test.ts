@@ -1,4 +1,4 @@
-// A process that returns without its disk, on a machine whose wall clock differs from that of its first start.
+// Tests a process that restarts without its disk, on a machine whose wall clock differs from that of its first start.
 import type { Clock } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
 import { SILENT } from '../../../support/fake-runtime.js'
@@ -8,7 +8,7 @@ const sim = { current: new ProcessCluster() }
 afterEach(() => sim.current.stop())
 
 it.each([-3_600_000, 3_600_000])(
-  'a member that returns with an empty store and a clock that is off by %i ms can write, and gets its vote from the same leader',
+  'a member that restarts with an empty store and a clock offset of %i ms can write, and is promoted to voter without a leader change',
   async (offsetMs) => {
     const processes = new ProcessCluster()
     sim.current = processes

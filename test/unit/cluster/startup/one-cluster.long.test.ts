@@ -1,4 +1,5 @@
-// An empty disk must not lead to a second cluster, and if two meet all the same, one gives way (H49).
+// Tests that an empty disk doesn't create a second cluster, and that if two clusters meet anyway, one of them stops
+// (H49).
 import { memoryStorage, type RaftError, recoverCluster, type Transport } from 'helios-raft'
 import type { Cluster } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
@@ -41,7 +42,10 @@ async function createSecondCluster(storage = memoryStorage()): Promise<Cluster> 
   return watch(await all.add('a', { ...ALONE, storage }))
 }
 
-/** A transport of 'a' on which the name 'service' stands for 'b', unless `fault` returns an error. */
+/**
+ * Returns a transport for 'a' on which the address 'service' resolves to 'b', or fails with the error that `fault`
+ * returns.
+ */
 function withService(fault: () => Error | null): Transport {
   const transport = all.network.transport('a')
   const whoIsAt = transport.whoIsAt?.bind(transport)
@@ -54,7 +58,7 @@ function withService(fault: () => Error | null): Transport {
 }
 
 describe('a spare whose sole voter is down', () => {
-  test('a spare dials its sole voter often enough to reach it before it creates a second cluster', async () => {
+  test('a non-voter dials its stopped sole voter often enough to reach it before that voter, restarted with an empty disk, creates a second cluster', async () => {
     const aliveMs = 60_000
     const transport = all.network.transport('b')
     const whoIsAt = transport.whoIsAt!.bind(transport)
@@ -76,7 +80,7 @@ describe('a spare whose sole voter is down', () => {
 
 describe('an initial member with an empty disk and join', () => {
   test.each(['EAI_AGAIN', 'ETIMEDOUT', 'EHOSTUNREACH'])(
-    'creates no cluster while its probe fails with %s, says why, and then rejoins',
+    'an initial member with an empty disk creates no cluster while probing its join address fails with %s, reports why, and rejoins later',
     async (code) => {
       const bootstrapId = await growFromOne()
       await all.closeAndWipe('a')
@@ -93,7 +97,7 @@ describe('an initial member with an empty disk and join', () => {
     },
   )
 
-  test('creates no cluster while a running process at a join address is cut off', async () => {
+  test('an initial member with an empty disk creates no cluster while it is partitioned from a running process at a join address', async () => {
     await growFromOne()
     await all.closeAndWipe('a')
     all.network.partition(['a'], ['b', 'c'])
@@ -102,12 +106,12 @@ describe('an initial member with an empty disk and join', () => {
     expect(statusOf('a').configuration.members).toEqual([])
   })
 
-  test('creates a cluster, with a warning, if nothing is at any join address', async () => {
+  test('an initial member with an empty disk creates a cluster, with a warning, if nothing is running at any join address', async () => {
     await all.add('a', { members: { a: 'a' }, join: ['b', 'c'] })
     expect(logged('a', 'Creating a new, empty cluster, because none is running at the addresses in join')).toBe(true)
   })
 
-  test('abandons that cluster when an older one, which no longer lists it, starts at a join address', async () => {
+  test('an initial member abandons the cluster that it created when an older cluster, which no longer lists it, starts at a join address', async () => {
     await growFromOne()
     await all.close('a', { leave: true })
     for (const id of ['b', 'c']) await all.kill(id)
@@ -120,7 +124,7 @@ describe('an initial member with an empty disk and join', () => {
 })
 
 describe('two clusters with the same id that meet', () => {
-  test('the one without other members loses its roles and stops, both log an error, and the older one keeps serving', async () => {
+  test('when two clusters with the same id meet, the newer single-node cluster loses its roles and stops, both log an error, and the older cluster keeps serving', async () => {
     await growFromOne()
     const second = await createSecondCluster()
     let role: AbortSignal | undefined
@@ -142,7 +146,7 @@ describe('two clusters with the same id that meet', () => {
     await all.settled(all.of('b').map('m').set('size', 'large'))
   })
 
-  test('the abandoned store never starts again, until recoverCluster makes it a cluster that stays', async () => {
+  test('the store of an abandoned second cluster refuses to start until recoverCluster turns it into an independent cluster', async () => {
     await growFromOne()
     const storage = memoryStorage()
     await all.settled((await createSecondCluster(storage)).map('m').set('only', 'here'))
@@ -156,7 +160,7 @@ describe('two clusters with the same id that meet', () => {
     expect([failures.length, kept.map('m').get('only')]).toEqual([1, 'here'])
   })
 
-  test('diskless members do not keep the newer one from giving way', async () => {
+  test('when two clusters with the same id meet, the newer cluster stops even if it has diskless members', async () => {
     await growFromOne()
     await all.closeAndWipe('a')
     all.network.partition(['a', 'pod'], ['b', 'c'])
@@ -166,7 +170,7 @@ describe('two clusters with the same id that meet', () => {
     await all.until(() => failures.length > 0)
   })
 
-  test('if both have other members with disks, both keep running and log an error', async () => {
+  test('when two clusters with the same id meet and each has several members with disks, both keep running and log an error', async () => {
     await growFromOne()
     await createSecondCluster()
     all.network.partition(['a', 'd'], ['b', 'c'])
@@ -180,7 +184,7 @@ describe('two clusters with the same id that meet', () => {
     expect(logged('a', 'Detected another cluster with the same id')).toBe(true)
   })
 
-  test('a recovered cluster of one keeps running when the members that it left behind call (H120)', async () => {
+  test('a single-node cluster created by recoverCluster keeps running when its former members contact it (H120)', async () => {
     const storage = memoryStorage()
     await all.add('a', { ...ALONE, storage })
     await all.add('b')
@@ -195,7 +199,7 @@ describe('two clusters with the same id that meet', () => {
 })
 
 describe('a diskless process', () => {
-  test('ends when its join address leads to a new cluster, which keeps running', async () => {
+  test('a diskless process stops when its join address leads to a newly created cluster, and that cluster keeps running', async () => {
     await all.add('a', ALONE)
     watch(await all.add('pod', DISKLESS))
     await all.kill('a')
@@ -207,7 +211,7 @@ describe('a diskless process', () => {
     await all.settled(all.of('a').map('m').set('size', 'large'))
   })
 
-  test('ends when its join address leads to a member that was recovered', async () => {
+  test('a diskless process stops when its join address leads to a member that was reset with recoverCluster', async () => {
     const storage = memoryStorage()
     await all.add('a', { ...ALONE, storage })
     watch(await all.add('pod', DISKLESS))
@@ -218,7 +222,7 @@ describe('a diskless process', () => {
     expect(failures[0]?.message).toContain('a in join now leads to another one')
   })
 
-  test('a diskless process keeps its data while its cluster is down and an older one answers at a join address', async () => {
+  test('a diskless process keeps its data while its cluster is down and an older cluster responds at one of its join addresses', async () => {
     await all.add('b', ALONE)
     await all.kill('b')
     await all.add('a', ALONE)
@@ -232,7 +236,7 @@ describe('a diskless process', () => {
     expect(pod.node.status().bootstrapId).toBe(statusOf('a').bootstrapId)
   })
 
-  test('keeps running while its cluster merely has no leader', async () => {
+  test('a diskless process keeps running while its cluster has no leader', async () => {
     await all.bootstrap(['a', 'b', 'c'])
     watch(await all.add('pod', DISKLESS))
     for (const id of ['a', 'b']) await all.kill(id)
@@ -241,7 +245,7 @@ describe('a diskless process', () => {
   })
 
   test.each(['a', 'c'])(
-    'that greeted the empty initial member %s and has gone does not keep a new cluster from forming',
+    'a diskless process of a lost cluster that contacted the empty initial member %s and then stopped does not prevent a new cluster from forming',
     async (first) => {
       await all.bootstrap(['a', 'b', 'c'])
       const { bootstrapId } = (await all.add('pod', DISKLESS)).node.status()
@@ -263,7 +267,7 @@ describe('a process that takes the id of a restarting voter', () => {
   test.each([
     ['without a disk', DISKLESS],
     ['with votes: false', { storage: memoryStorage(), votes: false }],
-  ])('%s never displaces it', async (_, options) => {
+  ])('a process %s that uses the id of a restarting voter never replaces that voter', async (_, options) => {
     const storage = memoryStorage()
     await all.bootstrap(['a', 'b', 'c'], (id) => (id === 'c' ? { storage } : {}))
     await all.kill('c')
@@ -276,7 +280,7 @@ describe('a process that takes the id of a restarting voter', () => {
   })
 })
 
-test('an empty process of another cluster does not get the stopped voter with its id evicted', async () => {
+test('a process of another cluster with an empty disk does not cause the removal of a stopped voter with the same id', async () => {
   const storage = memoryStorage()
   await all.bootstrap(['a', 'b', 'c'], (id) => (id === 'c' ? { storage } : {}))
   const { storeId } = statusOf('a').configuration.members.find(({ id }) => id === 'c')!
@@ -288,7 +292,7 @@ test('an empty process of another cluster does not get the stopped voter with it
   )
 })
 
-test('a process that joins before the cluster exists says so, without blaming the release', async () => {
+test('a process that joins before the cluster is bootstrapped explains that in its status, instead of reporting an incompatible release', async () => {
   await all.open('b', { members: { a: 'a', b: 'b' } })
   await all.open('pod', DISKLESS)
   await all.run(ALIVE_MS)

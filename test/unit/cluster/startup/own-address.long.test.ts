@@ -13,7 +13,10 @@ import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../../src/tran
 import { TcpTransport } from '../../../../src/transports/tcp/transport.js'
 import { poll } from '../../../support/poll.mjs'
 
-/** The address of the worker's machine, where its own name resolves to 127.0.1.1, and that of the other machine. */
+/**
+ * `HERE` is the address of the worker's machine, whose own name resolves to 127.0.1.1. `THERE` is the other machine's
+ * address.
+ */
 const [HERE, THERE] = ['192.0.2.1', '192.0.2.2']
 const SECRET = { secret: 'a secret that is long enough for the tests' }
 
@@ -22,7 +25,7 @@ let bound: Map<number, { readonly machine: string; readonly host: string }>
 let running: Cluster[]
 let warnings: string[]
 
-/** Finds the routes of the worker's machine. */
+/** A mock UDP socket that reports which local address the worker's machine would use to reach a destination. */
 class RouteSocket extends EventEmitter {
   #source = ''
 

@@ -1,4 +1,4 @@
-// The announced versions in the cluster's state.
+// Tests how the cluster's state stores the versions that each process announces.
 import { expect, it } from 'vitest'
 import { Announcements, MAX_ANNOUNCEMENTS } from '../../../../src/cluster/state/announcements.js'
 import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
@@ -10,20 +10,23 @@ function hello(state: ClusterState, fields: object): void {
   state.apply(['processes', command], { index: 1, term: 1, timestamp: 1, version: 1 })
 }
 
-it.each([-1, 0, 1])('the oldest announcement is evicted only beyond the limit (limit + %i)', (excess) => {
-  const announcements = new Announcements()
-  for (let at = 0; at < MAX_ANNOUNCEMENTS + excess; at++) announcements.record(`n${at}`, supports, at)
-  expect(announcements.of('n0') === undefined).toBe(excess > 0)
-})
+it.each([-1, 0, 1])(
+  'the oldest version announcement is evicted only when there are more than MAX_ANNOUNCEMENTS (limit + %i)',
+  (excess) => {
+    const announcements = new Announcements()
+    for (let at = 0; at < MAX_ANNOUNCEMENTS + excess; at++) announcements.record(`n${at}`, supports, at)
+    expect(announcements.of('n0') === undefined).toBe(excess > 0)
+  },
+)
 
-it('an announcement does not change the digest, which is compared with that of older releases', () => {
+it('a version announcement does not change the state digest, so that digests still match those of older releases', () => {
   const [newer, older] = [new ClusterState(), new ClusterState()]
   hello(newer, { supports })
   hello(older, {})
   expect([newer.processes.announcements.of('a')?.parts, newer.digest()]).toEqual([supports.parts, older.digest()])
 })
 
-it('announcements from a backup are dropped when the restored cluster starts', () => {
+it('version announcements from a backup are dropped when the restored cluster starts', () => {
   const state = new ClusterState()
   hello(state, { supports })
   hello(state, { id: 'b', foundingId: 'second', supports })

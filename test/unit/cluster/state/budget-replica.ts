@@ -1,4 +1,4 @@
-// The replicated state under version 4, with shorthands for the commands of maps, stores and rate limits.
+// A test replica of the cluster's state at version 4, with shorthands for map, session, cache and rate-limit commands.
 import { msgpackCodec } from 'helios-raft'
 import { type BudgetName, DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/budgets.js'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'

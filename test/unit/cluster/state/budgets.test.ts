@@ -1,11 +1,11 @@
-// The replicated budgets of maps, sessions, caches, rate limits and memory.
+// Tests how the replicated state enforces the budgets of maps, sessions, caches, rate limits and memory.
 import fc from 'fast-check'
 import { msgpackCodec } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { collectGarbage } from '../../../support/live-buffers.js'
 import { BudgetReplica } from './budget-replica.js'
 
-/** What an entry with a key of three characters takes of a store's budget, and what a rate-limit counter takes. */
+/** The budgeted bytes of a session or cache entry with a three-character key, and of a rate-limit counter. */
 const [ENTRY, COUNTER] = [400, 335]
 const [SESSION, CACHE] = [{ budget: 'sessions' }, { budget: 'cache' }]
 const keysOf = (letter: string, count: number): string[] =>
@@ -28,7 +28,7 @@ describe.each([
     })
   beforeEach(() => replica.limit(limits))
 
-  it('evicts nothing up to the limit, and then the oldest session that was never used again', () => {
+  it('a session store evicts nothing until it is full, and then evicts the oldest session that was never used again', () => {
     logIn(['ada'])
     save(keysOf('v', 19))
     expect(replica.keys('s')).toHaveLength(20)
@@ -36,14 +36,14 @@ describe.each([
     expect(replica.keys('s')).toEqual(['ada', ...keysOf('v', 19).slice(1), 'new'])
   })
 
-  it('keeps every returning user through a flood, even of visitors that are saved twice', () => {
+  it("a full session store keeps every returning user's session during a flood of new sessions, even if each is saved twice", () => {
     logIn(keysOf('u', 18))
     save(keysOf('v', 99).flatMap((key) => [key, key]))
     save(['u00'])
     expect(replica.keys('s')).toEqual([...keysOf('u', 18), 'v97', 'v98'])
   })
 
-  it('leaves a tenth to new sessions when it is full of returning users', () => {
+  it('a session store that is full of returning users still reserves a tenth of its capacity for new sessions', () => {
     logIn(keysOf('u', 20))
     save(['ada', 'bob'])
     expect(replica.keys('s')).toEqual([...keysOf('u', 20).slice(2), 'ada', 'bob'])
@@ -51,7 +51,7 @@ describe.each([
 })
 
 describe('stores', () => {
-  it("full stores take nothing from the application's maps, its memory, or each other", () => {
+  it("full session, cache and rate-limit budgets take no space from each other or from the application's maps and memory", () => {
     replica.limit({ sessionBytes: 5 * ENTRY, cacheBytes: 5 * ENTRY, mapBytes: 77, memoryBytes: 474 })
     for (const key of keysOf('k', 30)) {
       replica.set('s', key, SESSION)
@@ -72,14 +72,14 @@ describe('stores', () => {
     expect([replica.keys('small'), replica.keys('large')]).toEqual([['one'], ['own', 'k06', 'k07', 'k08']])
   })
 
-  it('an entry that is larger than its whole budget is refused, and evicts nothing', () => {
+  it('a cache entry that is larger than the whole cache budget is refused, and evicts nothing', () => {
     replica.limit({ cacheBytes: ENTRY })
     replica.set('c', 'one', CACHE)
     expect(replica.set('c', 'four', CACHE)).toEqual({ type: 'full', limit: 'cache' })
     expect(replica.keys('c')).toEqual(['one'])
   })
 
-  it('a lowered limit evicts a thousand entries per log entry, and asks for more entries until it is met', () => {
+  it('after the cache limit is lowered, each log entry evicts up to 1,000 cache entries, and more log entries are requested until the limit is met', () => {
     for (let key = 1_000; key < 2_200; key++) replica.set('c', String(key), CACHE)
     replica.limit({ cacheBytes: 10 * ENTRY })
     replica.apply(['tick'])
@@ -88,7 +88,7 @@ describe('stores', () => {
     expect([replica.keys('c').length, replica.state.nextDue()]).toEqual([9, null])
   })
 
-  it('version 3 ignores the budget of a write, and its entries move to their budget when they are marked', () => {
+  it("state version 3 ignores a write's budget field, and the entries count toward that budget once they are marked under version 4", () => {
     const plain = new BudgetReplica(3)
     replica = new BudgetReplica(3)
     for (const key of keysOf('k', 5)) {
@@ -105,7 +105,7 @@ describe('stores', () => {
     expect([replica.keys('s'), replica.usage('maps').items]).toEqual([['k02', 'k03', 'k04'], 0])
   })
 
-  it('a lowered limit evicts no session that was used again, and the store then stops growing', () => {
+  it('lowering the session limit evicts no session that was used again, but stops the store from growing', () => {
     for (const key of keysOf('k', 20)) replica.set('s', key, SESSION)
     replica.mark('s', 'session', ...keysOf('k', 15))
     replica.limit({ sessionBytes: 10 * ENTRY })
@@ -115,7 +115,7 @@ describe('stores', () => {
     expect(replica.keys('s')).toEqual([...keysOf('k', 15), 'v19'])
   })
 
-  it('a legacy entry stays outside the budgets until a write makes it larger, also after a restore', async () => {
+  it('a cache entry from before state version 4 counts toward no budget until a write makes it larger, even after a snapshot restore', async () => {
     replica = new BudgetReplica(3)
     for (const key of ['one', 'two', 'own']) replica.set('c', key)
     replica.version = 4
@@ -135,7 +135,7 @@ describe('memory', () => {
   const claim = (ticket: number): unknown =>
     replica.apply(['orders', 1, { type: 'claim', key: `k${ticket}`, ticket, by: 'a', forMs: 9_000 }])
 
-  it('above a lowered limit, maps refuse growth but accept deletes and writes that add nothing', () => {
+  it('above a lowered memory limit, maps refuse new keys but accept deletes and writes that add nothing', () => {
     for (const key of keysOf('k', 9)) replica.set('m', key)
     replica.limit({ memoryBytes: 1_024 })
     expect(replica.set('m', 'new')).toEqual({ type: 'full', limit: 'memory' })
@@ -143,7 +143,7 @@ describe('memory', () => {
     expect(replica.apply(['maps', 1, { type: 'delete', map: 'm', key: 'k01' }]).type).toBe('changed')
   })
 
-  it('a decoded value that is far larger than its estimate is kept only while a reader holds it', async () => {
+  it('a decoded map value that is far larger than its memory estimate can be garbage-collected once no reader holds it', async () => {
     replica.set('m', 'k', { value: msgpackCodec.encode(Array.from({ length: 500 }, () => ({}))) })
     const entry = replica.state.parts.maps.table('m')!.entries.get('k')!
     const read = new WeakRef(entry.value as object)
@@ -152,14 +152,14 @@ describe('memory', () => {
     expect([read.deref() === undefined, (entry.value as object[]).length]).toEqual([true, 500])
   })
 
-  it('locks and once keys keep a small share when maps have filled the memory', () => {
+  it('locks and once keys can still use a small guaranteed share of the memory after maps have filled it', () => {
     replica.limit({ memoryBytes: 32 * 500 })
     for (const key of keysOf('k', 40)) replica.set('m', key)
     const full = { type: 'full', limit: 'memory' }
     expect([ask(1), ask(2), claim(1), claim(2)]).toMatchObject([{ type: 'held' }, full, { type: 'claimed' }, full])
   })
 
-  it('a write whose map changes exceed a lowered limit changes nothing', () => {
+  it('a cluster.write whose map changes exceed a lowered limit changes nothing', () => {
     replica.limit({ mapBytes: 100 })
     const changes = ['one', 'two'].map((key) => ({ type: 'set', map: 'm', key, value: new Uint8Array(74) }))
     const refused: unknown[] = []
@@ -178,26 +178,26 @@ describe('a full rate limiter', () => {
     ['keys just below their limit', { limit: 5, want: 4 }],
     ['keys with higher counts and limits', { limit: 500, want: 100 }],
     ['blocked keys', { limit: 5, want: 9 }],
-  ])('keeps a blocked key through a flood of %s', (_, flood) => {
+  ])('a full rate limiter keeps a blocked key during a flood of %s', (_, flood) => {
     replica.draw('logins', 'ada', { limit: 5, want: 5 })
     for (const key of keysOf('k', 99)) replica.draw('logins', key, flood)
     expect([has('ada'), replica.usage('rateLimits').items]).toEqual([true, 18])
   })
 
-  it('evicts low counts first if the limit is unknown', () => {
+  it('a full rate limiter evicts the keys with the lowest counts first if their limit is unknown', () => {
     replica.draw('logins', 'ada', { want: 6 })
     for (const key of keysOf('k', 99)) replica.draw('logins', key, { want: 5 })
     expect(has('ada')).toBe(true)
   })
 
-  it('keeps counting a new key when all others have higher counts', () => {
+  it("a full rate limiter keeps a new key's counter even if all other keys have higher counts", () => {
     for (const key of keysOf('k', 30)) replica.draw('logins', key, { limit: 5, want: 2 })
     replica.draw('logins', 'ada', { limit: 5 })
     replica.draw('logins', 'next', { limit: 5 })
     expect(has('ada')).toBe(true)
   })
 
-  it('refuses new keys while all are blocked, and leaves space to other limiters, also below a lowered limit', () => {
+  it('a rate limiter that is full of blocked keys refuses new keys but leaves space for other limiters, even after the limit is lowered', () => {
     replica.limit({})
     for (const key of keysOf('k', 30)) replica.draw('logins', key, { limit: 1 })
     replica.limit({ rateLimitBytes: 20 * COUNTER })

@@ -130,7 +130,7 @@ it('decodeRecords reads chunks of any size, and rejects a stream that ends insid
   }
 })
 
-it('removes expired keys once for each entry, however many commands it has', () => {
+it('the cluster state removes one batch of expired keys per log entry, however many commands the entry has', () => {
   const state = new ClusterState()
   const apply = (command: any, index: number, timestamp: number) =>
     state.apply(command, { index, term: 1, timestamp, version: 4 })

@@ -42,7 +42,7 @@ const COMMANDS: readonly (readonly unknown[])[] = [
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-test('the budgets of version 4 produce the results, events, usage and snapshot of the golden file', async () => {
+test('the budgets of state version 4 produce the results, events, usage and snapshot of the golden file', async () => {
   const replica = new BudgetReplica(3)
   for (const map of ['sessions', 'unclaimed']) replica.apply(set(map, 'old'))
   replica.version = 4

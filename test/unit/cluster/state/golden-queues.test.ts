@@ -13,7 +13,7 @@ const [queue, data] = ['mails', Uint8Array.of(0xa2, 0x68, 0x69)]
 const add = { type: 'add', queue, data } as const
 const failure = { how: 'failed', error: 'no', stack: 'at', isFinal: true } as const
 
-/** A job that starts as soon as it is added, and the end of its run. */
+/** Returns the commands that add a job, which starts immediately, and then finish its run with `end`. */
 const run = (id: string, end: object): object[] => [
   { ...add, id },
   { type: 'finish', queue, id, ...end },

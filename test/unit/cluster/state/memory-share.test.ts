@@ -1,4 +1,4 @@
-// While other parts have filled the memory, each part keeps its guaranteed share, whichever entry makes it grow.
+// Tests that each part of the state keeps its guaranteed share of the memory after other parts have filled the rest.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { jobOf } from '../../bullmq/replica.js'
 import { QueueReplica } from './queue-replica.js'
@@ -19,7 +19,7 @@ function fillWithMaps(): void {
 }
 
 describe('the guaranteed share of the memory', () => {
-  it("a small queue runs its schedule and keeps its done jobs during other parts' entries", () => {
+  it('when maps have filled the memory, a small queue still runs its schedule and keeps its done jobs while other commands are applied', () => {
     fillWithMaps()
     const pressure = q.listen('pressure')
     q.room(1)
@@ -30,7 +30,7 @@ describe('the guaranteed share of the memory', () => {
     expect([q.table.counts.done, q.table.counts.running, pressure]).toEqual([1, 1, []])
   })
 
-  it("a full queue doesn't get the share of the part whose entry finds its schedule due", () => {
+  it('a full queue skips a due scheduled run, instead of using the memory share of the lock command that is being applied', () => {
     q.do('schedule', { name: 's', everyMs: 100, data: bytes(1) })
     q.put('larger', { queue: 'other', data: bytes(MEMORY_BYTES) })
     q.limits = { memoryBytes: MEMORY_BYTES }
@@ -39,7 +39,7 @@ describe('the guaranteed share of the memory', () => {
     expect(q.table.counts.waiting).toBe(0)
   })
 
-  it('a write gets the shares of the maps and of the queues', () => {
+  it('when the memory is full, cluster.write can use the guaranteed memory shares of both the maps and the queues', () => {
     q.add({ data: 'x'.repeat(MEMORY_BYTES) })
     q.limits = { memoryBytes: MEMORY_BYTES }
     const write = (key: string, sizes: { value: number; data: number }) => {
@@ -52,7 +52,7 @@ describe('the guaranteed share of the memory', () => {
     expect([[...q.state.parts.maps.table('m')!.entries.keys()], q.table.counts.waiting]).toEqual([['a'], 1])
   })
 
-  it("the events of past jobs don't use up the share of BullMQ", () => {
+  it("the event history of past BullMQ jobs doesn't use up BullMQ's guaranteed share of the memory", () => {
     fillWithMaps()
     for (let round = 0; round < 100; round++) {
       expect(q.ask({ type: 'add', jobs: [jobOf({ id: 'a' })] })).not.toHaveProperty('refused')

@@ -50,7 +50,7 @@ beforeEach(() => {
 describe('failed jobs', () => {
   beforeEach(() => void q.room(1))
 
-  it('failed jobs are kept and count toward the limit, but can be retried or replaced when it is reached', () => {
+  it('failed jobs are kept and count toward the job limit, but can be retried or replaced when the queue is full', () => {
     q.limit({ jobs: 2 })
     for (const id of ['a', 'b']) q.runOne('q', id, FAILED)
     withLimits(QUEUE_LIMITS, { endedBytes: 1 }, () => q.advance(1))
@@ -64,13 +64,13 @@ describe('failed jobs', () => {
     ['x'.repeat(100), 'x'.repeat(100)],
     ['x'.repeat(101), `${'x'.repeat(97)}...`],
     ['😀'.repeat(99), `${'😀'.repeat(23)}...`],
-  ])('a job that fails while its queue is full keeps the beginning of its error (%#)', (error, message) => {
+  ])('a job that fails while its queue is full stores a truncated error (%#)', (error, message) => {
     q.limit({ jobBytes: 10 })
     q.runOne('q', 'a', { ...FAILED, error, stack: 'at' })
     expect(q.get('a')).toMatchObject({ state: 'failed', error: { message, stack: '' } })
   })
 
-  it('the expiry of failed jobs is reported, and that of done jobs is not', () => {
+  it('the expiry of failed jobs emits a pressure event, but the expiry of done jobs does not', () => {
     q.runOne('q', 'done', DONE)
     for (const id of ['a', 'b']) q.runOne('q', id, FAILED)
     q.advance(RETENTION_MS.failed - 1)
@@ -79,7 +79,7 @@ describe('failed jobs', () => {
     expect(pressure).toEqual([[{ budget: 'jobs', action: 'evicted', count: 2, owner: 'q', isExpired: true }]])
   })
 
-  it('before version 4, failed jobs are still evicted for space, and that is reported', () => {
+  it('before state version 4, failed jobs are evicted when space runs out, and a pressure event reports it', () => {
     q = Object.assign(new BudgetReplica(), { stateVersion: 2 })
     pressure = q.listen('pressure')
     q.room(1)
@@ -90,7 +90,7 @@ describe('failed jobs', () => {
   })
 
   it.each(['retryFailed', 'deleteFailed'])(
-    '%s handles a bounded batch per entry, and leaves out jobs that failed after the first batch',
+    '%s handles a bounded batch of failed jobs per log entry, and skips jobs that failed after the first batch',
     (type) => {
       q.room(1, { queue: 'other', worker: 2 })
       q.runOne('other', 'x', FAILED)
@@ -113,25 +113,25 @@ describe('failed jobs', () => {
 })
 
 describe('sharing', () => {
-  it('one queue may use the whole job limit, and each further queue half of what is left of the reserve', () => {
+  it('one queue may use the whole job limit, and each further queue may use half of the remaining reserve above that limit', () => {
     q.limit({ jobs: 64 })
     expect(['q', 'r', 's', 't', 'q'].map((queue) => q.fill(queue))).toEqual([64, 8, 4, 2, 0])
   })
 
-  it('a queue that has filled the byte limit is refused, while another can still add', () => {
+  it('a queue that has filled the byte limit refuses new jobs, while another queue can still add jobs', () => {
     q.limit({ jobBytes: 6_400 })
     const counts = ['q', 'r'].map((queue) => q.fill(queue, { data: bytes(89) }))
     expect([counts, q.put('a', { data: bytes(200) })]).toEqual([[64, 8], full('jobBytes')])
   })
 
-  it('a queue far above a lowered limit does not use up the reserve of the others', () => {
+  it('a queue that is far above a lowered job limit does not prevent other queues from adding jobs', () => {
     q.limit({ jobs: 100 })
     q.fill('q')
     q.limit({ jobs: 16 })
     expect([q.fill('q'), q.fill('r')]).toEqual([0, 2])
   })
 
-  it('one queue may use nine tenths of the memory, and leaves the rest to the others', () => {
+  it('one queue may use 90% of the memory limit, and the rest stays available to other queues', () => {
     q.limit({ memoryBytes: 200_000 })
     q.fill('q')
     expect([Math.round(q.state.heapBytes / 2_000), q.put('a')]).toEqual([90, full('memory')])
@@ -146,7 +146,7 @@ describe('sharing', () => {
     expect([q.table.counts.waiting, q.state.parts.queues.table('r')?.counts.waiting]).toEqual([2, 1])
   })
 
-  it('a write is applied whole or not at all, wherever it meets the memory limit', () => {
+  it('cluster.write is applied completely or not at all, whichever of its changes reaches the memory limit', () => {
     const job = { type: 'add', queue: 'q', data: bytes(1) }
     const changes = [{ type: 'set', map: 'm', key: 'k', value: bytes(2_000) }]
     const outcomes = new Set<string>()
@@ -172,7 +172,7 @@ describe('sharing', () => {
 })
 
 describe('done jobs and memory', () => {
-  it('the queue with the most done jobs evicts its oldest, and that is reported', () => {
+  it('when done jobs exceed their budget, the queue with the most done jobs evicts its oldest, and a pressure event reports it', () => {
     q.limit({ doneJobBytes: 3 * 402 })
     q.room(1)
     q.room(1, { queue: 'r', worker: 2 })
@@ -196,7 +196,7 @@ describe('done jobs and memory', () => {
     ['succeed with large results', { ...DONE, result: bytes(2_000) }],
     ['fail with long errors', { ...FAILED, error: 'ж'.repeat(1_000), stack: 'x'.repeat(7_000) }],
     ['wait for a retry', { how: 'failed', error: 'x'.repeat(1_000), stack: 'x'.repeat(7_000) }],
-  ])('a full backlog stays within the memory limit while its jobs %s', (_, end) => {
+  ])('a full queue stays within the memory limit while its jobs %s', (_, end) => {
     q.limit({ memoryBytes: 100_000 })
     const count = q.fill('q', { group: 'g' })
     q.room(1)
@@ -208,7 +208,7 @@ describe('done jobs and memory', () => {
     expect([ended, peak <= 100_000]).toEqual([count, true])
   })
 
-  it('a replica restored from a snapshot has the same usage and memory estimate, and both return to zero', async () => {
+  it('a replica restored from a snapshot has the same queue usage and memory estimate as the original, and both reach zero when the queues are emptied', async () => {
     q.room(1)
     q.runOne('q', 'done', { ...DONE, error: 'a Date' })
     q.runOne('q', 'failed', FAILED)

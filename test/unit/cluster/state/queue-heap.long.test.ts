@@ -4,7 +4,7 @@ import { collectGarbageNow } from '../../../support/live-buffers.js'
 import { QueueReplica } from './queue-replica.js'
 import { bytes } from './state-replica.js'
 
-/** Just above a power of two, where a Map has the most unused space. */
+/** The number of jobs to measure: just above a power of two, where a Map has the most unused capacity. */
 const JOBS = 17_000
 
 function usedHeap(): number {
@@ -13,7 +13,10 @@ function usedHeap(): number {
   return process.memoryUsage().heapUsed
 }
 
-/** Keeps earlier states alive: one that is collected during a measurement would be subtracted from it. */
+/**
+ * Keeps earlier replicas reachable, because garbage-collecting one during a later measurement would distort that
+ * measurement.
+ */
 const measured: QueueReplica[] = []
 
 const failure = (error: string, stack: string) => ({ how: 'failed', isFinal: true, error, stack })
@@ -27,7 +30,7 @@ it.each<[string, (at: number) => object, ((at: number) => object)?]>([
   ['done', () => ({}), () => ({ how: 'done', result: bytes(30) })],
   ['failed', () => ({}), (at) => failure(`no ${at}`, `${'s'.repeat(900)}${at}`)],
   ['two-byte failed', () => ({}), (at) => failure(`ж ${at}`, `ж${'s'.repeat(900)}${at}`)],
-])('%s jobs take between half of their estimated memory and a tenth more', (_, optionsOf, endOf) => {
+])('the measured heap of %s jobs is between 0.5 and 1.1 times their estimated memory', (_, optionsOf, endOf) => {
   const q = new QueueReplica()
   measured.push(q)
   if (endOf !== undefined) q.room(1)

@@ -1,4 +1,4 @@
-// Which counter a full rate limiter evicts.
+// Tests which counter a full rate limiter evicts.
 import { expect, it } from 'vitest'
 import { RateRanks } from '../../../../src/cluster/state/rate-ranks.js'
 
@@ -32,14 +32,17 @@ function limiter(): (key: string) => boolean {
   }
 }
 
-it.each([1, 2, 3, 4])('after a flood with %i requests per key, one new key per guess buys no more guesses', (count) => {
-  const take = limiter()
-  for (let at = 0; at < SIZE * count; at++) take(`flood ${Math.floor(at / count)}`)
-  for (let at = 0; at < SIZE; at++) take(`single ${at}`)
-  let allowed = 0
-  for (let at = 0; at < 40; at++) {
-    if (take('ada')) allowed += 1
-    take(`between ${at}`)
-  }
-  expect(allowed).toBe(LIMIT)
-})
+it.each([1, 2, 3, 4])(
+  "after a flood with %i requests per key, a client can't exceed its rate limit by sending a request with a new key between its own requests",
+  (count) => {
+    const take = limiter()
+    for (let at = 0; at < SIZE * count; at++) take(`flood ${Math.floor(at / count)}`)
+    for (let at = 0; at < SIZE; at++) take(`single ${at}`)
+    let allowed = 0
+    for (let at = 0; at < 40; at++) {
+      if (take('ada')) allowed += 1
+      take(`between ${at}`)
+    }
+    expect(allowed).toBe(LIMIT)
+  },
+)

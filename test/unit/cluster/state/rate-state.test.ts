@@ -29,7 +29,7 @@ class Replica {
 }
 
 describe('rate limit counters', () => {
-  it('the windows that one batch begins are distinct, so a refund misses a later one and each expires', () => {
+  it("rate-limit windows that begin in the same log entry get distinct ids, so a refund can't affect a later window and each window expires", () => {
     const { state, timestamp } = new Replica(4)
     const apply = (command: RateCommand) =>
       state.apply(['rates', 1, command], { index: 2, term: 1, timestamp, version: 4 })

@@ -20,7 +20,7 @@ function framed(record: unknown): Buffer {
   return Buffer.concat([length, encoded])
 }
 
-it('each record is a length followed by what msgpackCodec encodes', () => {
+it('RecordWriter writes each record as a length followed by the same bytes that msgpackCodec produces', () => {
   const records = fc.array(fc.oneof(field, fc.array(field, { maxLength: 20, size: 'max' })), { maxLength: 4 })
   fc.assert(
     fc.property(records, records, fc.integer({ min: 1, max: 200 }), (first, second, capacity) => {
@@ -35,12 +35,12 @@ it('each record is a length followed by what msgpackCodec encodes', () => {
   )
 })
 
-it('an object among the fields is read back', () => {
+it('a record that RecordWriter wrote with an object among its fields decodes to the same value', () => {
   const writer = new RecordWriter(1)
   writer.write([1, { a: [-0] }, 'z'])
   expect(msgpackCodec.decode(writer.take().subarray(4))).toEqual([1, { a: [-0] }, 'z'])
 })
 
-it('a field that the codec refuses is refused', () => {
+it("RecordWriter throws for a field that msgpackCodec can't encode", () => {
   expect(() => new RecordWriter(64).write([1, undefined])).toThrow(/plain values only/)
 })

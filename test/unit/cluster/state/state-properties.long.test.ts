@@ -1,2 +1,2 @@
-// Runs the same tests at full size; see `sized`.
+// Runs the cluster state's property tests at full size; see `sized`.
 import './state-properties.test.js'

@@ -1,4 +1,5 @@
-// The budgets of the BullMQ queues from state version 4: what is refused, what gives way, and that both are reported.
+// Tests the budgets of the BullMQ queues from state version 4: what is refused, what is evicted, and that both are
+// reported.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { RESULT_NOT_STORED } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
@@ -25,7 +26,7 @@ beforeEach(() => {
   heard = q.listen('pressure')
 })
 
-/** Returns what was reported since the last call. */
+/** Returns the evictions and refusals that were reported since the last call. */
 const pressure = () =>
   heard.splice(0).map(([{ owner, action, count, budget }]) => `${owner}: ${action} ${count} ${budget}`)
 const details = () => heard.splice(0).map(([{ detail }]) => detail)
@@ -45,7 +46,7 @@ function finishNext(more: object): void {
 }
 
 describe('failed jobs', () => {
-  it('failed jobs count toward the limits, and can be retried or removed while adds are refused', () => {
+  it('failed BullMQ jobs count toward the limits, and can be retried or removed while new jobs are refused', () => {
     q.limits = { jobs: 3, doneJobBytes: 1 }
     for (const id of 'abc') [q.begin(id), q.fail(id)]
     expect([q.put('d'), q.ids('failed'), pressure()]).toEqual([refused('jobs'), 'a,b,c', ['q: refused 1 bullmqJobs']])
@@ -54,7 +55,7 @@ describe('failed jobs', () => {
     expect([q.do('remove', { id: 'a', withChildren: false }), q.put('d')]).toEqual([1, null])
   })
 
-  it('a job that fails in full queues keeps the start of its reason, and its event has all of it', () => {
+  it('a BullMQ job that fails while the queues are full stores a truncated reason, but its failed event has the full reason', () => {
     q.limits = { jobBytes: 1_000 }
     q.begin('a')
     const reason = `${'x'.repeat(99)}😀${KB}`
@@ -63,7 +64,7 @@ describe('failed jobs', () => {
     expect(details()).toEqual([expect.stringContaining('error was not stored in full')])
   })
 
-  it('version 3 reports the failed jobs that it evicts, and version 4 keeps the rest above its limits', async () => {
+  it('state version 3 reports the failed BullMQ jobs that it evicts, and version 4 keeps the remaining failed jobs even above its limits', async () => {
     q.version = 3
     withLimits(BULL_LIMITS, { endedSize: 1_000 }, () => {
       for (const id of 'abc') [q.begin(id), q.fail(id)]
@@ -78,7 +79,7 @@ describe('failed jobs', () => {
 })
 
 describe('completed jobs', () => {
-  it('the queue that holds most loses its oldest completed job, and the parent keeps the result', () => {
+  it("when completed BullMQ jobs exceed their budget, the largest queue's oldest job is evicted, and its parent keeps the result", () => {
     q.limits = { doneJobBytes: 4_000 }
     q.open(2, { queue: 'small' })
     q.put('old', { queue: 'small' })
@@ -92,7 +93,7 @@ describe('completed jobs', () => {
     expect(pressure()).toEqual(['q: evicted 1 bullmqDoneJobs'])
   })
 
-  it('completed jobs are evicted before an add is refused for memory', () => {
+  it('completed BullMQ jobs are evicted before a new job is refused for lack of memory', () => {
     q.limits = { memoryBytes: 100_000 }
     for (let at = 0; at < 20; at++) [q.begin(`c${at}`), q.complete(`c${at}`, { value: KB })]
     expect(pressure()).toEqual([])
@@ -100,7 +101,7 @@ describe('completed jobs', () => {
     expect(new Set(pressure())).toEqual(new Set(['q: evicted 1 memory', 'q: refused 1 memory']))
   })
 
-  it("a child completes even if its parent can't store the result", () => {
+  it('a BullMQ child job completes even if its parent has no space to store the result', () => {
     q.limits = { jobBytes: 400 }
     q.put('p', { hasChildren: true })
     q.begin('c', childOf('p'))
@@ -117,32 +118,38 @@ describe('sharing', () => {
     [{ jobs: 40 }, 'jobs', 40],
     [{ jobBytes: 41_000 }, 'jobBytes', 40],
     [{ memoryBytes: 200_000 }, 'memory', 93],
-  ])('with %j, a lone queue fills the limit and two more queues can still add jobs', (limits, limit, count) => {
-    q.limits = limits
-    expect(fill('q', KB)).toEqual([count, limit])
-    for (const queue of ['second', 'third']) expect(fill(queue, KB)[0]).toBeGreaterThan(0)
-    expect(heap()).toBeLessThanOrEqual(200_000)
-  })
+  ])(
+    'with the limits %j, one BullMQ queue can fill the whole limit, and two more queues can still add jobs',
+    (limits, limit, count) => {
+      q.limits = limits
+      expect(fill('q', KB)).toEqual([count, limit])
+      for (const queue of ['second', 'third']) expect(fill(queue, KB)[0]).toBeGreaterThan(0)
+      expect(heap()).toBeLessThanOrEqual(200_000)
+    },
+  )
 
-  it("a queue far above a lowered limit doesn't use up the others' reserve", () => {
+  it("a BullMQ queue that is far above a lowered limit doesn't prevent other queues from adding jobs", () => {
     for (let at = 0; at < 30; at++) q.put(undefined)
     q.limits = { jobs: 8 }
     expect([q.put(undefined), q.put(undefined, { queue: 'other' })]).toEqual([refused('jobs'), '1'])
   })
 
-  it.each(['completed', 'failed'])('a full backlog stays within the memory limit while its jobs become %s', (stage) => {
-    q.limits = { memoryBytes: 100_000 }
-    const [count] = fill('q')
-    for (let at = 0; at < count; at++) {
-      finishNext({ stage, value: KB, stacktrace: KB })
-      expect(heap()).toBeLessThanOrEqual(90_000)
-    }
-    expect([q.ids('wait'), q.table.stages.failed.size]).toEqual(['', stage === 'failed' ? count : 0])
-  })
+  it.each(['completed', 'failed'])(
+    'a full BullMQ queue stays within the memory limit while its jobs become %s',
+    (stage) => {
+      q.limits = { memoryBytes: 100_000 }
+      const [count] = fill('q')
+      for (let at = 0; at < count; at++) {
+        finishNext({ stage, value: KB, stacktrace: KB })
+        expect(heap()).toBeLessThanOrEqual(90_000)
+      }
+      expect([q.ids('wait'), q.table.stages.failed.size]).toEqual(['', stage === 'failed' ? count : 0])
+    },
+  )
 })
 
 describe('running jobs', () => {
-  it("in full queues a running job's progress and log are stored if small and reported if not, but never refused", () => {
+  it("while the BullMQ queues are full, a running job's small progress and log updates are stored, and large updates are dropped and reported without failing the job", () => {
     q.limits = { jobBytes: 4_000 }
     q.begin('a')
     fill('q', 'x'.repeat(20))
@@ -161,7 +168,7 @@ describe('running jobs', () => {
     expect(q.do('data', { id: 'a', value: KB })).toEqual(refused('jobBytes'))
   })
 
-  it('log rows are reported if the bound drops them, but not if keepLogs does', () => {
+  it("dropped rows of a BullMQ job's log are reported if the built-in limit drops them, but not if keepLogs does", () => {
     q.put('a')
     withLimits(BULL_LIMITS, { logRows: 2 }, () => {
       for (const keep of [2, 2, 2, 9]) q.do('log', { id: 'a', row: 'r', keep })
@@ -174,7 +181,7 @@ describe('schedulers', () => {
   const repeat = (more = {}) =>
     q.do('repeat', { id: 's', after: q.table.schedulers.get('s')!.jobId, dueAt: 0, opts: '{}', ...more })
 
-  it('an existing scheduler can be declared again in full queues, but no new one', () => {
+  it('while the BullMQ queues are full, an existing scheduler can be redeclared, but a new scheduler is refused', () => {
     q.limits = { jobs: 2 }
     q.do('schedule', SCHEDULE)
     fill('q')
@@ -184,7 +191,7 @@ describe('schedulers', () => {
     ])
   })
 
-  it('a scheduler whose jobs fail is postponed once its queue is full, and continues when they are removed', () => {
+  it('a BullMQ scheduler whose jobs fail is postponed once its queue is full, and continues when the failed jobs are removed', () => {
     q.limits = { jobs: 3 }
     q.do('schedule', SCHEDULE)
     for (let at = 0; at < 9; at++) {
@@ -198,7 +205,7 @@ describe('schedulers', () => {
     expect(q.ids('active')).toBe(q.table.schedulers.get('s')!.jobId)
   })
 
-  it("a scheduler that stops because its next job's id is in use is reported", () => {
+  it("a BullMQ scheduler that stops because its next job's id is in use is reported", () => {
     q.do('schedule', SCHEDULE)
     q.put(`repeat:s:${q.now + 100}`)
     expect([repeat(), details()]).toEqual([null, [expect.stringContaining('scheduler has stopped')]])

@@ -1,11 +1,11 @@
-// The rules of BullMQ that state version 4 corrects. Old log entries must still replay under the rules of version 3.
+// Tests the BullMQ rules that state version 4 corrects. Old log entries must still replay under the rules of version 3.
 import { describe, expect, it } from 'vitest'
 import { STARTED } from '../state-replica.js'
 import { BullReplica, childOf } from './bull-replica.js'
 
 describe('trimming', () => {
   it.each([{ keepCount: 1 }, { keepMs: 50 }])(
-    'trimming a failed child by %j starts its parent, which version 3 deleted',
+    'removing a failed BullMQ child job through removeOnFail (%j) starts its parent under state version 4, but deletes the parent under version 3',
     (keep) => {
       const stages = [3, 4].map((version) => {
         const q = new BullReplica(version)
@@ -25,7 +25,7 @@ describe('trimming', () => {
     },
   )
 
-  it('a parent in another queue gets its waiting event when its failed child is trimmed', () => {
+  it('a BullMQ parent job in another queue gets its waiting event when removeOnFail removes its failed child', () => {
     const q = new BullReplica(4)
     q.put('parent', { hasChildren: true })
     q.open(2, { queue: 'r' })
@@ -38,7 +38,7 @@ describe('trimming', () => {
     expect(q.events()).toEqual(['waiting parent prev=waiting-children'])
   })
 
-  it('trimming by age with a limit removes the latest of the expired jobs, and then trims by count', () => {
+  it("BullMQ's removeOnComplete with an age and a limit removes the newest of the expired jobs first, and then trims by count", () => {
     const q = new BullReplica(4)
     for (const id of 'abcd') [q.begin(id), q.complete(id), q.advance(10)]
     q.begin('e')
@@ -62,11 +62,11 @@ describe('the global rate limit', () => {
     return [q.take({ client: 2 }), q.take({ client: 2 })][1]
   }
 
-  it("the queue's window wins over the worker's, which won in version 3", () => {
+  it("a BullMQ queue's rate-limit window overrides the worker's under state version 4, but not under version 3", () => {
     expect([limitedMs(3, '1'), limitedMs(4, '1')]).toEqual([200, 60_000])
   })
 
-  it('a maximum of 0 lets one job start per window, and any number in version 3', () => {
+  it('a BullMQ rate limit of 0 lets one job start per window under state version 4, and any number under version 3', () => {
     expect([limitedMs(3, '0'), limitedMs(4, '0')]).toEqual([0, 60_000])
   })
 })
@@ -95,7 +95,7 @@ describe('declaring a scheduler again while its job is overdue', () => {
     ['replaces the run if the time zone differs', 4, { shown: '{"pattern":"0 0 * * *"}' }, 900],
     ['replaces the run if the start date is in the future', 4, { startAt: STARTED + 99 }, 900],
     ['replaces the run in version 3', 3, {}, 900],
-  ])('a declaration %s', (_, version, changes, dueMs) => {
+  ])('redeclaring a BullMQ scheduler whose job is overdue %s', (_, version, changes, dueMs) => {
     const q = new BullReplica(version)
     q.do('schedule', { ...daily, dueAt: STARTED + 5 })
     q.advance(9)
@@ -104,7 +104,7 @@ describe('declaring a scheduler again while its job is overdue', () => {
   })
 })
 
-it('a deduplication key that is extended with keepLastIfActive ends with its job, and kept its ttl in version 3', () => {
+it('a BullMQ deduplication key that is extended with keepLastIfActive ends with its job under state version 4, but keeps its TTL under version 3', () => {
   const keys = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const rule = { id: 'k', ttlMs: 99, extends: true, replaces: false, reschedules: false }
@@ -116,7 +116,7 @@ it('a deduplication key that is extended with keepLastIfActive ends with its job
   expect(keys).toEqual([1, 0])
 })
 
-it("a scheduler's last job can be cleaned once it has failed, which version 3 refused", () => {
+it("a BullMQ scheduler's last job can be cleaned after it has failed under state version 4, but not under version 3", () => {
   const kept = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const texts = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}' }
@@ -128,7 +128,7 @@ it("a scheduler's last job can be cleaned once it has failed, which version 3 re
   expect(kept).toEqual([[0], []])
 })
 
-it('adding a held-back duplicate spends a sequence number, as on Redis', () => {
+it("adding a BullMQ duplicate that keepLastIfActive had deferred increments the queue's id counter under state version 4, as on Redis", () => {
   const ids = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const deduplication = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: true }

@@ -1,4 +1,4 @@
-// Random BullMQ commands. Most name a job, run or scheduler that exists, so that they have an effect.
+// Generates random BullMQ commands. Most refer to an existing job, run or scheduler, so that they have an effect.
 import { msgpackCodec } from '../../../../../src/codec/msgpack.js'
 import {
   type BullCommand,
@@ -16,7 +16,7 @@ interface Target {
   readonly queue: string
   readonly table: BullTable | undefined
   readonly now: number
-  /** One of the process's open clients of this queue. */
+  /** The id of one of the process's open BullMQ clients for this queue, if it has any. */
   readonly client: number | undefined
 }
 
@@ -30,7 +30,10 @@ export function bullmqCommand(draw: Draw, process: Incarnation): BullCommand {
   return { ...kind(draw, target), queue, now }
 }
 
-/** Uploads a flow as one part, or adds the one that is there. It replaces no job, because the ledger can't see its jobs. */
+/**
+ * Returns a command that uploads a flow as one part, or adds the flow that was already uploaded. The flow never
+ * replaces a job, because the checker for lost jobs can't see inside uploaded parts.
+ */
 export function stagedFlowCommand(draw: Draw, process: Incarnation): ClusterCommand {
   const [queue, key, now] = ['p', 'flow', Math.floor(draw.time)]
   if (draw.state.parts.maps.table(STAGING_MAP)?.entries.has(key) && draw.chance(0.8)) {

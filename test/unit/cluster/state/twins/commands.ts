@@ -1,4 +1,5 @@
-// Random commands for every part of the cluster's state, as a process may propose them under the version in force.
+// Generates random commands for every part of the cluster's state, limited to those that the current state version
+// allows.
 import { DEFAULT_LIMITS } from '../../../../../src/cluster/state/budgets.js'
 import type { ClusterCommand, CommandOf } from '../../../../../src/cluster/state/cluster-state.js'
 import { isCommand } from '../../../../../src/cluster/state/command-schema.js'
@@ -80,7 +81,7 @@ function mapCommand(draw: Draw, key: string): MapCommand {
   return { type: 'set', map, key, value: draw.bytes(), ...end }
 }
 
-/** The map `shared` holds entries of all kinds. */
+/** Returns a random command for a session or cache entry. The map `shared` mixes entries of all kinds. */
 function visitorCommand(draw: Draw): CommandOf<'maps'> {
   const budget = draw.of('sessions', 'cache')
   const [map, key] = [draw.of(budget, budget, 'shared'), () => draw.name(...'abcdefghij')]

@@ -1,8 +1,9 @@
-// The seeded source of the twins' commands, and the state that they may refer to.
+// The seeded random source for the commands that `twins.test.ts` applies, with access to the state that those commands
+// refer to.
 import type { ClusterState } from '../../../../../src/cluster/state/cluster-state.js'
 import { SimulationRandom } from '../../../../../src/testing/base/prng.js'
 
-/** Names that an object, a sort order or a decoder may treat specially. */
+/** Names that could expose bugs in object keys, sorting or text decoding. */
 const ODD_NAMES = ['__proto__', 'length', '10', '2', '\u00e9', 'e\u0301', '\u{1f600}'.repeat(20), '\u0000', 'a:b']
 
 export class Draw {
@@ -39,7 +40,7 @@ export class Draw {
     return this.flag() ? value : undefined
   }
 
-  /** Returns from one to `most` values. */
+  /** Returns a list of between 1 and `most` values from `make`. */
   list<T>(most: number, make: (at: number) => T): T[] {
     return Array.from({ length: this.random.integer(1, most) }, (_, at) => make(at))
   }
@@ -48,12 +49,14 @@ export class Draw {
     return this.chance(this.#oddRatio) ? this.of(...ODD_NAMES) : this.of(...usual)
   }
 
-  /** Texts take one or two bytes for each character. */
+  /**
+   * Returns a random string of either one-byte or two-byte characters, because they have different memory estimates.
+   */
   text(): string {
     return this.of('x', 'x', '\u20ac').repeat(this.of(1, 1, 20, 300))
   }
 
-  /** Short and long values are stored in different forms. */
+  /** Returns random bytes of varying length, because short and long values are stored in different forms. */
   bytes(): Uint8Array {
     return new Uint8Array(this.of(0, 1, 5, 40, 40, 300)).fill(this.random.integer(0, 255))
   }

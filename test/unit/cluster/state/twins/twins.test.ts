@@ -1,6 +1,6 @@
-// Applies random commands of all parts to two replicas whose bounds are so small that each is reached all the time. One
-// runs on, under the simulator's checkers. The other is restored again and again from a snapshot that is read only after
-// further entries were applied.
+// Applies random commands to two replicas of the cluster's state, with limits so small that each is reached constantly.
+// One replica runs without interruption, under the simulator's checkers. The other is repeatedly restored from a
+// snapshot that is read only after further entries were applied.
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { BudgetPressure } from '../../../../../src/cluster/state/budgets.js'
@@ -18,7 +18,7 @@ import { Draw } from './draw.js'
 const SEEDS = sized({ quick: 6, long: 100 })
 const ENTRIES = sized({ quick: 600, long: 1_500 })
 
-/** The versions of a run, each for an equal share of its entries. */
+/** The state versions that each run goes through, each for an equal share of the run's entries. */
 // biome-ignore format: a table
 const VERSIONS = [[3, 4], [4], [1, 2, 3, 3, 4, 4], [2, 4, 4], [3], [1, 4, 4, 4]]
 
@@ -45,7 +45,7 @@ class Replica {
     this.state.events.report = (error) => expect.fail(String(error))
   }
 
-  /** Returns everything that must be the same on all replicas after the entry. */
+  /** Applies an entry, and returns the outcome that must be identical on all replicas. */
   apply({ data, context }: Entry) {
     const { state } = this
     const answer = state.apply(msgpackCodec.decode(data) as ClusterCommand, context)
@@ -65,7 +65,7 @@ type Outcome = ReturnType<Replica['apply']>
 class Twins {
   readonly steady = new Replica()
   #restored = new Replica()
-  /** A snapshot that has begun, and the entries that were applied since. */
+  /** A snapshot that was started but not yet read, and the entries that were applied since. */
   #pending: { chunks: AsyncIterable<Uint8Array>; meta: SnapshotMeta; later: [Entry, Outcome][] } | null = null
 
   get hasSnapshot(): boolean {
@@ -113,7 +113,7 @@ function shrinkBounds(): void {
 
 describe('ClusterState', () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-    'a replica that is repeatedly restored at full budgets matches one that runs on, and no job is lost (seed %i)',
+    'a replica that is repeatedly restored from snapshots while its budgets are full matches an uninterrupted replica, and no job is lost (seed %i)',
     async (seed) => {
       if (seed % 7 !== 0) shrinkBounds()
       const twins = new Twins()
