@@ -26,7 +26,7 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
   const counts = { voters: voterCount, missing, ...(majorityZone !== undefined && { majorityZone }) }
   const why = status.explanation === null ? '' : `: ${status.explanation}`
   if (own.isExcluded) return { ...counts, faultTolerance: -1, text: exclusionText(status.id) }
-  if (!status.quorumOk) return { ...counts, faultTolerance: -1, text: `This process hears no majority${why}` }
+  if (!status.quorumOk) return { ...counts, faultTolerance: -1, text: `This process can't reach a majority${why}` }
   if (own.isStalled)
     return {
       ...counts,

@@ -86,7 +86,7 @@ export class Quarantine {
       logger.warn(
         { node: node.id },
         `The second cluster that this process had created is in '${this.#abandoned}'. It starts empty, creates no cluster, and joins the older ` +
-          'one: as soon as that dials it, or through join. To begin an empty cluster instead, move that folder elsewhere',
+          'one when a member dials it, or through join. To start an empty cluster instead, move that folder elsewhere',
       )
     }
     if (this.#aside === null) return
