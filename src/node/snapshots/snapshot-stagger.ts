@@ -47,9 +47,10 @@ export class SnapshotStagger {
 /**
  * Returns the length of a round in log indexes, given that half a threshold was reached `indexCount` indexes after the
  * latest snapshot. The length is half of `everyEntries` times a power of two, so that voters whose counts differ a
- * little still agree. It is at most `indexCount`, so that every voter has a slot before the whole threshold.
+ * little still agree. It is at most `indexCount`, so that every voter has a slot before the whole threshold. It isn't
+ * rounded, so that voters still agree after one of them has doubled it.
  */
 export function roundLengthOf({ everyEntries }: ResolvedSnapshotPolicy, indexCount: number): number {
   const unit = Number.isFinite(everyEntries) ? everyEntries / 2 : 1
-  return Math.max(1, Math.floor(unit * 2 ** Math.floor(Math.log2(indexCount / unit))))
+  return unit * 2 ** Math.floor(Math.log2(indexCount / unit))
 }

@@ -79,6 +79,15 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(taken.length)
   })
 
+  test('if a few large entries fill half of everyBytes and small ones follow, the members still snapshot far apart', async () => {
+    const { leader } = await begin({ everyBytes: 200_000 })
+    await write(leader, 3, { batch: 1, sizeBytes: 36_000 })
+    await write(leader, 470, { sizeBytes: 200 })
+    const indexes = taken.map(({ index }) => index).toSorted((one, other) => one - other)
+    expect(indexes).toHaveLength(3)
+    expect(Math.min(...gapsOf(indexes))).toBeGreaterThanOrEqual(10)
+  })
+
   test('with everyMs, each voter snapshots after 0.75 to 1.25 intervals, a sixth of an interval after another', async () => {
     const { clock } = await begin({ everyMs: 6_000 })
     await clock.run(7_500)
