@@ -18,6 +18,7 @@ export interface SnapshotPolicy {
   /**
    * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait lasts from 0.75 t to 1.25 t, so that the nodes don't
    * all snapshot at the same time. If nothing was applied in the first 0.75 t, the snapshot follows within 0.5 t of the next entry.
+   * A restart begins a new wait, unless the first entry since the last snapshot is already 0.75 t old: then a snapshot follows within 0.5 t.
    * @defaultValue none
    */
   everyMs?: number | undefined

@@ -100,7 +100,7 @@ describe('staggered thresholds', () => {
   test('voters with states on disk snapshot at different indexes before their receipts reach the size limit', () => {
     const limitIndex = 1_000
     const dueAt = ['a', 'b', 'c'].map((id) => {
-      const log = { appliedIndex: 0, appliedBytes: 0, appliedWeight: 0 }
+      const log = { appliedIndex: 0, appliedTimestamp: 0, appliedBytes: 0, appliedWeight: 0 }
       const commits = { receiptsRatio: 0 }
       const runtime = {
         options: { id, seed: 1 },
