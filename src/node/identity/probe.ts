@@ -23,8 +23,12 @@ interface ProbeTarget {
   readonly expectedId?: NodeId
 }
 
-/** Node's error codes for failures that say nothing about the other side. A custom transport may pass them on. */
-const INCONCLUSIVE = /\b(EAI_AGAIN|ESERVFAIL|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
+/**
+ * Node's error codes for failures that say nothing about the other side. A custom transport may pass them on. After a
+ * `query` of `dns.resolve`, ECONNREFUSED means that the DNS server is down.
+ */
+const INCONCLUSIVE =
+  /\b(EAI_AGAIN|EAI_FAIL|ESERVFAIL|EREFUSED|query\w+ ECONNREFUSED|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
 
 /** Probes an address. Never throws or rejects, and may be called from inside a callback of the transport. */
 export async function probe(

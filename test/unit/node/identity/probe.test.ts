@@ -25,6 +25,10 @@ describe('probe', () => {
       'unknown',
       Object.assign(new Error('x'), { code: 'ETIMEDOUT' }),
     ],
+    ["a custom transport's Error for a DNS server that is down", 'unknown', new Error('queryA ECONNREFUSED b')],
+    ["a custom transport's Error for a DNS server that refuses", 'unknown', new Error('queryA EREFUSED b')],
+    ["a custom transport's Error that names EAI_FAIL", 'unknown', new Error('getaddrinfo EAI_FAIL b')],
+    ["a custom transport's Error for a closed port", 'absent', new Error('connect ECONNREFUSED 10.0.0.2:1')],
     ['any other plain Error', 'absent', new Error('no such node')],
     [
       "TCP's error for a closed port",
