@@ -76,7 +76,7 @@ export class DnsCache {
 
   #settle(key: string, done: Done, error: NodeJS.ErrnoException | null): void {
     const known = this.#known.get(key)
-    if (known === undefined) done(error, [])
+    if (known === undefined) done(error?.code === 'ECONNREFUSED' ? serverDownError(error) : error, [])
     else done(null, ...known)
   }
 
@@ -86,6 +86,14 @@ export class DnsCache {
     const [oldest] = this.#known.keys()
     if (this.#known.size > MAX_KNOWN_NAMES && oldest !== undefined) this.#known.delete(oldest)
   }
+}
+
+/**
+ * A lookup that uses `dns.resolve` reports a DNS server that is down as ECONNREFUSED. A probe would take that code for a
+ * closed port, and so for proof that no cluster exists (H49).
+ */
+function serverDownError(cause: Error): NodeJS.ErrnoException {
+  return Object.assign(new Error(`the DNS server is down: ${cause.message}`, { cause }), { code: 'EAI_AGAIN' })
 }
 
 function lookupTimeoutError(host: string): NodeJS.ErrnoException {

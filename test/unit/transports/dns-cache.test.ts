@@ -49,6 +49,15 @@ describe('DnsCache', () => {
     expect(told).toEqual(['10.0.0.1', '10.0.0.1', '10.0.0.1'])
   })
 
+  it('DnsCache reports a DNS server that refuses the connection as a temporary failure, not as a closed port', () => {
+    const [names, told] = [new DnsCache(), [] as unknown[]]
+    for (const code of ['ECONNREFUSED', 'ENOTFOUND']) {
+      ask(names, told)
+      open.pop()?.(Object.assign(new Error(`queryA ${code} db-1`), { code }), '', 4)
+    }
+    expect(told).toEqual(['EAI_AGAIN', 'ENOTFOUND'])
+  })
+
   it('DnsCache caches a result that arrives after the timeout', () => {
     const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
