@@ -3,12 +3,14 @@
 // keep old versions for it.
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
-import { contains, type Range } from '../keys.js'
+import { ALL_KEYS, contains, type Range } from '../keys.js'
 import type { Reader } from './database.js'
-import { FENCED_KEY, VALUES } from './records.js'
-import { type Entry, openIterator, type Page, readPageFrom, type Records, throwIfUnreadable } from './verified-reads.js'
+import { FENCED_KEY } from './records.js'
+import { type Entry, openIterator, type Page, readPageFrom, type Records } from './verified-reads.js'
 
 export type Direction = Pick<Range, 'reverse'>
+
+const FIRST_KEY = '\0'
 
 export class PinnedScan {
   readonly #iterator: AbstractIterator<unknown, string, Buffer>
@@ -21,7 +23,7 @@ export class PinnedScan {
     snapshot.unref()
     // abstract-level calls `ref` before each read, which throws once the snapshot is closed.
     const detached = Object.create(snapshot, { ref: { value: ignore }, unref: { value: ignore } }) as AbstractSnapshot
-    this.#iterator = openIterator(reader, detached, { gte: VALUES, lt: FENCED_KEY, reverse })
+    this.#iterator = openIterator(reader, detached, { ...ALL_KEYS, gte: FIRST_KEY, reverse })
     if (given === undefined) void snapshot.close()
   }
 
@@ -44,7 +46,7 @@ export class PinnedScan {
         const entries = await iterator.nextv(size)
         const last = entries.at(-1)?.[0]
         hasEnded = last === undefined || (range.reverse ? last < range.gte : last >= range.lt)
-        if (hasEnded) await throwIfUnreadable(iterator)
+        if (hasEnded) await this.#throwIfUnreadable(range)
         const inside = entries.filter(([key]) => contains(range, key))
         if (inside.length > 0) return inside
       }
@@ -55,5 +57,14 @@ export class PinnedScan {
       hasEnded = false
     }
     return { nextv, seek }
+  }
+
+  /**
+   * Reads past the last key, where the iterator throws if it has skipped an unreadable table. It must not seek outside
+   * its range instead, because classic-level then aborts the process if the state is empty.
+   */
+  async #throwIfUnreadable({ reverse }: Direction): Promise<void> {
+    this.#iterator.seek(reverse ? FIRST_KEY : FENCED_KEY)
+    await this.#iterator.nextv(2)
   }
 }

@@ -178,7 +178,7 @@ async function readAll(iterator: Records, limit: number): Promise<Entry[]> {
 /**
  * Moves the iterator to its end, where it throws if it has skipped an unreadable table. The cause may be an I/O error.
  */
-export async function throwIfUnreadable(iterator: Records): Promise<void> {
+async function throwIfUnreadable(iterator: Records): Promise<void> {
   iterator.seek('\0')
   await iterator.nextv(1)
 }

@@ -70,6 +70,18 @@ describe('an old view of a LevelState', () => {
     expect(driver.corruptions).toEqual([])
   })
 
+  it.each([false, true])(
+    'an iterator from before the first commit is empty after two commits (reverse: %s)',
+    async (reverse) => {
+      const driver = await Driver.open()
+      const db = driver.level('db', { consistency: 'local' })
+      await db.open()
+      const iterator = db.iterator({ reverse })
+      for (const key of ['a', 'b']) await db.put(key, 'value').then(() => driver.commit())
+      expect(await iterator.all()).toEqual([])
+    },
+  )
+
   it('a commit waits for a LevelDB read in progress, but a later read waits for neither', async () => {
     const { driver, db, levels, hooks, commit } = await openExposed()
     await commit('a', '1')
