@@ -75,7 +75,7 @@ export async function restore(
   await checkEnds(reader, shape, discards)
   const configurations: LogEntry[] = []
   for (const index of shape.configurations) {
-    const entry = await entryUnlessDiscarded(reader, index, discards)
+    const entry = await entryUnlessDiscarded(reader, { index, shape }, discards)
     if (entry === null) continue
     if (!isConfiguration(entry)) throw reader.wrong(TABLE.entry, index, `it is a ${entry.type}, not a configuration`)
     configurations.push(entry)
@@ -142,7 +142,7 @@ async function checkEnds(reader: Reader, shape: LogShape, discards: Discards): P
   }
   for (const index of new Set([baseIndex + 1, lastIndex])) {
     if (index > lastIndex || index <= baseIndex) continue
-    const entry = await entryUnlessDiscarded(reader, index, discards)
+    const entry = await entryUnlessDiscarded(reader, { index, shape }, discards)
     const term = termAt(shape, index)
     if (entry !== null && entry.term !== term) {
       throw reader.wrong(TABLE.entry, index, `its term is ${entry.term}, but its term run has term ${term}`)
@@ -151,10 +151,17 @@ async function checkEnds(reader: Reader, shape: LogShape, discards: Discards): P
 }
 
 /** Reads an entry. Returns null if it is damaged and a snapshot covers it. */
-async function entryUnlessDiscarded(reader: Reader, index: LogIndex, discards: Discards): Promise<LogEntry | null> {
+async function entryUnlessDiscarded(
+  reader: Reader,
+  { index, shape }: { readonly index: LogIndex; readonly shape: LogShape },
+  discards: Discards,
+): Promise<LogEntry | null> {
   if (index <= discards.index) return null
   try {
-    return await reader.entry(index)
+    const entry = await reader.entry(index)
+    // Under an earlier release, google/leveldb#320 may have put a truncated entry above its replacement. That misleads
+    // only a lookup, not an iterator.
+    return entry.term === termAt(shape, index) ? entry : ((await reader.iteratedEntry(index)) ?? entry)
   } catch (error) {
     if (isRaftError(error, 'RAFT_CORRUPTION') && (await discards.mayDiscard?.(index, error)) === true) return null
     throw error
@@ -195,6 +202,11 @@ class Reader {
     const record = await this.find(TABLE.entry, index)
     if (record === undefined) throw this.wrong(TABLE.entry, index, 'it is missing')
     return decodeEntry(record, index, (reason) => this.wrong(TABLE.entry, index, reason))
+  }
+
+  async iteratedEntry(index: LogIndex): Promise<LogEntry | undefined> {
+    const [found] = await this.range({ ...BYTES, gte: keyOf(TABLE.entry, index), lt: keyOf(TABLE.entry, index + 1) })
+    return found && decodeEntry(found[1], index, (reason) => this.wrong(TABLE.entry, index, reason))
   }
 
   /** Reads all records of a small table, in order. */

@@ -1,8 +1,13 @@
 // LevelLogStore avoids google/leveldb#320: no iterator is open when LevelDB may flush a write that is newer than it.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { decodeEntry } from '../../../src/codec/entry-codec.js'
+import { BYTES, type LevelDatabase } from '../../../src/stores/level/database.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
+import { keyOf, TABLE } from '../../../src/stores/level/keys.js'
 import { ALL, command, commands } from '../../../src/testing/suites/log-fixture.js'
+import { compactAll, compactFirstTable, flush, openSmallLevel, tableFiller } from '../../support/split-tables.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
 
 function gate(): { readonly opened: Promise<void>; open(): void } {
@@ -106,4 +111,26 @@ test('a LevelLogStore read of several pages returns no mix of old and new entrie
     return { ...firstPage, close }
   })
   expect(await store.read(2, 600, ALL)).toEqual([...commands(2, 99, 1), ...commands(100, 600, 2)])
+})
+
+test('a LevelLogStore opens if LevelDB has put a truncated entry above its replacement under an earlier release', async () => {
+  const level = await openSmallLevel(tempDirectory())
+  const database = level as unknown as LevelDatabase
+  const store = new LevelLogStore({ database })
+  await store.open()
+  onTestFinished(() => store.close())
+  const write = async (index: number, term: number, data: Uint8Array) => {
+    await store.write({ entries: [{ ...command(index, term), data }] })
+    await level.batch().put('\x00', Buffer.of()).put('z', Buffer.of()).write()
+  }
+  for (const compact of [flush, compactAll]) await write(1, 1, tableFiller()).then(() => compact(level))
+  level.snapshot()
+  await write(2, 1, Uint8Array.of(1)).then(() => flush(level))
+  await write(2, 2, tableFiller()).then(() => compactFirstTable(level))
+  const found = await database.get(keyOf(TABLE.entry, 2), BYTES)
+  expect(decodeEntry(found!, 2, (reason) => new Error(reason)).term).toBe(1)
+  await store.close()
+
+  expect(await store.open()).toMatchObject({ lastIndex: 2 })
+  expect((await store.read(1, 2, ALL)).map(({ term }) => term)).toEqual([1, 2])
 })
