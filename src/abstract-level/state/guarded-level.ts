@@ -3,14 +3,16 @@
 // H85).
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Level } from 'level'
+import type { Level } from 'level'
 import { RaftError } from '../../errors.js'
-import { ensureDirectory, syncDirectory } from '../../stores/files/directory.js'
+import { ensureDirectory } from '../../stores/files/directory.js'
 import { needDescriptors, retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { countOperation } from '../../stores/level/counted-batch.js'
 import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/directory-guard.js'
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
+import type { VerifiedJournals } from '../../stores/level/journal-content.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
+import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { hasCode } from '../../values.js'
 import { notOpenError } from '../errors.js'
 import type { Database, Operation } from './database.js'
@@ -41,31 +43,46 @@ const MAX_CRASHES = 5
 /** The database needs no lock of its own, because the node locks the directory and stops if it loses that lock. */
 const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
 
+/** An open LevelDB and its journal writer. */
+interface Opened {
+  readonly level: Level<string, Buffer>
+  readonly journal: JournalWriter
+}
+
 export class GuardedLevel implements Database {
-  readonly reader: Level<string, Buffer>
   readonly location: string
-  #journal: JournalWriter | null = null
+  readonly #cacheBytes: number
+  /** Replaced only once a reopening is complete, so that no read sees LevelDB without a journal that it has skipped. */
+  #opened: Opened
   /** Whether LevelDB rejects every write until it is reopened. */
   #mustReopen = false
 
-  private constructor(location: string, cacheSize: number) {
+  private constructor(location: string, cacheBytes: number, opened: Opened) {
     this.location = location
-    this.reader = new Level(location, { ...TUNING, cacheSize, keyEncoding: 'utf8', valueEncoding: 'buffer' })
+    this.#cacheBytes = cacheBytes
+    this.#opened = opened
   }
 
   /** Opens the database in `location`, or creates one. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; LevelDB's errors */
   static async open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
     await ensureDirectory(location)
-    await retryOnExhaustion(() => verifyAtStart(location, verifiedBytes), lacksFiles)
-    return await retryOnExhaustion(async () => {
-      // Construct the database only after verifying its files, because a Level opens itself on construction.
-      const database = new GuardedLevel(location, cacheBytes)
-      await database.#open().catch(async (error: unknown) => {
-        await database.#closeFiles()
-        throw error
-      })
-      return database
+    const crashes = await retryOnExhaustion(() => crashesIn(location))
+    const isSuspect = crashes >= MAX_CRASHES
+    if (isSuspect) {
+      const text = `The LevelState in '${location}' was not closed ${crashes} times in a row, so this start verifies all its tables`
+      process.emitWarning(text, 'HeliosRaftWarning')
+    }
+    // Verify again for each attempt, because a failed one may have changed the files.
+    const opened = await retryOnExhaustion(async () => {
+      const verified = await verify(location, isSuspect ? Number.POSITIVE_INFINITY : verifiedBytes)
+      await writeFile(join(location, STARTS), '.'.repeat(isSuspect ? 1 : crashes + 1))
+      return await openVerified(location, verified, cacheBytes)
     }, lacksFiles)
+    return new GuardedLevel(location, cacheBytes, opened)
+  }
+
+  get reader(): Level<string, Buffer> {
+    return this.#opened.level
   }
 
   async write(operations: readonly Operation[]): Promise<void> {
@@ -73,7 +90,7 @@ export class GuardedLevel implements Database {
     await retryOnExhaustion(async () => {
       if (this.#mustReopen) await this.#reopen()
       try {
-        await (this.#journal as JournalWriter).commit((number, options) =>
+        await this.#opened.journal.commit((number, options) =>
           writeEncoded(this.reader, [...operations, countOperation(number)], options),
         )
       } catch (error) {
@@ -81,8 +98,6 @@ export class GuardedLevel implements Database {
         throw error
       }
     }, lacksFiles)
-    // Sync the directory, because the write may have created a journal file whose directory entry LevelDB doesn't sync.
-    await syncDirectory(this.location)
   }
 
   async close(): Promise<void> {
@@ -95,18 +110,11 @@ export class GuardedLevel implements Database {
     await retryOnExhaustion(() => rm(this.location, { recursive: true, force: true }))
   }
 
-  async #open(): Promise<void> {
-    await this.reader.open()
-    // Make the journal's directory entry durable, because startup verification treats a missing journal as corruption.
-    await syncDirectory(this.location)
-    this.#journal = new JournalWriter(this.location, await newestJournal(this.location), { lock: NO_LOCK })
-  }
-
   async #closeFiles(): Promise<void> {
     try {
       await this.reader.close()
     } finally {
-      await this.#journal?.close()
+      await this.#opened.journal.close()
     }
   }
 
@@ -114,8 +122,7 @@ export class GuardedLevel implements Database {
     // Check for free file descriptors before closing the database, so that reads keep working during a shortage.
     await needDescriptors(this.location, OPENING_FILES)
     await this.#closeFiles()
-    await verify(this.location, 0)
-    await this.#open()
+    this.#opened = await openVerified(this.location, await verify(this.location, 0), this.#cacheBytes)
     this.#mustReopen = false
   }
 }
@@ -134,26 +141,32 @@ export function writeEncoded(
   return (level as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
 }
 
-async function verifyAtStart(folder: string, verifiedBytes: number): Promise<void> {
-  const path = join(folder, STARTS)
-  const { length: crashes } = await readFile(path).catch((error: unknown) => {
+async function crashesIn(folder: string): Promise<number> {
+  const { length } = await readFile(join(folder, STARTS)).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return []
     throw error
   })
-  const isSuspect = crashes >= MAX_CRASHES
-  if (isSuspect) {
-    const text = `The LevelState in '${folder}' was not closed ${crashes} times in a row, so this start verifies all its tables`
-    process.emitWarning(text, 'HeliosRaftWarning')
-  }
-  await verify(folder, isSuspect ? Number.POSITIVE_INFINITY : verifiedBytes)
-  await writeFile(path, '.'.repeat(isSuspect ? 1 : crashes + 1))
+  return length
 }
 
-async function verify(folder: string, verifiedBytes: number): Promise<void> {
+/** Resolves to null if the folder has no database yet. */
+async function verify(folder: string, verifiedBytes: number): Promise<VerifiedJournals | null> {
+  if (!(await hasDatabase(folder).catch(failDamaged))) return null
+  return await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true }).catch(failDamaged)
+}
+
+async function openVerified(folder: string, verified: VerifiedJournals | null, cacheSize: number): Promise<Opened> {
+  const options = { ...TUNING, cacheSize, keyEncoding: 'utf8', valueEncoding: 'buffer' }
+  const level = await openWithJournals<string, Buffer>(folder, verified, options).catch(failDamaged)
   try {
-    if (await hasDatabase(folder)) await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true })
+    return { level, journal: new JournalWriter(folder, await newestJournal(folder), { lock: NO_LOCK }) }
   } catch (error) {
-    // Drop the log store's advice from the message, because the node adds advice for a damaged state.
-    throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
+    await level.close()
+    throw error
   }
+}
+
+/** Drops the log store's advice from the message, because the node adds advice for a damaged state. */
+function failDamaged(error: unknown): never {
+  throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
 }

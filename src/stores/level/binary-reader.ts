@@ -36,6 +36,11 @@ export class LevelReader {
     return new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0, true)
   }
 
+  /** Reads an eight-byte little-endian integer, which is exact only below 2^53. */
+  fixed64(): number {
+    return this.fixed32() + this.fixed32() * 2 ** 32
+  }
+
   bytes(length: number): Uint8Array {
     const end = this.#at + length
     if (end > this.#bytes.length) throw new RangeError(ENDS_EARLY)

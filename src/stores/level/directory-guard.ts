@@ -14,9 +14,9 @@ import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
+import { lastSequenceIn, replayable, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
 import { type Manifest, readManifest } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
-import type { VerifiedJournal } from './skipped-journals.js'
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
 const ROOT = 'CURRENT'
@@ -97,7 +97,7 @@ async function isUnfinished(folder: string, names: readonly string[], content: r
  * to end, and in the rest only the data that startup relies on is verified. In a long log, each start picks tables at
  * random, so that damage that makes LevelDB crash the process is found within a few restarts.
  * @param options - `verifiesIndexes` also verifies the index and the filter of every table, which lookups by key rely on
- * @returns the journals that LevelDB must replay, for `restoreSkippedJournals`
+ * @returns the journals that LevelDB must replay, for `openWithJournals`
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
 export async function verifyDatabase(
@@ -105,16 +105,17 @@ export async function verifyDatabase(
   verifiedBytes: number = VERIFIED_BYTES,
   repair: BlockRepair = { folder },
   { verifiesIndexes = false }: { readonly verifiesIndexes?: boolean } = {},
-): Promise<readonly VerifiedJournal[]> {
+): Promise<VerifiedJournals> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
   const highWaterMark = await readHighWaterMark(folder)
   // Ignore the high-water mark if LevelDB has since flushed the journal that it refers to, which may also have happened
   // under another release of this library.
   const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
-  const journals = await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
+  const found = await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
   await checkTables(folder, names, { ...manifest, verifiedBytes, verifiesIndexes }, repair)
-  return journals
+  const journals = found.journals.filter(({ records }) => records.length > 0)
+  return { journals, lastSequence: Math.max(manifest.lastSequence, found.lastSequence) }
 }
 
 async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
@@ -149,17 +150,20 @@ async function checkJournals(
   folder: string,
   journals: readonly number[],
   highWaterMark: HighWaterMark | null,
-): Promise<readonly VerifiedJournal[]> {
+): Promise<VerifiedJournals> {
   const verified: VerifiedJournal[] = []
+  let lastSequence = 0
   const known = highWaterMark?.write ?? 0
   let count: number | null = null
   let damage: RaftError | null = null
   let hasWriteAfterDamage = false
   for (const number of journals) {
     const path = join(folder, journalName(number))
-    const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
-    verified.push({ number, records })
+    const scan = scanJournal(await withPathInError(path, readFile(path)))
+    const { records, damagedAt, behind } = scan
+    verified.push({ number, records: replayable(scan) })
     for (const [at, record] of [...records, ...behind].entries()) {
+      lastSequence = Math.max(lastSequence, lastSequenceIn(record))
       const next = countIn(record)
       if (next === null) continue
       const isAfterDamage = at >= records.length
@@ -176,7 +180,7 @@ async function checkJournals(
     }
     if (damagedAt !== null) damage ??= damaged(path, unreadable(damagedAt))
   }
-  if (highWaterMark === null || (count ?? 0) >= known) return verified
+  if (highWaterMark === null || (count ?? 0) >= known) return { journals: verified, lastSequence }
   const reason = `its end is lost: the log had reached write ${known}, but the last one found is write ${count ?? 0}`
   throw damaged(join(folder, journalName(highWaterMark.journal)), reason)
 }

@@ -17,6 +17,27 @@ export function journalsAmong(names: Iterable<string>): readonly number[] {
     .sort((a, b) => a - b)
 }
 
+/** A journal's second name, which LevelDB ignores. See `kept-journals.ts`. */
+export interface KeptJournal {
+  readonly number: number
+  /** The database's highest sequence number when the journal was kept. */
+  readonly lastSequence: number
+  readonly recordCount: number
+}
+
+export function keptJournalName({ number, lastSequence, recordCount }: KeptJournal): string {
+  return `${digits(number)}-${lastSequence}-${recordCount}.kept`
+}
+
+/** Returns the kept journals among `names`, oldest first. */
+export function keptJournalsAmong(names: Iterable<string>): readonly KeptJournal[] {
+  return [...names]
+    .map((name) => /^(\d{6,})-(\d+)-(\d+)\.kept$/.exec(name))
+    .filter((match) => match !== null)
+    .map((match) => ({ number: Number(match[1]), lastSequence: Number(match[2]), recordCount: Number(match[3]) }))
+    .sort((a, b) => a.number - b.number)
+}
+
 function digits(number: number): string {
   return String(number).padStart(6, '0')
 }

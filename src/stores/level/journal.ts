@@ -14,7 +14,7 @@ const LAST = 4
 export type JournalRecord = readonly Uint8Array[]
 
 /** The result of scanning a journal. */
-interface JournalScan {
+export interface JournalScan {
   /** The intact records before the first damage. */
   readonly records: readonly JournalRecord[]
   /** Offset of the first damaged or incomplete record; null if the journal ends with an intact one. */

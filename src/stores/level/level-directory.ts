@@ -22,7 +22,7 @@ import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
-import { restoreSkippedJournals } from './skipped-journals.js'
+import { openWithJournals } from './skipped-journals.js'
 import { hasCode } from '../../values.js'
 
 /** A LevelDatabase stored in `<location>/log`. */
@@ -95,21 +95,14 @@ export class LevelDirectory implements LevelDatabase {
     const original = logFolder(this.location, 'level')
     if (!(await syncDirectory(folder))) throw needsSync(folder)
     const isNew = !(await hasDatabase(folder))
-    const journals = isNew
-      ? []
+    const verified = isNew
+      ? null
       : await verifyDatabase(original, undefined, repair).catch(async (error: unknown) => {
           await refuseIfLocked(folder)
           throw fileFailure(`The log in '${original}' can't be read`, error)
         })
-    // Construct it only now, because a Level opens itself as soon as it is created. LevelDB takes any error in accessing
-    // CURRENT for a missing database, and creating one would delete the tables.
-    const level = new Level<Uint8Array, Uint8Array>(folder, { ...BYTES, createIfMissing: isNew })
-    await level.open()
+    const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, BYTES)
     try {
-      await restoreSkippedJournals(level, journals)
-      // LevelDB doesn't sync the directory after creating a journal, and `verifyDatabase` treats a missing journal as
-      // corruption.
-      await syncDirectory(folder)
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
       return { level, journal }
     } catch (error) {

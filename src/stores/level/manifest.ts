@@ -6,6 +6,8 @@ import { LevelReader } from './binary-reader.js'
 export interface Manifest {
   /** Number of the oldest journal not yet flushed to tables. 0 for a database that was never opened. */
   readonly logNumber: number
+  /** The highest sequence number that LevelDB had given to an operation at the last edit. */
+  readonly lastSequence: number
   /** The live tables, keyed by file number. */
   readonly tables: ReadonlyMap<number, TableFile>
 }
@@ -20,13 +22,15 @@ interface TableFile {
 export function readManifest(edits: readonly (readonly Uint8Array[])[]): Manifest {
   const tables = new Map<number, TableFile>()
   let logNumber: number | null = null
+  let lastSequence = 0
   for (const fragments of edits) {
     const reader = new LevelReader(fragments.length === 1 ? (fragments[0] as Uint8Array) : Buffer.concat(fragments))
     while (!reader.isAtEnd) {
       const tag = reader.varint()
       if (tag === 1) reader.text()
       else if (tag === 2) logNumber = reader.varint()
-      else if (tag === 3 || tag === 4 || tag === 9) reader.varint()
+      else if (tag === 4) lastSequence = reader.varint()
+      else if (tag === 3 || tag === 9) reader.varint()
       else if (tag === 5) skipCompactPointer(reader)
       else if (tag === 6) tables.delete(tableOf(reader))
       else if (tag === 7) addTable(reader, tables)
@@ -34,7 +38,7 @@ export function readManifest(edits: readonly (readonly Uint8Array[])[]): Manifes
     }
   }
   if (logNumber === null) throw new RangeError('it names no journal')
-  return { logNumber, tables }
+  return { logNumber, lastSequence, tables }
 }
 
 function skipCompactPointer(reader: LevelReader): void {

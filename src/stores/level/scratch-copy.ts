@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileFailure } from '../files/directory.js'
 
-const DATABASE_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log))$/
+const DATABASE_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log)|[\d-]+\.kept)$/
 
 /** Copies the database, which the caller has locked, and returns the copy's folder. Rejects with RAFT_STORAGE. */
 export async function makeScratchCopy(folder: string): Promise<string> {

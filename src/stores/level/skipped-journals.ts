@@ -1,70 +1,61 @@
-// Restores the writes that LevelDB drops when it can't open or read a journal during recovery, as when file descriptors
+// Keeps the writes that LevelDB drops when it can't open or read a journal during recovery, as when file descriptors
 // run out at that moment. It reports success, deletes the journal, and mentions the error only in its info log. The
 // option that prevents this, `paranoid_checks`, is not available in classic-level.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { textOf } from '../../errors.js'
+import { Level, type DatabaseOptions } from 'level'
+import { syncDirectory } from '../files/directory.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
-import { damaged } from '../files/failures.js'
-import { LevelReader } from './binary-reader.js'
-import { countIn } from './counted-batch.js'
-import { BYTES, type LevelDatabase } from './database.js'
+import { BYTES } from './database.js'
 import { lacksFiles } from './failures.js'
-import type { JournalRecord } from './journal.js'
-
-/** A journal's intact records, read before LevelDB was opened. */
-export interface VerifiedJournal {
-  readonly number: number
-  readonly records: readonly JournalRecord[]
-}
-
-type OpenLevel = Pick<LevelDatabase, 'open' | 'close' | 'batch'> & { readonly location: string }
-/** A null value deletes the key. */
-type Operation = readonly [key: Uint8Array, value: Uint8Array | null]
+import { operationsIn, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
+import { keepJournals, releaseJournals } from './kept-journals.js'
 
 const INFO_LOG = 'LOG'
 const IGNORED_READ_ERROR = /\(ignoring error\).*IO error/
-/** Bytes before the operations of a write: sequence number (8), count (4). */
-const HEADER_BYTES = 12
-const PUT = 1
 
 /**
- * Writes the journals' content again, unless LevelDB's info log confirms that it has replayed them all. Repeating the
- * writes is harmless. Call it right after opening the database, before any other write.
- * @throws RaftError RAFT_CORRUPTION if that fails, because the journals are gone by then
+ * Opens LevelDB with all writes of its journals, and syncs the directory. After a failure or a crash at any step, the
+ * next call still finds those writes.
+ * @param verified - null to create a database
+ * @throws RaftError RAFT_CORRUPTION; LevelDB's and the system's errors
  */
-export async function restoreSkippedJournals(level: OpenLevel, journals: readonly VerifiedJournal[]): Promise<void> {
-  const used = journals.filter(({ records }) => records.length > 0)
-  if (used.length === 0 || (await hasReplayed(level.location, used))) return
-  const operations = used.flatMap(({ records }) => records.flatMap(operationsIn))
-  await retryOnExhaustion(() => write(level, operations), lacksFiles).catch((error: unknown) => {
-    const reason = `LevelDB may have skipped it, and its writes can't be stored again (${textOf(error)})`
-    throw damaged(`'${level.location}'`, 'The journal', reason)
-  })
+export async function openWithJournals<K, V>(
+  folder: string,
+  verified: VerifiedJournals | null,
+  options: DatabaseOptions<K, V>,
+): Promise<Level<K, V>> {
+  const journals = verified === null ? [] : await keepJournals(folder, verified)
+  // Construct it only now, because a Level opens itself as soon as it is created. LevelDB takes any error in accessing
+  // CURRENT for a missing database, and creating one would delete the tables.
+  const level = new Level<K, V>(folder, { ...options, createIfMissing: verified === null })
+  await level.open()
+  try {
+    if (!(await hasReplayed(folder, journals))) await retryOnExhaustion(() => writeAgain(level, journals), lacksFiles)
+    // LevelDB doesn't sync the directory after creating a journal, and `verifyDatabase` treats a missing journal as
+    // corruption.
+    await syncDirectory(folder)
+    await releaseJournals(folder)
+    return level
+  } catch (error) {
+    await level.close()
+    throw error
+  }
 }
 
 async function hasReplayed(folder: string, journals: readonly VerifiedJournal[]): Promise<boolean> {
+  if (journals.length === 0) return true
   // LevelDB runs without an info log if it can't create one, which confirms nothing.
   const text = await retryOnExhaustion(() => readFile(join(folder, INFO_LOG), 'latin1')).catch(() => '')
   const replayed = [...text.matchAll(/Recovering log #(\d+)/g)].map(([, number]) => Number(number))
   return journals.every(({ number }) => replayed.includes(number)) && !IGNORED_READ_ERROR.test(text)
 }
 
-function operationsIn(record: JournalRecord): readonly Operation[] {
-  const reader = new LevelReader(Buffer.concat(record).subarray(HEADER_BYTES))
-  const operations: Operation[] = []
-  while (!reader.isAtEnd) {
-    const isPut = reader.varint() === PUT
-    operations.push([reader.text(), isPut ? reader.text() : null])
-  }
-  // Leave out the write's number, because numbering starts again in the new journal.
-  return countIn(record) === null ? operations : operations.slice(0, -1)
-}
-
-async function write(level: OpenLevel, operations: readonly Operation[]): Promise<void> {
+/** Writes the journals' content as one batch. That is harmless if LevelDB has replayed them after all. */
+async function writeAgain<K, V>(level: Level<K, V>, journals: readonly VerifiedJournal[]): Promise<void> {
   await level.open()
   const batch = level.batch()
-  for (const [key, value] of operations) {
+  for (const [key, value] of operationsIn(journals)) {
     if (value === null) batch.del(key, BYTES)
     else batch.put(key, value, BYTES)
   }

@@ -111,7 +111,7 @@ describe('a cleanly closed LevelDB log', () => {
     await logStore.open()
     await logStore.close()
     const folder = join(directory, 'log')
-    await expect(verifyDatabase(folder, 0)).resolves.toEqual([expect.objectContaining({ number: expect.any(Number) })])
+    await expect(verifyDatabase(folder, 0)).resolves.toMatchObject({ lastSequence: expect.any(Number) })
     let seen = 0
     for (const name of (await readdir(folder)).filter((file) => file.endsWith('.ldb'))) {
       const path = join(folder, name)

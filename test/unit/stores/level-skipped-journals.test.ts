@@ -1,15 +1,26 @@
 // Files of a LevelDB log that pass verification, and then fail while LevelDB itself opens the database.
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, truncateSync } from 'node:fs'
+import { link, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
-import { levelStorage } from '../../../src/stores/level/index.js'
+import { LevelLogStore, levelStorage } from '../../../src/stores/level/index.js'
 import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
+import {
+  beforeLevelOpens,
+  failNextChainedBatch,
+  makeUnopenable,
+  makeUnreadable,
+} from '../../support/level-open-faults.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+
+vi.mock('node:fs/promises', async (original) => {
+  const real = await original<typeof import('node:fs/promises')>()
+  return { ...real, link: vi.fn(real.link), unlink: vi.fn(real.unlink) }
+})
 
 const VOTE = { currentTerm: 2, votedFor: 'b' }
 const ENTRIES = [...commands(1, 3, 1), ...commands(4, 5, 2)]
-const native = Level.prototype as unknown as { _open(options: unknown): Promise<void>; _chainedBatch(): unknown }
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -28,24 +39,6 @@ async function closedLog() {
   return { store, folder, journal: join(folder, readdirSync(folder).find((name) => name.endsWith('.log'))!) }
 }
 
-function beforeLevelOpens(fault: () => void): void {
-  const { _open } = native
-  vi.spyOn(native, '_open').mockImplementationOnce(function (this: unknown, options) {
-    fault()
-    return _open.call(this, options)
-  })
-}
-
-function makeUnopenable(path: string): void {
-  rmSync(path)
-  symlinkSync(`${path}.missing`, path)
-}
-
-function makeUnreadable(path: string): void {
-  rmSync(path)
-  mkdirSync(path)
-}
-
 test.runIf(process.platform === 'linux').each([
   ['open', makeUnopenable],
   ['read', makeUnreadable],
@@ -62,20 +55,64 @@ test.runIf(process.platform === 'linux').each([
   },
 )
 
+/** Returns a closed log whose journal LevelDB has skipped and deleted in an opening that then failed. */
+async function interruptedLog(prepare?: () => unknown) {
+  const log = await closedLog()
+  prepare?.()
+  beforeLevelOpens(() => makeUnopenable(log.journal))
+  failNextChainedBatch()
+  await expect(log.store.open()).rejects.toMatchObject({
+    code: 'RAFT_STORAGE',
+    message: expect.stringContaining('No space left on device'),
+  })
+  expect(readdirSync(log.folder).map((name) => join(log.folder, name))).not.toContain(log.journal)
+  return log
+}
+
+const keptIn = (folder: string) => readdirSync(folder).filter((name) => name.endsWith('.kept'))
+
+test.runIf(process.platform === 'linux').each([
+  ['with', () => undefined],
+  ['without', () => vi.mocked(link).mockRejectedValueOnce(Object.assign(new Error('link'), { code: 'EPERM' }))],
+])('a LevelDB log regains a skipped journal after two interrupted starts, %s hard links', async (_, prepare) => {
+  const { store, folder } = await interruptedLog(prepare)
+  failNextChainedBatch()
+  await expect(store.open()).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
+  for (const readOnly of [true, false, false]) {
+    expect(await store.open({ readOnly })).toMatchObject({ hardState: VOTE, lastIndex: 5 })
+    expect(await store.read(1, 9, ALL)).toEqual(ENTRIES)
+    expect(keptIn(folder)).toHaveLength(readOnly ? 1 : 0)
+    await store.close()
+  }
+})
+
 test.runIf(process.platform === 'linux')(
-  "a LevelDB log fails with RAFT_CORRUPTION if the writes of a skipped journal can't be stored again",
+  'a LevelDB log fails with RAFT_CORRUPTION if a kept journal has lost writes',
   async () => {
-    const { store, journal } = await closedLog()
-    beforeLevelOpens(() => makeUnopenable(journal))
-    vi.spyOn(native, '_chainedBatch').mockImplementationOnce(() => {
-      throw new Error('No space left on device')
-    })
-    await expect(store.open()).rejects.toMatchObject({
-      code: 'RAFT_CORRUPTION',
-      message: expect.stringContaining('No space left on device'),
-    })
+    const { store, folder } = await interruptedLog()
+    truncateSync(join(folder, keptIn(folder)[0]!), 10)
+    await expect(store.open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   },
 )
+
+test.each([
+  ['a journal', 1],
+  ['a table', 2],
+])('a kept journal does not undo a vote that an earlier release has since stored in %s', async (_, starts) => {
+  const { store, folder } = await closedLog()
+  beforeLevelOpens(() => vi.mocked(unlink).mockRejectedValueOnce(new Error('killed')))
+  await expect(store.open()).rejects.toThrow('killed')
+  expect(keptIn(folder)).toHaveLength(1)
+  const hardState = { currentTerm: 3, votedFor: 'c' }
+  for (let start = 0; start < starts; start++) {
+    const earlier = new LevelLogStore({ database: new Level(folder) })
+    await earlier.open()
+    if (start === 0) await earlier.write({ hardState })
+    await earlier.close()
+  }
+  expect(await store.open()).toMatchObject({ hardState })
+  expect(keptIn(folder)).toEqual([])
+})
 
 test('opening a LevelDB log writes nothing again if LevelDB has replayed the journal', async () => {
   const { store, folder } = await closedLog()

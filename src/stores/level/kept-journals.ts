@@ -1,0 +1,68 @@
+// Gives LevelDB's journals a second name while it opens, so that they outlive its deletion of one that it has skipped.
+// The kept journals are always the newest ones, even after a power cut, because writing only older ones again would
+// undo later writes.
+import { copyFile, link, readFile, rename, unlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { syncDirectory } from '../files/directory.js'
+import { retryOnExhaustion } from '../files/exhaustion.js'
+import { namesIn, openFile } from '../files/open-file.js'
+import { DamagedFile } from './directory-guard.js'
+import { journalName, type KeptJournal, keptJournalName, keptJournalsAmong } from './file-names.js'
+import { scanJournal } from './journal.js'
+import { replayable, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
+
+const UNFINISHED_COPY = 'journal-copy'
+
+/**
+ * Durably keeps the journals whose writes the database must have once it is open, and returns them. Those are the
+ * verified ones, or the ones that an interrupted opening has kept.
+ * @throws RaftError RAFT_CORRUPTION; the system's errors
+ */
+export async function keepJournals(
+  folder: string,
+  { journals, lastSequence }: VerifiedJournals,
+): Promise<readonly VerifiedJournal[]> {
+  const kept = keptJournalsAmong(await namesIn(folder))
+  // Any later write makes them obsolete, also one by a release that ignores them.
+  if (journals.length === 0 && kept.every((journal) => journal.lastSequence >= lastSequence))
+    return await Promise.all(kept.map((journal) => readKept(folder, journal)))
+  await releaseJournals(folder)
+  for (const { number, records } of journals.toReversed())
+    await keep(folder, { number, lastSequence, recordCount: records.length })
+  return journals
+}
+
+/** Durably deletes the kept journals. */
+export async function releaseJournals(folder: string): Promise<void> {
+  for (const journal of keptJournalsAmong(await namesIn(folder))) {
+    await unlink(join(folder, keptJournalName(journal)))
+    await syncDirectory(folder)
+  }
+}
+
+async function keep(folder: string, journal: KeptJournal): Promise<void> {
+  const [source, target] = [join(folder, journalName(journal.number)), join(folder, keptJournalName(journal))]
+  // A killed process may not have synced its last writes.
+  await syncFile(source)
+  await link(source, target).catch(async () => {
+    // Some file systems have no hard links. Any other cause fails the copy too.
+    const copy = join(folder, UNFINISHED_COPY)
+    await retryOnExhaustion(() => copyFile(source, copy))
+    await syncFile(copy)
+    await rename(copy, target)
+  })
+  await syncDirectory(folder)
+}
+
+async function readKept(folder: string, journal: KeptJournal): Promise<VerifiedJournal> {
+  const path = join(folder, keptJournalName(journal))
+  const records = replayable(scanJournal(await retryOnExhaustion(() => readFile(path))))
+  if (records.length !== journal.recordCount)
+    throw new DamagedFile(path, `it has ${records.length} intact writes, not ${journal.recordCount}`)
+  return { number: journal.number, records }
+}
+
+async function syncFile(path: string): Promise<void> {
+  const file = await openFile(path, 'r+')
+  await file.sync().finally(() => file.close())
+}
