@@ -1,5 +1,6 @@
 // What a LevelStore needs from the disk. `level-databases.ts` implements it with LevelDB, and the simulator in memory.
 import type { AbstractIterator, AbstractIteratorOptions, AbstractLevel } from 'abstract-level'
+import type { ProgressLog } from '../../node/disks/open-context.js'
 
 /** The read methods of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
 export interface Reader extends Pick<AbstractLevel<unknown, string, Buffer>, 'getSync' | 'getMany' | 'snapshot'> {
@@ -22,7 +23,7 @@ export interface Database {
 /** The databases of one state: the current one, one that a snapshot is being restored into, and scratch databases. */
 export interface Databases {
   /** Opens the database of the last commit, and deletes all others. */
-  openCurrent(): Promise<Database>
+  openCurrent(log: ProgressLog): Promise<Database>
   /** Creates an empty database. */
   openNext(): Promise<Database>
   /** Creates an empty database whose writes needn't be durable, and which never becomes the current one. */

@@ -149,8 +149,8 @@ async function crashesIn(folder: string): Promise<number> {
   return length
 }
 
-/** Resolves to null if the folder has no database yet. */
-async function verify(folder: string, verifiedBytes: number): Promise<VerifiedJournals | null> {
+/** Verifies the files of a closed database. Resolves to null if the folder has no database yet. */
+export async function verify(folder: string, verifiedBytes: number): Promise<VerifiedJournals | null> {
   if (!(await hasDatabase(folder).catch(failDamaged))) return null
   return await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true }).catch(failDamaged)
 }
@@ -167,6 +167,6 @@ async function openVerified(folder: string, verified: VerifiedJournals | null, c
 }
 
 /** Drops the log store's advice from the message, because the node adds advice for a damaged state. */
-function failDamaged(error: unknown): never {
+export function failDamaged(error: unknown): never {
   throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
 }

@@ -3,12 +3,14 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { RaftError } from '../../errors.js'
+import type { ProgressLog } from '../../node/disks/open-context.js'
 import { refuse } from '../../option-checks.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { namesIn } from '../../stores/files/open-file.js'
 import type { Database, Databases } from './database.js'
 import { GuardedLevel, type GuardedLevelOptions } from './guarded-level.js'
+import { openRepaired } from './repair.js'
 import { openScratchLevel } from './scratch-level.js'
 
 const CURRENT = 'current-db'
@@ -29,8 +31,8 @@ export class LevelDatabases implements Databases {
     this.#options = options
   }
 
-  /** Opens the current database, and deletes all others. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
-  async openCurrent(): Promise<Database> {
+  /** Opens and, if necessary, repairs the current database, and deletes all others. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+  async openCurrent(log: ProgressLog): Promise<Database> {
     const names = await namesIn(this.#folder)
     const databases = names.filter((name) => DATABASE.test(name))
     const isNamed = names.includes(CURRENT)
@@ -46,7 +48,7 @@ export class LevelDatabases implements Databases {
     for (const name of databases)
       if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
     this.#newest = Number(DATABASE.exec(current)?.[1])
-    return await GuardedLevel.open(join(this.#folder, current), this.#options)
+    return await openRepaired(join(this.#folder, current), this.#options, log)
   }
 
   openNext(): Promise<Database> {

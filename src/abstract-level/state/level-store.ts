@@ -3,6 +3,8 @@
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
+import type { NodeOpenContext } from '../../node/disks/open-context.js'
+import { ignore } from '../../node/platform/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
@@ -12,14 +14,13 @@ import { LEVEL_LIMITS } from '../limits.js'
 import { ChangeLog, type Writes } from './change-log.js'
 import type { Database, Databases, Operation } from './database.js'
 import { Generations } from './generations.js'
-import { type Direction, PinnedScan } from './pinned-scan.js'
-import { failRebuild, rebuild } from './rebuild.js'
+import type { Direction } from './pinned-scan.js'
 import {
   addRecords,
   corruptionError,
   decodeSummary,
   encodeSummary,
-  FENCED_KEY,
+  fencedOperation,
   nextHash,
   receiptKey,
   RECEIPTS,
@@ -184,49 +185,23 @@ export class LevelStore {
     this.changes.reset(this.#summary)
   }
 
-  async #open({ folder, reportCorruption }: StateOpenContext): Promise<Uint8Array[]> {
+  async #open({ folder, reportCorruption, logProgress = ignore }: NodeOpenContext): Promise<Uint8Array[]> {
     const databases = this.#databasesIn(folder)
-    let database = this.#hold(await databases.openCurrent(), databases)
+    const database = this.#hold(await databases.openCurrent(logProgress), databases)
     const { reader } = database.database
-    // Read the summary with an iterator, because a lookup may be wrong in a database that must be rebuilt.
-    const [records, [fenced]] = await retryOnExhaustion(
-      async () =>
-        [
-          await reader.iterator({ gte: SUMMARY_KEY, lt: RECEIPTS.lt }).all(),
-          await reader.getMany([FENCED_KEY]),
-        ] as const,
+    const records = await retryOnExhaustion(
+      () => reader.iterator({ gte: SUMMARY_KEY, lt: RECEIPTS.lt }).all(),
       lacksFiles,
     )
     const summary = records.find(([key]) => key === SUMMARY_KEY)?.[1]
     const receipts = records.filter(([key]) => key >= RECEIPTS.gte)
     if ((summary === undefined) !== (receipts.length === 0)) throw corruptionError()
     this.#summary = summary === undefined ? { hash: 0, index: 0 } : decodeSummary(summary)
-    const lastReceipt = receipts.at(-1)?.[0]
-    if (lastReceipt !== undefined && lastReceipt !== fenced?.toString()) {
-      const operations = records.map(([key, value]): Operation => ({ type: 'put', key, value }))
-      database = await this.#rebuild(database, databases, [...operations, fencedOperation(lastReceipt)])
-    }
     const layers = [{ buffer: new WriteBuffer() }] as const
     const receiptKeys = receipts.map(([key]) => key)
     this.#opened = { databases, reportCorruption, database, committed: database, layers, receiptKeys }
     this.changes.reset(this.#summary)
     return receipts.map(([, receipt]) => receipt)
-  }
-
-  /** Replaces the current database by a copy of its keys and values, plus `last`. */
-  async #rebuild(old: VersionedDatabase, databases: Databases, last: readonly Operation[]): Promise<VersionedDatabase> {
-    // Pin the tables first, because a background compaction could still undo a deletion.
-    const scan = new PinnedScan(old.database.reader, undefined, ALL_KEYS)
-    const next = this.#hold(await databases.openNext().catch(failRebuild), databases)
-    try {
-      await rebuild(scan, next.database, last)
-    } catch (error) {
-      this.#generations.release(next)
-      throw error
-    }
-    await databases.makeCurrent(next.database)
-    this.#generations.release(old)
-    return next
   }
 
   async #commit({ index, receipt, keepAfter }: StateCommit): Promise<void> {
@@ -277,10 +252,6 @@ export class LevelStore {
 
 function buffersOf(layers: readonly Layer[]): WriteBuffer[] {
   return layers.map(({ buffer }) => buffer)
-}
-
-function fencedOperation(lastReceipt: string): Operation {
-  return { type: 'put', key: FENCED_KEY, value: Buffer.from(lastReceipt) }
 }
 
 /** Writes a snapshot's entries into an empty database, a page at a time. */

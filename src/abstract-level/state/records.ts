@@ -87,6 +87,11 @@ export function receiptKey(index: LogIndex): string {
   return RECEIPTS.gte + String(index).padStart(16, '0')
 }
 
+/** Returns the operation that records that no snapshot has spanned two writes up to the commit of this receipt. */
+export function fencedOperation(lastReceipt: string): Operation {
+  return { type: 'put', key: FENCED_KEY, value: Buffer.from(lastReceipt) }
+}
+
 /** Extends the running hash of all writes by one write. */
 export function nextHash(hash: number, key: string, sealed: Sealed | null): number {
   const FNV_PRIME = 0x01000193

@@ -17,6 +17,7 @@ import { isThenable } from '../platform/promises.js'
 import { snapshotChunks } from '../platform/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
+import type { NodeOpenContext, ProgressLog } from './open-context.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
@@ -27,6 +28,7 @@ export interface DiskOwner {
   readonly rules: DiskRules
   /** Whether a state must be left out of the snapshot that `signal` identifies. */
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
+  readonly logProgress?: ProgressLog
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
 }
@@ -109,9 +111,11 @@ export class DiskState implements Machine {
     this.#name = name
     this.#owner = owner
     const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
+    const logProgress: ProgressLog = (fields, message) => owner.logProgress?.({ state: name, ...fields }, message)
+    const context: NodeOpenContext = { folder, reportCorruption, logProgress }
     let receipts: readonly Receipt[]
     try {
-      receipts = decodeAll(await this.#disk.open({ folder, reportCorruption }))
+      receipts = decodeAll(await this.#disk.open(context))
     } catch (error) {
       throw openError(name, error)
     }

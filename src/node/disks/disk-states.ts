@@ -8,6 +8,7 @@ import type { DiskRules } from '../rules/disk-rules.js'
 import { foreignStateError, lostDiskError, misplacedStateError, StateCorruption } from './disk-errors.js'
 import type { DiskOwner, DiskState } from './disk-state.js'
 import type { NamedDiskStates } from './find-disks.js'
+import type { ProgressLog } from './open-context.js'
 import type { KeptResult, Receipt } from './receipt.js'
 
 /** The log that the states belong to. */
@@ -30,6 +31,8 @@ export class DiskStates implements DiskOwner {
   storeId = ''
   /** Commit receipts up to this index may be deleted. */
   keepAfter: LogIndex = 0
+  /** Set before `open` if there is a logger. */
+  logProgress: ProgressLog = ignore
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** Each state's stored receipts, kept from `open` until `check` has verified them. */

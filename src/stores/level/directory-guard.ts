@@ -118,7 +118,8 @@ export async function verifyDatabase(
   return { journals, lastSequence: Math.max(manifest.lastSequence, found.lastSequence) }
 }
 
-async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
+/** Reads and verifies the current manifest. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE */
+export async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
   const root = join(folder, ROOT)
   const name = await withPathInError(root, readFile(root, 'latin1'))
   if (!/^MANIFEST-\d+\n$/.test(name) || !names.has(name.trimEnd())) {

@@ -12,7 +12,8 @@ export interface Manifest {
   readonly tables: ReadonlyMap<number, TableFile>
 }
 
-interface TableFile {
+export interface TableFile {
+  readonly level: number
   readonly sizeBytes: number
   readonly smallestKey: Uint8Array
   readonly largestKey: Uint8Array
@@ -53,6 +54,6 @@ function tableOf(reader: LevelReader): number {
 }
 
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
-  const number = tableOf(reader)
-  tables.set(number, { sizeBytes: reader.varint(), smallestKey: reader.text(), largestKey: reader.text() })
+  const [level, number] = [reader.varint(), reader.varint()]
+  tables.set(number, { level, sizeBytes: reader.varint(), smallestKey: reader.text(), largestKey: reader.text() })
 }

@@ -11,10 +11,10 @@ const MAX_BYTES = 64 * 1024 * 1024
 const MAX_EXPANSION = 22
 
 /** Decompresses a Snappy block. Throws a RangeError for invalid input. */
-export function unpackSnappy(packed: Uint8Array): Uint8Array {
+export function unpackSnappy(packed: Uint8Array, maxBytes: number = MAX_BYTES): Uint8Array {
   const reader = new LevelReader(packed)
   const length = reader.varint()
-  if (length > Math.min(MAX_BYTES, MAX_EXPANSION * packed.length)) throw new RangeError(`a block has ${length} bytes`)
+  if (length > Math.min(maxBytes, MAX_EXPANSION * packed.length)) throw new RangeError(`a block has ${length} bytes`)
   const output = new Uint8Array(length)
   let at = 0
   while (!reader.isAtEnd) {

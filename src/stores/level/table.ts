@@ -4,6 +4,7 @@
 // therefore verifies the blocks with small records and the index blocks that lead to them. LevelDB may crash the
 // process if it finds corruption in any other block.
 import { type FileHandle, open, stat } from 'node:fs/promises'
+import { retryOnExhaustion } from '../files/exhaustion.js'
 import { readInto } from '../files/open-file.js'
 import { isFormatError, LevelReader } from './binary-reader.js'
 import { hasCrc32c } from './crc32c.js'
@@ -16,6 +17,9 @@ const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]
 const TRAILER_BYTES = 5
 /** Bytes read in one call from the end of a table, where the index and the filter are. */
 const TAIL_BYTES = 48 * 1024
+
+/** Bytes of data blocks that `keysInTable` reads in one call. */
+const CHUNK_BYTES = 1024 * 1024
 
 /** The location of a block. */
 export interface BlockHandle {
@@ -93,6 +97,20 @@ export async function sizeProblem(path: string, sizeBytes: number): Promise<stri
   return size === sizeBytes ? null : wrongSize(size, sizeBytes)
 }
 
+/**
+ * Verifies a table's data blocks, and yields the keys of each, with their 8-byte type and sequence number at the end.
+ * They are valid only until the next block is read.
+ * Throws a RangeError for a damaged table, or the file system's error.
+ */
+export async function* keysInTable(path: string, sizeBytes: number): AsyncGenerator<readonly Uint8Array[]> {
+  const file = await retryOnExhaustion(() => open(path, 'r'))
+  try {
+    yield* new TableReader(file, { sizeBytes, isWhole: true, scratch: new Scratch() }).keys()
+  } finally {
+    await file.close()
+  }
+}
+
 function wrongSize(bytes: number, sizeBytes: number): string {
   return `it has ${bytes} bytes, not ${sizeBytes}`
 }
@@ -103,7 +121,8 @@ class TableReader {
   readonly #isWhole: boolean
   readonly #scratch: Scratch
   readonly #repair: TableCheck['repair']
-  #tail: Uint8Array = new Uint8Array()
+  /** The part of the file that is in memory. */
+  #window: { readonly offset: number; readonly bytes: Uint8Array } = { offset: 0, bytes: new Uint8Array() }
 
   constructor(file: FileHandle, { sizeBytes, isWhole, scratch, repair }: TableCheck) {
     this.#repair = repair
@@ -117,7 +136,7 @@ class TableReader {
     const { size } = await this.#file.stat()
     if (size !== this.#sizeBytes || size < FOOTER_BYTES) return wrongSize(size, this.#sizeBytes)
     const bytes = this.#isWhole ? size : Math.min(size, TAIL_BYTES)
-    this.#tail = await this.#read({ offset: size - bytes, bytes }, this.#scratch.room(bytes))
+    await this.#load({ offset: size - bytes, bytes })
     try {
       await this.#verify()
       return null
@@ -127,12 +146,28 @@ class TableReader {
     }
   }
 
-  async #verify(): Promise<void> {
-    const footer = this.#tail.subarray(-FOOTER_BYTES)
+  async *keys(): AsyncGenerator<readonly Uint8Array[]> {
+    const { index } = await this.#footer()
+    for (const { value } of recordsIn(unpacked(await this.#block(index)))) {
+      const { offset, bytes } = handleIn(new LevelReader(value))
+      if (this.#inWindow({ offset, bytes: bytes + TRAILER_BYTES }) === null)
+        await this.#load({ offset, bytes: Math.min(CHUNK_BYTES, this.#sizeBytes - offset) })
+      // A data block is as large as its largest value, and has passed its checksum.
+      const block = unpacked(await this.#block({ offset, bytes }), Number.POSITIVE_INFINITY)
+      yield Array.from(recordsIn(block), ({ key }) => key)
+    }
+  }
+
+  async #footer(): Promise<{ readonly filters: BlockHandle; readonly index: BlockHandle }> {
+    const footer = await this.#read({ offset: this.#sizeBytes - FOOTER_BYTES, bytes: FOOTER_BYTES })
     if (MAGIC.some((byte, at) => footer[FOOTER_BYTES - 8 + at] !== byte))
       throw new RangeError('its last bytes are wrong')
     const reader = new LevelReader(footer)
-    const [filters, index] = [handleIn(reader), handleIn(reader)]
+    return { filters: handleIn(reader), index: handleIn(reader) }
+  }
+
+  async #verify(): Promise<void> {
+    const { filters, index } = await this.#footer()
     for (const { value } of recordsIn(unpacked(await this.#block(filters))))
       await this.#block(handleIn(new LevelReader(value)))
     // Blocks are sorted by key, with the small records first. A block's index key is at or after its last key.
@@ -165,18 +200,31 @@ class TableReader {
     return block.subarray(0, bytes + 1)
   }
 
-  async #read({ offset, bytes }: BlockHandle, room?: Uint8Array): Promise<Uint8Array> {
-    const tailAt = this.#sizeBytes - this.#tail.length
-    if (offset >= tailAt) return this.#tail.subarray(offset - tailAt, offset - tailAt + bytes)
-    const buffer = room ?? new Uint8Array(bytes)
-    if ((await readInto(this.#file, buffer, offset)) < bytes) throw new RangeError('it ends too early')
+  /** Reads a part of the file into the scratch buffer, which overwrites the blocks that were taken from there. */
+  async #load({ offset, bytes }: BlockHandle): Promise<void> {
+    this.#window = { offset, bytes: await this.#fill(this.#scratch.room(bytes), offset) }
+  }
+
+  #inWindow({ offset, bytes }: BlockHandle): Uint8Array | null {
+    const start = offset - this.#window.offset
+    return start >= 0 && start + bytes <= this.#window.bytes.length
+      ? this.#window.bytes.subarray(start, start + bytes)
+      : null
+  }
+
+  async #read(part: BlockHandle): Promise<Uint8Array> {
+    return this.#inWindow(part) ?? (await this.#fill(new Uint8Array(part.bytes), part.offset))
+  }
+
+  async #fill(buffer: Uint8Array, offset: number): Promise<Uint8Array> {
+    if ((await readInto(this.#file, buffer, offset)) < buffer.length) throw new RangeError('it ends too early')
     return buffer
   }
 }
 
-function unpacked(block: Uint8Array): Uint8Array {
+function unpacked(block: Uint8Array, maxBytes?: number): Uint8Array {
   const content = block.subarray(0, -1)
-  return block.at(-1) === 0 ? content : unpackSnappy(content)
+  return block.at(-1) === 0 ? content : unpackSnappy(content, maxBytes)
 }
 
 function handleIn(reader: LevelReader): BlockHandle {

@@ -8,6 +8,7 @@ import {
   DISK_RULES,
   MAX_REPLAYABLE_ENTRIES,
 } from '../../../../src/node/rules/disk-rules.js'
+import type { NodeOpenContext } from '../../../../src/node/disks/open-context.js'
 import { committedIndex, DiskCluster, gate } from './disk-cluster.js'
 
 describe('commits of states on disk', () => {
@@ -140,6 +141,14 @@ describe('a state on disk that turns out to be damaged', () => {
       expect(next.x.calls).toEqual([])
     },
   )
+
+  it("the progress of a state's slow opening appears in the node's log, with the names of node and state", async () => {
+    const lines: unknown[] = []
+    const logger = { debug() {}, info: (...line: unknown[]) => lines.push(line), warn() {}, error() {} }
+    const a = await new DiskCluster().start('a', { logger })
+    ;(a.x.context as NodeOpenContext).logProgress?.({ doneBytes: 1 }, 'Checking')
+    expect(lines.at(-1)).toEqual([{ node: 'a', state: 'x', doneBytes: 1 }, 'Checking'])
+  })
 
   it('an SQLite constraint error is reported as a state machine failure, not as corruption, and the node can restart', async () => {
     const cluster = new DiskCluster()

@@ -1,0 +1,9 @@
+// What the node passes to `StateDisk.open` beyond the public contract. Only the library's own states use it.
+import type { StateOpenContext } from '../../interfaces/state-disk.js'
+
+/** Writes a line to the node's log about work that delays the start. */
+export type ProgressLog = (fields: object, message: string) => void
+
+export interface NodeOpenContext extends StateOpenContext {
+  readonly logProgress?: ProgressLog
+}
