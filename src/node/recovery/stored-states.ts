@@ -97,6 +97,6 @@ export async function refuseDamagedState({ markers }: LogStore): Promise<void> {
   if (markers === undefined || text === null) return
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `when this node last ran, ${text.trim()}: ${CORRUPTION_ADVICE}; if the state is intact after all, delete ${markers.describe(DAMAGED_STATE_MARKER)}`,
+    `when this node last ran, ${text.trim()}: ${CORRUPTION_ADVICE}; if the state is intact after all, or is a LevelState that an earlier release found damaged (the next start repairs and verifies that), delete ${markers.describe(DAMAGED_STATE_MARKER)}`,
   )
 }

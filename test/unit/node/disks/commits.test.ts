@@ -136,7 +136,9 @@ describe('a state on disk that turns out to be damaged', () => {
       const next = cluster.make()
       await expect(next.node.start()).rejects.toMatchObject({
         code: 'RAFT_CORRUPTION',
-        message: expect.stringMatching(/when this node last ran, the state 'x' on disk is damaged .*damaged-state/),
+        message: expect.stringMatching(
+          /when this node last ran, the state 'x' on disk is damaged .*LevelState.* delete .*damaged-state/,
+        ),
       })
       expect(next.x.calls).toEqual([])
     },
