@@ -31,8 +31,8 @@ function write(level: SmallLevel, key: string, value: string | null): Promise<vo
 
 describe('classic-level', () => {
   it('classic-level is the release whose native code was read for snapshots, flushes and iterators', () => {
-    const require = createRequire(createRequire(import.meta.url).resolve('level'))
-    expect(require('classic-level/package.json').version).toBe('3.0.0')
+    const requireFromLevel = createRequire(createRequire(import.meta.url).resolve('level'))
+    expect(requireFromLevel('classic-level/package.json').version).toBe('3.0.0')
   })
 
   it.each([
