@@ -1,5 +1,5 @@
 // What each process last announced about the versions that its program supports. An announcement outlives its process,
-// so that an upgrade needn't wait for a member that is down.
+// so that an upgrade needn't wait for a member that is down, and can wait for a process that is restarting.
 //
 // Announcements are extra fields of `hello` and `beat`, which older releases ignore and drop from their snapshots.
 // Replicas may therefore differ here: no command's result may depend on an announcement, and the digest omits them.
@@ -22,6 +22,8 @@ export interface Announcement extends Support {
   readonly id: string
   /** Index of the entry that last carried the announcement. */
   readonly index: number
+  /** The log time of the process's last heartbeat. Snapshots of older releases omit it. */
+  readonly heardAt?: number | undefined
 }
 
 /**
@@ -30,8 +32,21 @@ export interface Announcement extends Support {
  */
 export const MAX_ANNOUNCEMENTS = 1_024
 
+/**
+ * Stands in a snapshot for all processes that announce nothing, and holds the time of their last heartbeat. No member has
+ * its id, so older releases ignore it.
+ */
+const UNANNOUNCED = { id: '', parts: {}, boot: 0, index: 0 }
+
 export class Announcements {
   readonly #byId = new BoundedMap<string, Announcement>(MAX_ANNOUNCEMENTS)
+  /** The log time of the last heartbeat of each process that announces nothing, by id. Not saved. */
+  readonly #unannounced = new BoundedMap<string, number>(MAX_ANNOUNCEMENTS)
+  /**
+   * The latest log time at which a process that announces nothing may have sent a heartbeat. A snapshot without
+   * announcements can't store it, so it is null until the first announcement, and then starts at that one's time.
+   */
+  #unannouncedAt: number | null = null
 
   of(id: string): Announcement | undefined {
     return this.#byId.get(id)
@@ -55,15 +70,46 @@ export class Announcements {
     else this.#byId.set(id, { ...support, id, index })
   }
 
+  /** Records the time of the `hello` or `beat` that was just passed to `record`. */
+  recordHeartbeat(id: string, heardAt: number): void {
+    const announcement = this.#byId.get(id)
+    if (announcement === undefined) {
+      this.#unannounced.set(id, heardAt)
+      this.#unannouncedAt = this.#byId.size === 0 ? null : heardAt
+    } else {
+      this.#byId.set(id, { ...announcement, heardAt })
+      this.#unannounced.delete(id)
+      this.#unannouncedAt ??= heardAt
+    }
+  }
+
+  /** Returns the ids of the processes whose last heartbeat is later than `logTime`; '' stands for unknown ones. */
+  heardAfter(logTime: number): readonly string[] {
+    const announced = [...this.#byId.values()].map(({ id, heardAt = -Infinity }) => [id, heardAt] as const)
+    return [...announced, ...this.#unannounced].flatMap(([id, heardAt]) => (heardAt > logTime ? id : []))
+  }
+
   clear(): void {
     this.#byId.clear()
+    this.#unannounced.clear()
+    this.#unannouncedAt = null
   }
 
   save(): readonly Announcement[] {
-    return [...this.#byId.values()]
+    const heardAt = this.#unannouncedAt
+    return [...this.#byId.values(), ...(heardAt === null ? [] : [{ ...UNANNOUNCED, heardAt }])]
   }
 
   load(saved: readonly Announcement[]): void {
-    for (const announcement of saved) this.#byId.set(announcement.id, announcement)
+    for (const each of saved)
+      if (each.id !== UNANNOUNCED.id) this.#byId.set(each.id, { ...each, heardAt: each.heardAt ?? 0 })
+    // An older release passes the time on without updating it, but its own announcements have none.
+    if (saved.every(({ heardAt }) => heardAt !== undefined))
+      this.#unannouncedAt = saved.find(({ id }) => id === UNANNOUNCED.id)?.heardAt ?? null
+  }
+
+  /** Call it after `load`. Unless the snapshot says otherwise, any process may have sent a heartbeat at `logTime`. */
+  onRestored(logTime: number): void {
+    this.#unannounced.set(UNANNOUNCED.id, this.#unannouncedAt ?? logTime)
   }
 }

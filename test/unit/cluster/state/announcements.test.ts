@@ -30,5 +30,26 @@ it('version announcements from a backup are dropped when the restored cluster st
   const state = new ClusterState()
   hello(state, { supports })
   hello(state, { id: 'b', foundingId: 'second', supports })
-  expect(state.processes.announcements.save().map(({ id }) => id)).toEqual(['b'])
+  expect(['a', 'b'].filter((id) => state.processes.announcements.of(id) !== undefined)).toEqual(['b'])
 })
+
+it.each([0, 1, 2, 3])(
+  'a replica that restores after %i heartbeats saves the same bytes as one that never does',
+  (cut) => {
+    const saved = [cut, null].map((restoreAt) => {
+      let announcements = new Announcements()
+      for (const [at, support] of [undefined, supports, undefined, supports].entries()) {
+        if (at === restoreAt) {
+          const snapshot = announcements.save()
+          announcements = new Announcements()
+          announcements.load(snapshot)
+          announcements.onRestored(at)
+        }
+        announcements.record(`n${at}`, support, at + 1)
+        announcements.recordHeartbeat(`n${at}`, at + 1)
+      }
+      return JSON.stringify(announcements.save())
+    })
+    expect(saved[0]).toBe(saved[1])
+  },
+)
