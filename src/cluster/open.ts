@@ -9,10 +9,12 @@ import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { ignore } from '../node/platform/promises.js'
+import { versionKnowledge } from '../state-machines/combined-state-machine.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { announceVersions } from './engine/announce-versions.js'
+import { AnnouncedKnowledge } from './engine/version-knowledge.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
@@ -84,6 +86,8 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
   const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap })
+  const knowledge = new AnnouncedKnowledge(engine, machine.parts)
+  versionKnowledge.set(machine, knowledge)
   const members = new Members(engine, resolved.tags)
   node.on('fatal', (error) => {
     engine.liveness.end(
@@ -101,6 +105,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
     return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, startupLogger)
   }
   announceVersions(node, state, machine.parts)
+  knowledge.begin()
   await disk?.afterStart(node, membership, logger)
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.

@@ -1,0 +1,68 @@
+// Tells `combine` what the announcements say about the other processes. The node's version alone can't: it is a sum, and
+// it counts only the current members.
+import { tagsOf } from '../../node/options/member-tags.js'
+import type { VersionKnowledge } from '../../state-machines/combined-state-machine.js'
+import type { Support } from '../state/announcements.js'
+import { type Parts, shortfall } from './announce-versions.js'
+import { type EngineParts, recentlyHeardIds } from './version-support.js'
+
+/** Create it before the node starts, and call `begin` once the node has started. */
+export class AnnouncedKnowledge implements VersionKnowledge {
+  readonly #engine: EngineParts
+  readonly #parts: Parts
+  /** The last index of the log at startup, until it has been applied; then null. */
+  #replayIndex: number | null = Number.POSITIVE_INFINITY
+  /** A cache of `#nonVoters`, which is read after every batch of entries while an upgrade is pending. */
+  #cachedNonVoters: readonly Support[] | null = null
+
+  constructor(engine: EngineParts, parts: Parts) {
+    this.#engine = engine
+    this.#parts = parts
+    const invalidate = (): void => void (this.#cachedNonVoters = null)
+    engine.state.events.on('heard', invalidate)
+    engine.state.events.on('restored', invalidate)
+    engine.node.on('configuration', invalidate)
+  }
+
+  begin(): void {
+    this.#replayIndex = this.#engine.node.status().lastIndex
+  }
+
+  isPartOfAll(name: string): boolean {
+    const { node, state } = this.#engine
+    const { members } = node.status().configuration
+    // Nothing can be announced before the library's state is in use, but only `openCluster` sets tags.
+    if (this.#parts[name] === state) return members.every((member) => tagsOf(member) !== null)
+    const announced = members.map((member) => state.processes.announcements.ofMember(member))
+    return [...announced, ...this.#nonVoters].every((each) => each !== undefined && Object.hasOwn(each.parts, name))
+  }
+
+  limit(wantedVersion: number): number {
+    // The heartbeats of a process that is restarting may be among the entries that remain to be replayed.
+    if (!this.#hasReplayed()) return 1
+    const limits = this.#nonVoters.map((support) =>
+      Math.min(wantedVersion - shortfall(support, this.#parts), support.max ?? wantedVersion),
+    )
+    return Math.min(wantedVersion, ...limits)
+  }
+
+  #hasReplayed(): boolean {
+    if (this.#replayIndex === Number.POSITIVE_INFINITY) return false
+    if (this.#replayIndex !== null && this.#engine.node.status().lastApplied >= this.#replayIndex)
+      this.#replayIndex = null
+    return this.#replayIndex === null
+  }
+
+  /**
+   * The announcements of the other processes that may be outside the configuration while they restart. Those that are
+   * still members are included, because the leader could raise the version as soon as their removal commits.
+   */
+  get #nonVoters(): readonly Support[] {
+    if (this.#cachedNonVoters !== null) return this.#cachedNonVoters
+    const { node, state } = this.#engine
+    const voters = node.status().configuration.members.filter(({ suffrage }) => suffrage === 'voter')
+    const ids = recentlyHeardIds(this.#engine).filter((id) => id !== node.id && !voters.some((each) => each.id === id))
+    this.#cachedNonVoters = ids.flatMap((id) => state.processes.announcements.of(id) ?? [])
+    return this.#cachedNonVoters
+  }
+}
