@@ -1,10 +1,11 @@
 // When a cluster moves to the newest state version, and what happens while that version is held back.
-import type { StateMachine } from 'helios-raft'
+import type { StateMachine, StateMachineParts } from 'helios-raft'
 import { type Cluster, keyvStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { ClientSession } from '../../../../src/node/sessions/session.js'
+import { CombinedStateMachine } from '../../../../src/state-machines/combined-state-machine.js'
 import { poseAsOlderRelease } from '../older-release.js'
 import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
 
@@ -99,6 +100,33 @@ describe('a new cluster of three processes', () => {
     expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
   })
 
+  it('a member that has never registered delays no write of a process that restarts', async () => {
+    delayRegistration('c')
+    await sim.openAll(IDS, () => ({}))
+    await sim.run(3 * ALIVE_MS)
+    await sim.kill('a')
+    expect(await firstWriteMs(await sim.open('a'))).toBeLessThan(50)
+  })
+
+  it("node.propose accepts the first command for the application's state while the newest version is pending", async () => {
+    // Send each command without the versions, as a process does that registers before the first negotiation.
+    const { beforePropose } = CombinedStateMachine.prototype
+    const spy = vi.spyOn(CombinedStateMachine.prototype, 'beforePropose')
+    spy.mockImplementation(function (this: CombinedStateMachine<StateMachineParts>, given, context) {
+      const { part, command } = beforePropose.call(this, given, context)
+      return { part, command }
+    })
+    onTestFinished(() => spy.mockRestore())
+    const register = delayRegistration('c')
+    await sim.openAll(IDS, () => withOrders(1))
+    await sim.until(() => sim.leader.node.status().configuration.stateVersion === 3)
+    const { leader } = sim
+    register()
+    await sim.until(() => stateOf(leader).wantedVersion === 4)
+    expect(leader.node.status().configuration.stateVersion).toBe(3)
+    expect((await sim.settled(leader.node.propose({ part: 'orders', command: 1 }))).result).toBe(1)
+  })
+
   it("the first command for the application's state is applied under that state's newest version", async () => {
     await sim.openAll(IDS, () => withOrders(2))
     const firsts = IDS.map((id) => sim.of(id).state('orders').propose(1))
@@ -159,6 +187,47 @@ describe('while the newest version is held back', () => {
     for (const id of IDS) await restart(id, withOrders(2))
     await sim.run(ALIVE_MS)
     expect([await sim.settled(sim.of('a').state('orders').propose(1)), versions()]).toEqual([2, [1]])
+  })
+
+  it("a new cluster whose maxVersion holds back the application's state uses that state's first version", async () => {
+    await sim.bootstrap(['a'], () => ({ ...withOrders(2), maxVersion: 3 }))
+    expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
+  })
+
+  it('a state that every member has just added stays unusable while maxVersion is the version from before', async () => {
+    await sim.bootstrap(['a'])
+    await sim.run(ALIVE_MS)
+    const cluster = await restart('a', { ...withOrders(1), maxVersion: 5 })
+    await expect(sim.settled(cluster.state('orders').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+  })
+
+  it("a maxVersion below the cluster's version is logged once, and only if it holds an upgrade back", async () => {
+    await sim.bootstrap(['a'], () => withOrders(1))
+    await sim.run(ALIVE_MS)
+    const counts: number[] = []
+    for (const [version, maxVersion] of [
+      [1, 3],
+      [2, 6],
+      [2, 4],
+    ] as const) {
+      await restart('a', { ...withOrders(version), maxVersion })
+      await sim.run(ALIVE_MS)
+      counts.push(logged('maxVersion is below').length)
+    }
+    expect(counts).toEqual([0, 0, 1])
+  })
+
+  it("the first job activates no version of the application's state that a stopped member lacks", async () => {
+    const older = poseAsOlderRelease(['a'])
+    await sim.bootstrap(IDS, () => withOrders(1))
+    for (const id of ['a', 'b']) await restart(id, withOrders(2))
+    await sim.kill('c')
+    older.clear()
+    await sim.until(() => sim.leader.node.status().configuration.stateVersion === 6)
+    sim.of('a').node.reconfigure({ maxVersion: 6 })
+    await sim.run(ALIVE_MS)
+    await accepted([sim.of('a').queue('q').add(1)])
+    expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
   })
 
   it("a maxVersion below the sum of all versions goes to the application's state, not to the cluster's", async () => {
@@ -237,14 +306,19 @@ describe('a rolling upgrade', () => {
     },
   )
 
-  it.each(['its log', 'a snapshot'])(
+  it.each(['its log', 'a snapshot', 'a snapshot of an older release'])(
     'a member that is upgraded and starts from %s waits for an older process that has just left, but not forever',
     async (source) => {
       const older = poseAsOlderRelease(['a', 'worker'])
       await sim.bootstrap(['a'])
       await sim.add('worker', { storage: undefined })
       await sim.close('worker')
-      if (source === 'a snapshot') await sim.settled(sim.of('a').node.takeSnapshot())
+      // An older release's snapshot records no heartbeats. This release's does, once any process has announced.
+      if (source === 'a snapshot') {
+        older.delete('a')
+        await sim.run(ALIVE_MS)
+      }
+      if (source !== 'its log') await sim.settled(sim.of('a').node.takeSnapshot())
       await sim.close('a')
       older.delete('a')
       const upgraded = await sim.add('a')
@@ -256,4 +330,50 @@ describe('a rolling upgrade', () => {
       expect(versions()).toEqual([4])
     },
   )
+
+  it('a sole member that restarts from a recent snapshot without its maxVersion upgrades immediately', async () => {
+    await sim.bootstrap(['a'], () => ({ maxVersion: 2 }))
+    await sim.run(RESTART_MS + ALIVE_MS)
+    await sim.settled(sim.of('a').node.takeSnapshot())
+    await restart('a')
+    expect(versions()).toEqual([4])
+  })
+
+  it.each(['its log', 'a snapshot'])(
+    "a member that starts from %s with a newer application state waits for the old program's diskless process, but not forever",
+    async (source) => {
+      const worker = { ...withOrders(1), storage: undefined }
+      const ordersVersion = (id: string) => sim.settled(sim.of(id).state('orders').propose(1))
+      await sim.bootstrap(['a'], () => withOrders(1))
+      await sim.add('worker', worker)
+      await sim.close('worker')
+      if (source === 'a snapshot') await sim.settled(sim.of('a').node.takeSnapshot())
+      await restart('a', withOrders(2))
+      await sim.run(ALIVE_MS)
+      await sim.add('worker', worker)
+      expect(await ordersVersion('worker')).toBe(1)
+      await sim.close('worker')
+      await sim.run(RESTART_MS - ALIVE_MS)
+      expect(await ordersVersion('a')).toBe(1)
+      await sim.run(2 * ALIVE_MS)
+      expect(await ordersVersion('a')).toBe(2)
+    },
+  )
+
+  it('a sole member with a newer application state raises no version while it replays its log', async () => {
+    await sim.bootstrap(['a'], () => withOrders(1))
+    await sim.run(ALIVE_MS)
+    await sim.settled(sim.of('a').node.takeSnapshot())
+    await sim.settled(sim.of('a').state('orders').propose(1))
+    await sim.add('worker', { ...withOrders(1), storage: undefined })
+    for (const id of ['worker', 'a']) await sim.close(id)
+    let resume = (): void => {}
+    const resumed = new Promise<void>((resolve) => (resume = resolve))
+    const orders = { ...withOrders(2).states!['orders']!, apply: () => resumed }
+    const { node } = await sim.open('a', { states: { orders } })
+    await sim.run(ALIVE_MS)
+    resume()
+    await sim.run(ALIVE_MS)
+    expect(node.status()).toMatchObject({ role: 'leader', configuration: { stateVersion: 6 } })
+  })
 })
