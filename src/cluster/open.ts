@@ -114,7 +114,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   engine.begin()
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
-  if (resolved.entrance === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
+  if (resolved.joinMode === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
   const finish = (): unknown => (typeof signals === 'function' ? signals() : undefined)
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
@@ -127,12 +127,12 @@ function wrap(command: ClusterCommand): unknown {
 
 /** Returns the node options for joining or bootstrapping the cluster. */
 export async function membershipOptionsOf(options: ResolvedClusterOptions): Promise<MembershipOptions> {
-  const { id, entrance, tags, storage, transport, node } = options
+  const { id, joinMode, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withTags(tags) } as const
   const common = { id, ...storage, transport, joinAs }
-  if (typeof entrance === 'object' && 'members' in entrance) {
-    const bootstrap = Object.entries(entrance.members).map(([member, address]) => {
+  if (typeof joinMode === 'object' && 'members' in joinMode) {
+    const bootstrap = Object.entries(joinMode.members).map(([member, address]) => {
       // Preset the default tags, so that initial members with default settings need no log entry to set them.
       return {
         id: member,
@@ -146,8 +146,8 @@ export async function membershipOptionsOf(options: ResolvedClusterOptions): Prom
     return { ...common, bootstrap, join }
   }
   const address = node.addresses?.[id] ?? options.address ?? (await ownAddress(options))
-  if (entrance === 'alone') return { ...common, bootstrap: [{ id, address, metadata: joinAs.metadata }] }
-  return { ...common, join: entrance.join, addresses: { ...node.addresses, [id]: address } }
+  if (joinMode === 'alone') return { ...common, bootstrap: [{ id, address, metadata: joinAs.metadata }] }
+  return { ...common, join: joinMode.join, addresses: { ...node.addresses, [id]: address } }
 }
 
 /** Returns the address to advertise when none is configured: the listen address. */
@@ -173,7 +173,8 @@ function isTcp(transport: Transport): transport is TcpTransport {
  * tolerated.
  */
 async function logJoinAddress(node: RaftNode, logger: Logger, signal: AbortSignal): Promise<void> {
-  // With an empty disk, it isn't known yet whether this process creates a cluster or returns to one.
+  // Wait until a process with an empty disk is ready, because only then is it known whether it created a cluster or
+  // rejoined one.
   if (node.status().configuration.members.length === 0)
     await node.ready({ timeoutMs: Number.POSITIVE_INFINITY, signal })
   const { configuration, address } = node.status()

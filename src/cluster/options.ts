@@ -62,9 +62,9 @@ export interface ClusterOptions {
   /** If false, this process never gets a vote. @defaultValue whether it has a `directory` or `storage` */
   votes?: boolean | undefined
   /**
-   * Treats a close of this process as scaling down, so that it may lose its vote although no spare takes it over. Set it
-   * on every process. Any restart may then leave confirmed writes on a single disk, and a cluster that was stopped can't
-   * restart without the process that closed last. A process that crashes keeps its vote.
+   * Treats closing this process as scaling down, so that it may give up its vote even if no non-voter replaces it. Set
+   * it on every process. Any restart may then leave confirmed writes on a single disk, and a cluster that was stopped
+   * can't restart without the process that closed last. A process that crashes keeps its vote.
    * @defaultValue false
    */
   shrinkOnClose?: boolean | undefined
@@ -97,8 +97,8 @@ export interface ClusterOptions {
    */
   aliveMs?: number | undefined
   /**
-   * Limits of what the cluster stores. The lowest values of all members with a disk apply. Once they are in force, a
-   * release without this option can't rejoin.
+   * Limits on the data that the cluster stores. The lowest values among the members with a disk apply. Once the limits
+   * are in force, an older release without this option can't rejoin.
    * @defaultValue limits that fit this process's memory
    */
   limits?: ClusterLimits | undefined

@@ -1,4 +1,5 @@
-// The limits that this process asks for: the option `limits`, and defaults that fit the memory that it has.
+// Computes the limits that this process requests, from the option `limits` and from defaults based on its available
+// memory.
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import { checkCount, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
@@ -10,43 +11,47 @@ const MIB = 1024 * 1024
 const YOUNG_BYTES = 48 * MIB
 /** What a process needs besides its heap: code, stacks, the log cache and buffers. */
 const NATIVE_BYTES = 128 * MIB
-/** Heap for the application's code, and for entries and calls in flight. */
+/** Heap reserved for the application's code, and for log entries and calls in flight. */
 const RESERVED_BYTES = 64 * MIB
 /**
- * The share of the remaining memory for the application's data. With the three stores it makes half, because a process
- * that receives a snapshot holds the state twice. At other times, that half is left to the application.
+ * The fraction of the usable memory for the application's data. Sessions, caches and rate limits bring the total to
+ * half, because a process that receives a snapshot briefly holds the state twice.
  */
 const DATA_SHARE = 0.4
 const MIN_MEMORY_BYTES = 8 * MIB
 /**
- * A heap of 2 GiB, Node's default on most servers, gets enough for the million jobs that a queue may hold. They still
- * fit twice, because a waiting job takes a third less than its estimate.
+ * The default for a heap of 2 GiB, Node's default on most servers: enough for the maximum of a million jobs. Two copies
+ * of that state still fit, because a waiting job takes a third less memory than its estimate.
  */
 const LARGE = { usableBytes: 1_792 * MIB, memoryBytes: 1_280 * MIB }
-/** The defaults that shrink with `memoryBytes`, as shares of it. */
+/** The limits whose defaults scale down with `memoryBytes`, each as a fraction of `memoryBytes`. */
 const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rateLimitBytes: 0.04, doneJobBytes: 0.1 }
-/** The limits that may exceed their default. The others are bounds of the state's format. */
+/**
+ * The limits that may be set above their default. For the others, the default is a fixed maximum of the replicated
+ * state.
+ */
 const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes']
-/** A smaller number of bytes was probably meant as MiB, and would evict every session. */
+/** The smallest accepted byte limit. A smaller number was probably meant as MiB, and would evict every session. */
 const MIN_BYTES = 1_024
 
 export interface OwnLimits {
   readonly limits: StateLimits
-  /** Whether the application has set any of them. */
+  /** Whether the application has set any limit explicitly. */
   readonly isGiven: boolean
 }
 
 export interface Memory {
   /** V8's `heap_size_limit`. */
   readonly heapBytes: number
-  /** The limit of the container, or the memory of the machine. */
+  /** The container's memory limit, or else the machine's total memory. */
   readonly totalBytes: number
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the option `limits` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveLimits(given: ClusterLimits = {}, memory: Memory = memoryOfProcess()): OwnLimits {
   checkObject('limits', given, 'an object such as { sessionBytes: 32 * 1024 * 1024 }')
-  // Errors about a command's size advise raising `limits.commandBytes`, by which they mean the node's option.
+  // Users may put `commandBytes` here, because size errors mention `limits.commandBytes`. That is an option of the
+  // node.
   if (Reflect.get(given, 'commandBytes') !== undefined) {
     refuse('commandBytes is a limit of the node: give it to openCluster as node: { limits: { commandBytes } }')
   }
@@ -68,7 +73,10 @@ function checkLimit(name: keyof StateLimits, value: number | undefined): void {
     refuse(`limits.${name} is ${value}: this limit can only be lowered, so use at most ${DEFAULT_LIMITS[name]}`)
 }
 
-/** The estimates include values that are kept outside the heap, so the smaller of both kinds of memory decides. */
+/**
+ * Returns the default for `memoryBytes`. Some of the state is kept outside the heap, so the default must fit both the
+ * heap limit and the total memory.
+ */
 function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
   const usable = Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
   const least = usable >= LARGE.usableBytes ? LARGE.memoryBytes : MIN_MEMORY_BYTES
@@ -76,7 +84,8 @@ function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
 }
 
 function memoryOfProcess(): Memory {
-  // Without a limit, this is 0, undefined or huge, depending on the release of Node.
+  // Without a container limit, `constrainedMemory` returns 0, undefined or a huge number, depending on the Node
+  // release.
   const constrained = process.constrainedMemory?.() || Number.POSITIVE_INFINITY
   return { heapBytes: heapLimit(), totalBytes: Math.min(constrained, totalmem()) }
 }
@@ -84,7 +93,8 @@ function memoryOfProcess(): Memory {
 function heapLimit(): number {
   // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
   if ('bun' in process.versions) return Number.POSITIVE_INFINITY
-  // Node 24 adds four times `YOUNG_BYTES` to the flag, however small that is, and lasting data can't use them.
+  // Prefer `--max-old-space-size` to V8's reported limit. Node 24 adds four times `YOUNG_BYTES` to the flag's value,
+  // and long-lived data can't use that space.
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
   const oldMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
   return Math.min(getHeapStatistics().heap_size_limit, (oldMib || Number.POSITIVE_INFINITY) * MIB + YOUNG_BYTES)

@@ -2,8 +2,8 @@
 import type { BudgetName } from '../state/budgets.js'
 
 /**
- * The limits of what the cluster stores. Of the values of all members with a disk, the lowest applies to all. So a
- * lower value takes effect with the first process that has it, and a higher one with the last.
+ * Limits on the data that the cluster stores. For each limit, the lowest value among the members with a disk applies to
+ * the whole cluster. So lowering a limit takes one restarted process, and raising it takes all of them.
  */
 export interface ClusterLimits {
   /**
@@ -14,15 +14,24 @@ export interface ClusterLimits {
   readonly memoryBytes?: number | undefined
   /** Total size of the keys and values of the application's maps, up to the default. @defaultValue 256 MiB */
   readonly mapBytes?: number | undefined
-  /** Memory of all sessions. Beyond it, some are evicted. @defaultValue 128 MiB, or 15% of `memoryBytes` if that is less */
+  /**
+   * Maximum memory for all sessions. Beyond it, sessions are evicted.
+   * @defaultValue 128 MiB, or 15% of `memoryBytes` if that is less
+   */
   readonly sessionBytes?: number | undefined
-  /** Memory of all Keyv entries. Beyond it, the oldest are evicted. @defaultValue 64 MiB, or 6% of `memoryBytes` if that is less */
+  /**
+   * Maximum memory for all Keyv entries. Beyond it, the oldest are evicted.
+   * @defaultValue 64 MiB, or 6% of `memoryBytes` if that is less
+   */
   readonly cacheBytes?: number | undefined
-  /** Memory of all rate-limit counters, up to 32 MiB. @defaultValue 32 MiB, or 4% of `memoryBytes` if that is less */
+  /**
+   * Maximum memory for all rate-limit counters, up to 32 MiB.
+   * @defaultValue 32 MiB, or 4% of `memoryBytes` if that is less
+   */
   readonly rateLimitBytes?: number | undefined
   /**
-   * Number of unfinished and failed jobs, up to the default. It applies to `cluster.queue` and to BullMQ separately, as
-   * do `jobBytes` and `doneJobBytes`.
+   * Maximum number of unfinished and failed jobs, up to the default. It applies to `cluster.queue` and to BullMQ
+   * separately, as do `jobBytes` and `doneJobBytes`.
    * @defaultValue 1,000,000
    */
   readonly jobs?: number | undefined
@@ -35,16 +44,19 @@ export interface ClusterLimits {
   readonly doneJobBytes?: number | undefined
 }
 
-/** How full one budget is. */
+/** The current usage and limits of one budget, such as sessions or jobs. */
 export interface Usage {
-  /** The used share of the limit that is closest. It exceeds 1 if a limit was lowered below what is stored. */
+  /**
+   * Usage as a fraction of the byte or item limit, whichever is higher. It exceeds 1 if a limit was lowered below what
+   * is stored.
+   */
   readonly ratio: number
   readonly bytes: number
-  /** Null if the bytes aren't limited. */
+  /** The budget's limit in bytes; null if it has none. */
   readonly maxBytes: number | null
   /** The number of keys, counters, jobs or names. */
   readonly items: number
-  /** Null if the items aren't limited. */
+  /** The budget's limit on the number of items; null if it has none. */
   readonly maxItems: number | null
   /** How many items the cluster has evicted since this process joined it. */
   readonly evicted: number

@@ -3,14 +3,17 @@ import type { Engine } from '../engine/engine.js'
 import type { BudgetName, BudgetPressure, BudgetUsage } from '../state/budgets.js'
 import type { ClusterUsage, Usage } from './types.js'
 
-/** A warning is logged when a budget reaches the first ratio, and again only after it has fallen below the second. */
+/**
+ * A warning is logged when a budget's usage reaches `WARNING_RATIO`, and again only after it has fallen below
+ * `RECOVERED_RATIO`.
+ */
 export const WARNING_RATIO = 0.8
 const RECOVERED_RATIO = 0.7
 /** Evictions and refusals are logged at most this often for each budget, in ms. */
 const LOG_INTERVAL_MS = 60_000
-/** Number of changes after which the budgets are checked without waiting for a heartbeat, which a burst can outrun. */
+/** Check the budgets after this many changes, because a burst of writes can fill a budget between two heartbeats. */
 const CHANGES_PER_CHECK = 256
-/** Evicting is what these budgets normally do, so only their first eviction is a warning. */
+/** The budgets that evict in normal operation, so that only their first eviction is logged as a warning. */
 const ROUTINE: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs', 'memory']
 
 const TEXTS = {
@@ -18,13 +21,16 @@ const TEXTS = {
   refused: 'A budget of the cluster is full, and writes were refused: remove data, or raise its limit',
 } as const
 
-/** `ratio` is a lower bound, for a limit that the other fields don't show. */
+/** A budget's usage. `ratio`, if set, is the usage of an additional limit that the byte and item counts don't show. */
 export type Reading = BudgetUsage & { readonly ratio?: number }
 
-/** The usual log line would mislead for an event with one of these fields, so its queue logs it in its own words. */
+/**
+ * An eviction or refusal. If it has `detail` or `isExpired`, its queue logs a specific message instead of the generic
+ * warning.
+ */
 type Pressure = BudgetPressure & { readonly detail?: string; readonly isExpired?: true }
 
-/** What one kind of log line has yet to report. */
+/** The evictions or refusals of one budget that haven't been logged yet. */
 interface Tally {
   last: Pressure
   count: number
@@ -34,7 +40,7 @@ interface Tally {
 export class UsageMonitor {
   readonly #engine: Engine
   readonly #read: () => readonly Reading[]
-  /** The counts by budget and action. */
+  /** The total number of evicted or refused items, by budget and action. */
   readonly #totals = new Map<string, number>()
   readonly #tallies = new Map<string, Tally>()
   readonly #nearlyFull = new Set<BudgetName>()
@@ -78,7 +84,7 @@ export class UsageMonitor {
     if (this.#isDue(tally)) this.#check()
   }
 
-  /** Whether the entry being applied is new. Those before this process's registration may be replayed. */
+  /** Whether the entry being applied is new. Entries from before this process registered may be replays. */
   get #isLive(): boolean {
     this.#hasJoined ||= this.#engine.liveness.lease.isValid
     return this.#hasJoined

@@ -22,7 +22,7 @@ import { Waiters } from './waiters.js'
 const CHECKS_PER_ALIVE = 6
 /** A failed registration is retried after `aliveMs` divided by this number. */
 const RETRIES = 40
-/** How long aborted tasks get to finish before what they held is released, in ms. */
+/** How long aborted tasks get to finish before their locks, roles and jobs are released, in ms. */
 export const TASKS_MS = 1_000
 
 export interface LivenessOptions {
@@ -59,7 +59,10 @@ export class Liveness {
   /** Send time of the last acknowledged heartbeat. */
   #lastHeartbeatAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
-  /** The index that this process has to apply to show progress, and the number of checks since it was set. */
+  /**
+   * The log index that this process must apply to count as making progress, and the number of checks since that index
+   * was set.
+   */
   #dueIndex = 0
   #idleChecks = 0
   #isStalled = false
@@ -106,7 +109,10 @@ export class Liveness {
     return this.#session
   }
 
-  /** The current registration; null while there is none, and once the cluster is closed. */
+  /**
+   * This process's current registration with the cluster; null while it is unregistered, and once the cluster is
+   * closed.
+   */
   get registration(): Registration | null {
     return this.isClosed ? null : this.#registration
   }
@@ -215,7 +221,8 @@ export class Liveness {
     // again.
     this.#session ??= (await node.openSession({ ...call, forgetAbandonedCalls: true })) as Registration['session']
     const session = this.#session
-    // The session was opened by a log entry, so the local state already shows any exclusion from before this start.
+    // Opening the session applied a new log entry, so the local state already shows whether this process was excluded
+    // earlier.
     if (this.isExcluded)
       await this.waiters.until(() => !this.isExcluded || undefined, { ...call, what: 'this process to be readmitted' })
     this.#process ??= await this.#sendHello(session, call)
@@ -274,7 +281,8 @@ export class Liveness {
   #checkProgress(): void {
     const { node, rules, logger } = this.#options
     const { lastApplied, lastIndex, commitIndex, quorumOk, explanation } = node.status()
-    // A leader that has applied its whole log isn't waiting for anything, and may be the only source of new entries.
+    // A leader that has applied its whole log isn't stalled, even if it applied nothing new: it may be the only source
+    // of entries.
     if (lastApplied >= this.#dueIndex || (node.isLeader && lastApplied === lastIndex)) {
       this.#idleChecks = 0
       this.#dueIndex = Math.max(lastApplied + 1, commitIndex)
@@ -293,7 +301,10 @@ export class Liveness {
     this.waiters.changed()
   }
 
-  /** Aborts and releases what this excluded process holds. It registers again if it is readmitted. */
+  /**
+   * Aborts and releases the locks, roles and jobs of this excluded process. The process registers again if it is
+   * readmitted.
+   */
   #withdraw(): void {
     const { node, wrap, aliveMs } = this.#options
     const process = this.#process
@@ -302,7 +313,7 @@ export class Liveness {
     this.#registration = null
     this.lease.end(new RaftError('RAFT_NOT_MEMBER', exclusionText(node.id)))
     const bye = wrap(['processes', { type: 'bye', process }])
-    // If the command is lost, the leader declares this process dead instead.
+    // Ignore a failure to deregister, because the leader then declares this process dead instead.
     this.waiters
       .pause(TASKS_MS)
       .then(() => node.propose(bye, { timeoutMs: aliveMs }))

@@ -1,6 +1,6 @@
-// Keeps long strings that begin with U+FEFF out of the replicated state while a member may run an older release. That
-// member would apply them correctly, but drop the mark from its snapshots, so replicas would differ after a restore.
-// Values, job data and results are stored as bytes, and never wait here. Keys, names and ids do.
+// Keeps long strings that begin with a byte order mark (U+FEFF) out of the replicated state while a member may run an
+// older release. That member would drop the mark from its snapshots, so replicas would differ after a restore. Only
+// keys, names and ids are affected, because values, job data and results are stored as bytes.
 import { isMarkedText } from '../../codec/byte-order-mark.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -12,8 +12,8 @@ import type { Liveness, LivenessOptions } from './liveness.js'
 type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'logger'> & { readonly liveness: Liveness }
 
 /**
- * The fields of commands that hold a job's error text or log line, if they are strings. They lose their leading marks
- * instead of waiting, because a job must be able to end.
+ * The command fields that hold a job's error text or log line. A leading U+FEFF is stripped from them instead of
+ * delaying the command, because a job must be able to finish.
  */
 const DIAGNOSTIC_FIELDS: readonly string[] = ['error', 'stack', 'failedReason', 'value', 'row']
 
@@ -22,7 +22,7 @@ const RULE = 'a key, name or id of more than 64 bytes that begins with U+FEFF (a
 export class MarkedTextGate {
   readonly #engine: EngineParts
   readonly #warnings = new Set<string>()
-  /** Settles when every command that waits here has passed or failed; null if none waits. */
+  /** Settles when every command that is waiting at this gate has passed or failed; null if none is waiting. */
   #last: Promise<void> | null = null
 
   constructor(engine: EngineParts) {
@@ -35,12 +35,13 @@ export class MarkedTextGate {
     const { state, liveness } = this.#engine
     if ((state.versionInForce >= FEATURES.markedText.version && this.#last === null) || !hasMarkedText(command))
       return false
-    // Even an open gate takes a moment, in which later calls would overtake this one.
+    // Skip the gate if it is open and empty: `pass` is asynchronous, so later calls could overtake this command.
     return this.#last !== null || liveness.registration === null || !this.#isOpen
   }
 
   /**
-   * Resolves with the command to propose, once every member can store it. Commands that wait keep their order.
+   * Resolves with the command to propose, once every member can store strings with a leading U+FEFF. Waiting commands
+   * keep their order.
    * @param left - returns the call options with the remaining timeout; see `Engine.deadline`
    * @throws RaftError RAFT_VERSION, and the errors of `Liveness.registered`
    */
@@ -64,7 +65,8 @@ export class MarkedTextGate {
   async #opened(left: () => CallOptions): Promise<void> {
     const { liveness } = this.#engine
     await liveness.registered(left())
-    // The removal of a member doesn't wake the commands that already wait.
+    // Wake the commands that are already waiting, because the older member may have been removed, which doesn't wake
+    // them.
     liveness.waiters.changed(this)
     if (!this.#isOpen && left().timeoutMs === Number.POSITIVE_INFINITY)
       this.#warnOnce(`A command waits until every member has reported that it can store ${RULE}`)
@@ -79,12 +81,17 @@ export class MarkedTextGate {
     }
   }
 
-  /** The gate doesn't need version 4 in force, so it is open while only `maxVersion` holds that version back. */
+  /**
+   * Whether every member can store strings with a leading U+FEFF. That needs support for version 4, even if
+   * `maxVersion` keeps that version from taking effect.
+   */
   get #isOpen(): boolean {
     return this.#engine.state.versionInForce >= FEATURES.markedText.version || this.#unreported.length === 0
   }
 
-  /** The other members that haven't announced a release with version 4, the first whose snapshots keep the mark. */
+  /**
+   * The other members that haven't announced support for version 4, the first whose snapshots keep a leading U+FEFF.
+   */
   get #unreported(): readonly string[] {
     const { node, state } = this.#engine
     return node.status().configuration.members.flatMap((member) => {

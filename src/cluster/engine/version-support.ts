@@ -16,7 +16,10 @@ export type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'aliveMs'>
 
 export class VersionSupport {
   readonly #engine: EngineParts
-  /** The version that each process of a release without announcements has reported, while an upgrade is pending. */
+  /**
+   * The versions that older releases, which send no announcements, report in their heartbeats while an upgrade is
+   * pending.
+   */
   readonly #reported = new Map<Incarnation, number>()
 
   constructor(engine: EngineParts) {
@@ -26,7 +29,7 @@ export class VersionSupport {
     state.events.on('ended', (process) => void this.#reported.delete(process))
   }
 
-  /** Whether every member allows the newest version, and no process that doesn't may be restarting. */
+  /** Whether every member supports the newest version, and no process without that support may be restarting. */
   get isComplete(): boolean {
     const members = this.#members
     if (members.length === 0 || !members.every((member) => allowsNewest(this.#announcementOf(member)))) return false
@@ -57,7 +60,7 @@ export class VersionSupport {
     })
   }
 
-  /** Describes what holds `version` back, and what to do about it. */
+  /** Describes what prevents the upgrade to `version`, and how to fix that. */
   explain(version: number): string {
     const reasons = this.#members.flatMap((member) => this.#reasonOf(member, version) ?? [])
     if (reasons.length > 0) return `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
@@ -101,13 +104,19 @@ export function recentlyHeardIds({ state, aliveMs }: EngineParts): readonly stri
   return state.processes.announcements.heardAfter(state.logTime - RESTART * aliveMs)
 }
 
-/** Returns whether a program supports the newest version, and its `maxVersion` leaves space for all of its states. */
+/**
+ * Returns whether a program supports the newest version, and its `maxVersion` allows all of its state machines to
+ * upgrade.
+ */
 function allowsNewest(support: Support | undefined): boolean {
   if (support === undefined || (support.parts['cluster'] ?? 0) < NEWEST_VERSION) return false
   return support.max === undefined || support.max >= combinedVersionOf(support)
 }
 
-/** Returns the version of the node, which `maxVersion` limits, once all of a program's states are at their newest. */
+/**
+ * Returns the node's combined version, which `maxVersion` limits, when all of a program's state machines are at their
+ * newest.
+ */
 export function combinedVersionOf({ parts }: Support): number {
   return Object.values(parts).reduce((sum, version) => sum + version, 1)
 }

@@ -32,7 +32,7 @@ type JoinMode =
 
 export interface ResolvedClusterOptions {
   readonly id: string
-  readonly entrance: JoinMode
+  readonly joinMode: JoinMode
   readonly tags: MemberTags
   /** Additional addresses to join through; may be empty. */
   readonly join: readonly string[]
@@ -95,7 +95,7 @@ export async function resolveClusterOptions(
   const { aliveMs = DEFAULT_ALIVE_MS, signals = false, states = {}, node = {} } = options
   const members = membersIn(options)
   const id = idOf(options, members)
-  const entrance = joinModeOf(id, members, options.join)
+  const joinMode = joinModeOf(id, members, options.join)
   if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
     refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since no heartbeat gets through during an election`)
   }
@@ -110,8 +110,8 @@ export async function resolveClusterOptions(
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
   const limits = resolveLimits(options.limits)
-  const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
-  const tags = tagsIn(options, { isDiskless, isInitialMember: typeof entrance !== 'object' || 'members' in entrance })
+  const isDiskless = typeof joinMode === 'object' && 'join' in joinMode && hasNoStore(options)
+  const tags = tagsIn(options, { isDiskless, isInitialMember: typeof joinMode !== 'object' || 'members' in joinMode })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
@@ -119,7 +119,7 @@ export async function resolveClusterOptions(
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
   return {
     id,
-    entrance,
+    joinMode,
     tags,
     join,
     storage,

@@ -14,7 +14,7 @@ export interface Support {
   readonly max?: number | undefined
   /** The boot number of the process's node. */
   readonly boot: number
-  /** The limits that the process asks for, where they differ from `DEFAULT_LIMITS`. */
+  /** The storage limits that the process requests, where they differ from `DEFAULT_LIMITS`. */
   readonly limits?: Partial<StateLimits> | undefined
 }
 
@@ -27,8 +27,8 @@ export interface Announcement extends Support {
 }
 
 /**
- * Maximum number of ids with an announcement; far more than any cluster has members. The one that has been silent
- * longest is evicted, and an upgrade then waits for that member.
+ * Maximum number of processes whose version announcement is kept; far more than any cluster has members. The process
+ * that has been silent longest is evicted, and an upgrade then waits for it to announce again.
  */
 export const MAX_ANNOUNCEMENTS = 1_024
 
@@ -52,7 +52,10 @@ export class Announcements {
     return this.#byId.get(id)
   }
 
-  /** Returns the member's announcement. One from before it was added belongs to an earlier member with the same id. */
+  /**
+   * Returns the member's version announcement, ignoring any from before it was added: that came from an earlier member
+   * with its id.
+   */
   ofMember({
     id,
     addedAt = 0,
@@ -64,7 +67,10 @@ export class Announcements {
     return announcement !== undefined && announcement.index > addedAt ? announcement : undefined
   }
 
-  /** Records a `hello` or `beat`. One without `support` comes from an older release, and withdraws the announcement. */
+  /**
+   * Records the announcement in a `hello` or `beat`. A command without `support` is from an older release, and clears
+   * the announcement.
+   */
   record(id: string, support: Support | undefined, index: number): void {
     if (support === undefined) this.#byId.delete(id)
     else this.#byId.set(id, { ...support, id, index })

@@ -1,5 +1,5 @@
-// A state machine that counts how often it was given each key, and returns the count. One version is in memory and uses
-// only the earliest release's API; the other has a `disk`. Their snapshots have the same format.
+// A state machine that counts how often each key was proposed. One implementation is in memory and uses only the
+// earliest release's API; the other has a `disk`. Their snapshots have the same format.
 
 /** @typedef {import('helios-raft').StateMachine<string, number> & { counts(): Map<string, number> }} Counters */
 
@@ -20,14 +20,15 @@ export function countersInMemory() {
 
 /** @returns {Promise<Counters>} */
 export async function countersOnDisk() {
-  // Imported late, so that a process of an earlier release never loads the current one.
+  // Import the current release lazily, so that a process that runs an earlier release never loads it.
   const { LevelState } = await import('../../../dist/abstract-level/index.js')
   class StoredCounts extends LevelState {
     execute(counts, transaction) {
       transaction.database('counters').put('counts', JSON.stringify([...counts]))
     }
   }
-  // Only its storage is used, because the earlier release can't read the snapshots of a LevelState.
+  // Use LevelState only for storage, with custom snapshots, because the earlier release can't read a LevelState's
+  // snapshots.
   const state = new StoredCounts()
   const counts = () => new Map(JSON.parse(state.database('counters').get('counts') ?? '[]'))
   return {

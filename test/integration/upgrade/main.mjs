@@ -67,7 +67,7 @@ async function upgradeApplication(isLeaderFirst) {
   return lost + refusals.length === 0
 }
 
-/** Returns whether all went well. */
+/** Runs the upgrade scenario with queues, and returns whether it passed. */
 async function upgradeWithQueues() {
   const onStep = ({ step, version, jobs }) => console.log(`${step}: stateVersion=${version} jobs=${jobs}`)
   const options = { directory: join(directory, 'queues'), earlier: folder, secondsEach, onStep }
@@ -77,7 +77,7 @@ async function upgradeWithQueues() {
   return problems.length === 0
 }
 
-/** Returns whether all went well. */
+/** Runs one upgrade scenario, and returns whether it passed. */
 async function runScenario(name, run) {
   const { problems, ...counts } = await run({ directory: join(directory, name), earlier: folder, onStep: console.log })
   const figures = Object.entries({ ...counts, problems: problems.length }).map(([key, value]) => `${key}=${value}`)

@@ -8,7 +8,9 @@ import { NEWEST_VERSION, ROOT } from './release.mjs'
 const ALIVE_MS = 4_000
 const PATIENCE_MS = 60_000
 
-/** Returns the figures of the run. It rejects if a process can't rejoin, or the version doesn't rise. */
+/**
+ * Runs the upgrade and returns its statistics. Rejects if a process can't rejoin, or the state version doesn't rise.
+ */
 export async function upgradeToNewestVersion({ directory, earlier, onStep = () => {} }) {
   const fleet = new AppProcesses(directory, { aliveMs: ALIVE_MS })
   const version = async () => (await fleet.ask('b', 'look')).configuration.stateVersion ?? 1
@@ -25,7 +27,8 @@ export async function upgradeToNewestVersion({ directory, earlier, onStep = () =
       ['diskless', ROOT],
     ]) {
       await fleet.close(id)
-      // The others send heartbeats meanwhile, and each is an occasion to request the version.
+      // Keep this process down for a few heartbeats, at each of which the others could wrongly request the new state
+      // version.
       await pause(ALIVE_MS / 2)
       await fleet.start(id, { release })
       await fleet.newWrite()

@@ -25,7 +25,7 @@ const handlers = {
     transport = new TcpTransport({ listen })
     return await transport.listen()
   },
-  /** @param diskRelease - if it is this process's release, the state machine has a `disk` */
+  /** Starts the node. @param diskRelease - the state machine has a `disk` if this process runs that release */
   async start({ id, directory, store = 'wal', diskRelease, ...options }) {
     stateMachine = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
     const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })

@@ -9,7 +9,10 @@ import { ROOT } from './release.mjs'
 
 /** A member that lost its disk is replaced after this time. */
 const ALIVE_MS = 4_000
-/** The node's state version before any upgrade. A rollback after the last member needs it as `maxVersion`. */
+/**
+ * The node's state version before any upgrade. Setting it as `maxVersion` keeps a rollback possible after all members
+ * are upgraded.
+ */
 const FIRST_VERSION = 2
 
 /**

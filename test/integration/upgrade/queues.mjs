@@ -1,5 +1,5 @@
-// Upgrades an application that uses queues. Throughout, jobs are added, fail and are scheduled, in both releases. One
-// member is rolled back on the way, which is possible until all have been upgraded.
+// Upgrades an application that uses queues, while jobs are continuously added, failed and scheduled in both releases.
+// One member is rolled back midway, which is possible until all members have been upgraded.
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -11,12 +11,12 @@ const PACE_MS = 50
 const PATIENCE_MS = 60_000
 const KINDS = ['succeeds', 'fails', 'fails once']
 
-/** @param release - the folder of a built release */
+/** Returns whether a release supports queues. @param release - the folder of a built release */
 export function hasQueues(release) {
   return existsSync(join(release, 'dist/cluster/queues'))
 }
 
-/** Returns the figures of the run, and a description of everything that went wrong. */
+/** Runs the upgrade with queues, and returns its statistics and a description of each problem found. */
 export async function upgradeQueues({ directory, earlier, secondsEach, onStep = () => {} }) {
   const fleet = new AppProcesses(directory)
   const producer = new Producer(fleet)

@@ -11,5 +11,5 @@ export const FIRST_RELEASE: string
 /** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE: string
 
-/** A release whose state machines can't have a `disk`. */
+/** The commit of a release from before state machines could have a `disk`. */
 export const MEMORY_STATES_RELEASE: string

@@ -10,9 +10,12 @@ export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 export const FIRST_RELEASE = 'dc1e10d'
 /** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
-/** A release whose state machines can't have a `disk`. */
+/** The commit of a release from before state machines could have a `disk`. */
 export const MEMORY_STATES_RELEASE = 'bf12cc6a'
-/** The node's state version once the cluster's part is at its newest: one more than the sum of its parts' versions. */
+/**
+ * The node's combined state version once the cluster's own state is at its newest: the sum of its state machines'
+ * versions, plus one.
+ */
 export const NEWEST_VERSION = 5
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')

@@ -6,7 +6,7 @@ interface Options {
   readonly earlier: string
 }
 
-/** Descriptions of whatever went wrong without losing a write. */
+/** The failures of an upgrade run other than lost writes, as descriptions. */
 interface Problems {
   readonly problems: readonly string[]
 }

@@ -10,21 +10,27 @@ import { Cluster } from './cluster.mjs'
 import { changesBy } from './folder-contents.mjs'
 import { ROOT } from './release.mjs'
 
-/** Only processes of this release give their state machine a `disk`. A short log makes a lagging node need a snapshot. */
+/**
+ * Only processes of the current release give their state machine a `disk`. The log is kept short, so that a lagging
+ * node needs a snapshot.
+ */
 const SETTINGS = { diskRelease: ROOT, snapshot: { everyEntries: 200, trailingEntries: 100 } }
 const PATIENCE_MS = 60_000
-/** More than a stopped node can have beyond the others' logs. */
+/** An upper bound on the number of entries that a stopped node's log can have beyond the other nodes' logs. */
 const IN_FLIGHT_ENTRIES = 50
 /** A member of `openCluster` that lost its disk is replaced after this time. */
 const ALIVE_MS = 4_000
 
-/** @param {string} release - the folder of a built release */
+/**
+ * Returns whether a release supports on-disk state machines.
+ * @param {string} release - the folder of a built release
+ */
 export function hasStatesOnDisk(release) {
   return existsSync(join(release, 'dist/node/disks'))
 }
 
 /**
- * Returns the figures of the run, and a description of everything else that went wrong.
+ * Runs the upgrade to an on-disk state machine, and returns its statistics and a description of each problem found.
  * @param {{ directory: string, earlier: string, onStep?: (step: string) => void }} options
  */
 export async function upgradeToDisk({ directory, earlier, onStep = () => {} }) {
@@ -58,11 +64,13 @@ export async function upgradeToDisk({ directory, earlier, onStep = () => {} }) {
 }
 
 /**
- * The same for `openCluster({ states })`. `lost` counts the acknowledged writes that weren't applied exactly once.
+ * Like `upgradeToDisk`, for `openCluster({ states })`. `lost` counts the acknowledged writes that weren't applied
+ * exactly once.
  * @param {{ directory: string, earlier: string, onStep?: (step: string) => void }} options
  */
 export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {} }) {
-  // The rollback follows a full upgrade, so both parts must stay at version 1.
+  // Set `maxVersion` to keep both state machines at version 1, because the test rolls back after all members are
+  // upgraded.
   const fleet = new AppProcesses(directory, { ...SETTINGS, aliveMs: ALIVE_MS, maxVersion: 3 })
   const problems = []
   let lost = 0
@@ -100,7 +108,10 @@ export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {
   }
 }
 
-/** The first start restores the earlier release's snapshot, and the second finds the state on disk and a checkpoint. */
+/**
+ * Restarts a process twice with an on-disk state: first to restore the earlier release's snapshot, then to reopen the
+ * state from disk.
+ */
 async function giveDisk(cluster, process) {
   for (let starts = 0; starts < 2; starts++) {
     await cluster.newWrite()
@@ -111,7 +122,7 @@ async function giveDisk(cluster, process) {
   return statesOnDisk?.[0].committedIndex > 0 ? [] : [`${process.id} has committed no state on disk`]
 }
 
-/** Keeps a process down until the others have deleted entries that it lacks. */
+/** Forces a snapshot transfer, by keeping a process down until the others have compacted entries that it lacks. */
 async function sendSnapshot(cluster, receiver) {
   await receiver.stop()
   const others = cluster.processes.filter((each) => each !== receiver)
@@ -131,7 +142,7 @@ async function sendSnapshot(cluster, receiver) {
   await cluster.start(receiver)
 }
 
-/** Restores a backup as a cluster of its own, which must hold the writes of a moment during the backup. */
+/** Restores a backup as a separate cluster, and checks that it has the writes as of some moment during the backup. */
 async function restoreBackup(cluster, { directory, earlier }) {
   const [source] = cluster.processes
   const file = join(directory, 'backup')
@@ -156,9 +167,13 @@ async function restoreBackup(cluster, { directory, earlier }) {
   }
 }
 
-/** Afterwards the process runs today's release again, on the same folder. */
+/**
+ * Checks that the earlier release refuses to start on a folder with a checkpoint, and then restarts the current release
+ * on it.
+ */
 async function startOnCheckpoint(cluster, process, earlier) {
-  // A leader might be sending a full snapshot, which the earlier release can read.
+  // Move leadership away first, because a leader might be sending a full snapshot, which the earlier release could
+  // read.
   await cluster.makeLeader(cluster.processes.find((each) => each !== process))
   await cluster.newWrite()
   await process.ask('takeSnapshot')
@@ -174,7 +189,9 @@ async function startOnCheckpoint(cluster, process, earlier) {
   return problems
 }
 
-/** Returns the problems, unless `start` fails with RAFT_VERSION and leaves the data as it was. */
+/**
+ * Checks that `start` fails with RAFT_VERSION and leaves the folder unchanged. Returns a description of each violation.
+ */
 async function checkRefusal(folder, start, kill) {
   let failure = null
   const changed = await changesBy(folder, async () => {
@@ -193,7 +210,7 @@ async function rejoin(cluster, process, earlier) {
   await process.stop()
   await rm(process.directory, { recursive: true })
   const other = cluster.processes.find((each) => each !== process)
-  // An election may interrupt the change, which is safe to repeat.
+  // Retry the removal, because an election may interrupt it.
   const remove = () => other.ask('removeMember', { id: process.id }).then(() => true)
   await poll(remove, { description: `the removal of ${process.id}`, timeoutMs: PATIENCE_MS, intervalMs: 100 })
   process.args = [earlier]

@@ -1,4 +1,4 @@
-// Upgrades of the state version while a member is down, which count that member's last announcement.
+// Tests state version upgrades while a member is down, which rely on the versions that the member last announced.
 import type { StateMachine } from 'helios-raft'
 import { type Cluster, rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -31,7 +31,9 @@ async function restart(id: string, options?: ProcessOptions): Promise<void> {
   await sim.until(() => cluster.health().ready)
 }
 
-/** Starts a cluster on the first state version, because the announcements of `olderIds` are those of an older release. */
+/**
+ * Starts a cluster that stays on the first state version, because the processes in `olderIds` pose as an older release.
+ */
 async function bootstrapOlder(olderIds: readonly string[], options: ProcessOptions = {}): Promise<Set<string>> {
   const older = poseAsOlderRelease(olderIds)
   await sim.bootstrap(IDS, () => options)
@@ -47,7 +49,7 @@ const FEATURES: Readonly<Record<string, (cluster: Cluster) => Promise<unknown>>>
 }
 
 it.each(Object.keys(FEATURES).flatMap((feature) => ['leader', 'follower'].map((role) => [feature, role] as const)))(
-  'the first use of %s succeeds right after the %s was killed',
+  'the first use of %s, which needs a state version upgrade, succeeds right after the %s was killed',
   async (feature, role) => {
     const older = await bootstrapOlder(IDS)
     const [follower, survivor] = sim.followers
@@ -64,7 +66,7 @@ it.each(Object.keys(FEATURES).flatMap((feature) => ['leader', 'follower'].map((r
 it.each([
   ['learner', { votes: false }],
   ['process without a disk', { storage: undefined }],
-])('the first job does not wait for the removal of a killed %s', async (_, options) => {
+])("the version upgrade for a cluster's first job does not wait until a killed %s is removed", async (_, options) => {
   const older = await bootstrapOlder(['a'])
   await sim.add('d', options)
   await sim.kill('d')
@@ -73,7 +75,7 @@ it.each([
   expect(sim.members).toContain('d')
 })
 
-it('the first job is accepted after the survivors restarted from snapshots, and the absent member catches up later', async () => {
+it("the version upgrade for a cluster's first job succeeds while one member is down and the others have restarted from snapshots, and that member catches up later", async () => {
   const older = await bootstrapOlder(['a'])
   await kill('c')
   await sim.run(2 * ALIVE_MS)
@@ -86,7 +88,7 @@ it('the first job is accepted after the survivors restarted from snapshots, and 
   await sim.until(() => returned.queue('mails').counts.waiting === 1)
 })
 
-it("the first job and the first command for the application's state are accepted while a member is down", async () => {
+it("the version upgrades for the first job and for the application's state machine succeed while a member is down", async () => {
   const older = await bootstrapOlder(['a'], withOrders(2))
   await kill('c')
   older.clear()
@@ -94,7 +96,7 @@ it("the first job and the first command for the application's state are accepted
   expect(await sim.settled(sim.leader.state('orders').propose(1))).toBe(2)
 })
 
-it("a stopped member with an older version of the application's state holds back the upgrade", async () => {
+it("a stopped member with an older version of the application's state machine blocks the version upgrade", async () => {
   await sim.bootstrap(IDS, () => withOrders(1))
   await sim.until(() => version() === 6)
   for (const id of ['a', 'b']) await restart(id, withOrders(2))
@@ -103,7 +105,7 @@ it("a stopped member with an older version of the application's state holds back
   expect(version()).toBe(6)
 })
 
-it('a stopped member with maxVersion holds back the first job', async () => {
+it("a cluster's first job fails with RAFT_VERSION if a stopped member has a maxVersion that blocks the upgrade", async () => {
   await sim.bootstrap(IDS, (id) => (id === 'c' ? { maxVersion: 2 } : {}))
   await sim.run(ALIVE_MS)
   await kill('c')
@@ -113,7 +115,7 @@ it('a stopped member with maxVersion holds back the first job', async () => {
   })
 })
 
-it('a stopped member that last ran a release without announcements holds back the first job', async () => {
+it("a stopped member that last ran a release without version announcements blocks the upgrade for a cluster's first job", async () => {
   const older = await bootstrapOlder(['a'])
   older.add('c')
   await restart('c')
@@ -126,7 +128,7 @@ it('a stopped member that last ran a release without announcements holds back th
   })
 })
 
-it('a member that was removed and added again does not inherit its announcement', async () => {
+it('a member that was removed and added again does not inherit its earlier version announcement', async () => {
   const older = await bootstrapOlder(['a'])
   await sim.add('d', { votes: false })
   await sim.kill('d')
@@ -136,7 +138,7 @@ it('a member that was removed and added again does not inherit its announcement'
   await expect(addJob(sim.leader)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
 })
 
-it('a member that was rolled back while it was down stops with RAFT_VERSION', async () => {
+it('a member that was rolled back while it was down stops with RAFT_VERSION if the cluster has upgraded meanwhile', async () => {
   await sim.bootstrap(IDS, () => ({ ...withOrders(1), maxVersion: 3 }))
   for (const id of ['b', 'c']) await restart(id, withOrders(2))
   await sim.run(ALIVE_MS)

@@ -11,10 +11,10 @@ import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluste
 
 const IDS = ['a', 'b', 'c']
 const TEXT = 'x'.repeat(500)
-/** Space for ten values of `TEXT`, and five jobs. */
+/** Limits that allow ten map values of `TEXT`, and five jobs. */
 const LIMITS = { limits: { mapBytes: 5_100, jobs: 5 } }
 const NOT_ENFORCED = 'limits is not enforced'
-/** How long a process with an older release may stay out of the configuration. */
+/** How long a process with an older release still blocks the upgrade after it has left the configuration. */
 const RESTART_MS = 6 * ALIVE_MS
 
 let sim: ProcessCluster
@@ -66,7 +66,7 @@ function withOrders(version: number): ProcessOptions {
 }
 
 describe('a new cluster of three processes', () => {
-  it('a cluster that uses no feature moves to the newest version, and logs no warning about its limits', async () => {
+  it('a new cluster upgrades to the newest state version without using any feature, and logs no warning about its limits', async () => {
     await sim.bootstrap(IDS, () => LIMITS)
     await sim.run(ALIVE_MS)
     expect([versions(), logged(NOT_ENFORCED)]).toEqual([[4], []])
@@ -75,21 +75,24 @@ describe('a new cluster of three processes', () => {
   it.each([
     ['map writes', 10, (cluster: Cluster, key: string) => cluster.map('m').set(key, TEXT)],
     ['jobs', 5, (cluster: Cluster, key: string) => cluster.queue('q').add(key)],
-  ])("the first %s stay within the limits, although they precede a member's announcement", async (_, limit, call) => {
-    const register = delayRegistration('c')
-    await sim.openAll(IDS, () => LIMITS)
-    const calls = thirty((key): Promise<unknown> => call(sim.of('a'), key))
-    const count = Promise.allSettled(calls)
-    const { processes } = stateOf(sim.of('a'))
-    await sim.until(() => processes.of('a') !== undefined)
-    await sim.run(500)
-    expect(processes.announcements.of('c')).toBeUndefined()
-    register()
-    await sim.settled(count)
-    expect(await accepted(calls)).toBe(limit)
-  })
+  ])(
+    "a new cluster's first %s stay within the limits, even if they are submitted before every member has announced its versions",
+    async (_, limit, call) => {
+      const register = delayRegistration('c')
+      await sim.openAll(IDS, () => LIMITS)
+      const calls = thirty((key): Promise<unknown> => call(sim.of('a'), key))
+      const count = Promise.allSettled(calls)
+      const { processes } = stateOf(sim.of('a'))
+      await sim.until(() => processes.of('a') !== undefined)
+      await sim.run(500)
+      expect(processes.announcements.of('c')).toBeUndefined()
+      register()
+      await sim.settled(count)
+      expect(await accepted(calls)).toBe(limit)
+    },
+  )
 
-  it('a member that dies before it registers delays only the first writes, and the unenforced limits are logged', async () => {
+  it("a member that dies before it registers delays only a new cluster's first writes, and a warning says that the limits aren't enforced", async () => {
     delayRegistration('c')
     await sim.openAll(IDS, () => LIMITS)
     await sim.until(() => sim.of('c').node.status().ready)
@@ -127,7 +130,7 @@ describe('a new cluster of three processes', () => {
     expect((await sim.settled(leader.node.propose({ part: 'orders', command: 1 }))).result).toBe(1)
   })
 
-  it("the first command for the application's state is applied under that state's newest version", async () => {
+  it("a new cluster applies the first command for the application's state machine under that machine's newest version", async () => {
     await sim.openAll(IDS, () => withOrders(2))
     const firsts = IDS.map((id) => sim.of(id).state('orders').propose(1))
     expect(await sim.settled(Promise.all(firsts))).toEqual([2, 2, 2])
@@ -144,7 +147,7 @@ describe('while the newest version is held back', () => {
   }
 
   it.each(Object.keys(HOLDS))(
-    'a member with %s delays no write, running or down, and the unenforced limits are logged once',
+    'a member that blocks the upgrade with %s delays no write, whether running or down, and the unenforced limits are logged once',
     async (hold) => {
       const ofC = HOLDS[hold]!()
       await sim.bootstrap(IDS, (id) => (id === 'c' ? ofC : LIMITS))
@@ -159,7 +162,7 @@ describe('while the newest version is held back', () => {
     },
   )
 
-  it('a process without the option limits warns only once it opens a cache', async () => {
+  it("a process without the option limits warns that budgets aren't enforced only once it opens a cache", async () => {
     await sim.bootstrap(['a'], () => ({ maxVersion: 2 }))
     await sim.run(ALIVE_MS)
     expect(logged(NOT_ENFORCED)).toEqual([])
@@ -168,7 +171,7 @@ describe('while the newest version is held back', () => {
     expect(logged(NOT_ENFORCED)).toHaveLength(1)
   })
 
-  it('a cluster without a free key for once keeps writing, and upgrades when a key is free', async () => {
+  it("a cluster that can't request an upgrade because cluster.once is full keeps accepting writes, and upgrades once a key is free", async () => {
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
     onTestFinished(() => full.mockRestore())
     await sim.openAll(IDS, () => LIMITS)
@@ -181,7 +184,7 @@ describe('while the newest version is held back', () => {
     expect(versions()).toEqual([4])
   })
 
-  it("the application's state is upgraded while an older member holds the cluster's version back", async () => {
+  it("the application's state machine is upgraded even while an older member blocks the upgrade of the cluster's own state", async () => {
     poseAsOlderRelease(['c'])
     await sim.bootstrap(IDS, () => withOrders(1))
     for (const id of IDS) await restart(id, withOrders(2))
@@ -230,7 +233,7 @@ describe('while the newest version is held back', () => {
     expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
   })
 
-  it("a maxVersion below the sum of all versions goes to the application's state, not to the cluster's", async () => {
+  it("if maxVersion is too low for all upgrades, the application's state machine is upgraded before the cluster's own state", async () => {
     await sim.bootstrap(['a'], () => ({ ...withOrders(1), maxVersion: 3 }))
     await restart('a', { ...withOrders(2), maxVersion: 3 })
     const seen: unknown[] = []
@@ -249,7 +252,7 @@ describe('while the newest version is held back', () => {
 })
 
 describe('a rolling upgrade', () => {
-  it('the version rises with the last member, and not while a member that was rolled back is running or down', async () => {
+  it('the state version rises when the last member is upgraded, but not while a rolled-back member is running or down', async () => {
     const older = poseAsOlderRelease(IDS)
     const deploy = async (id: string, release: 'older' | 'newer'): Promise<number[]> => {
       await sim.close(id)
@@ -266,7 +269,7 @@ describe('a rolling upgrade', () => {
     expect([await deploy('a', 'older'), await deploy('a', 'newer')]).toEqual([[1], [4]])
   })
 
-  it('the version stays after the last member is upgraded, until every maxVersion is lifted', async () => {
+  it("the state version doesn't rise after the last member is upgraded until every member's maxVersion is removed", async () => {
     const older = poseAsOlderRelease(IDS)
     await sim.bootstrap(IDS)
     for (const id of IDS) {
@@ -286,7 +289,7 @@ describe('a rolling upgrade', () => {
     ['without a disk', { storage: undefined }],
     ['with a disk', { votes: false }],
   ])(
-    'an older process %s that leaves the configuration while it restarts finds the old version',
+    "the state version doesn't rise while an older process %s is out of the configuration for a restart",
     async (_, options) => {
       const older = poseAsOlderRelease([...IDS, 'worker'])
       await sim.bootstrap(IDS)
@@ -307,7 +310,7 @@ describe('a rolling upgrade', () => {
   )
 
   it.each(['its log', 'a snapshot', 'a snapshot of an older release'])(
-    'a member that is upgraded and starts from %s waits for an older process that has just left, but not forever',
+    'an upgraded member that starts from %s delays the version upgrade for an older process that has just left, but only for a limited time',
     async (source) => {
       const older = poseAsOlderRelease(['a', 'worker'])
       await sim.bootstrap(['a'])

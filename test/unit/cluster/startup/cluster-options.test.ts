@@ -125,7 +125,7 @@ describe('resolveClusterOptions', () => {
     vi.stubGlobal(Symbol.for('helios-raft/try-out'), place)
     onTestFinished(() => void vi.unstubAllGlobals())
     for (const options of [{ join }, { join, directory: 'data', id: 'own', votes: false }]) {
-      const expected = { id: 'b', entrance: { members: place.members }, tags: { votes: 'may' }, join: [] }
+      const expected = { id: 'b', joinMode: { members: place.members }, tags: { votes: 'may' }, join: [] }
       expect(await resolved(options)).toMatchObject(expected)
     }
   })
