@@ -43,7 +43,10 @@ function treeOf(...leaves: readonly fc.Arbitrary<unknown>[]): fc.Arbitrary<unkno
   })).value
 }
 
-/** Binary data that resembles the MessagePack tokens that the encoder patches, and must be left unchanged. */
+/**
+ * Binary data that looks like the MessagePack bytes that the encoder rewrites after encoding. The encoder must leave
+ * this data unchanged.
+ */
 const lookalike = fc.constant(Uint8Array.of(0xd3, 0xd9, 70, 0xef, 0xbb, 0xbf, ...new Uint8Array(70)))
 
 export const msgpackValues: fc.Arbitrary<unknown> = treeOf(fc.double(), fc.uint8Array(), lookalike)

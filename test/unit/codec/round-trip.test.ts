@@ -10,7 +10,7 @@ const RUNS = { seed: 1, numRuns: 200 }
 const LONG = MARK + 'x'.repeat(70)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-it('this and the previous release decode what msgpackCodec encodes to the original value', () => {
+it('a value encoded by msgpackCodec decodes unchanged in both the current and the previous release', () => {
   const property = fc.property(msgpackValues, (value) => {
     const bytes = msgpackCodec.encode(value)
     deepStrictEqual(msgpackCodec.decode(bytes), value)
@@ -57,7 +57,7 @@ it('msgpackCodec writes the same bytes as the previous release for a value with 
   expect(hex(msgpackCodec.encode(value))).toBe(hex(previousCodec.encode(value)))
 })
 
-it("a session's result has the same bytes as in the previous release, and keeps its leading U+FEFF", () => {
+it("a session command's result is encoded to the same bytes as in the previous release, and a string in it keeps its leading U+FEFF", () => {
   const result = { [LONG]: [MARK + LONG, -0, Uint8Array.of(0xef, 0xbb, 0xbf)] }
   const codec: Codec<unknown> = resultCodecOf(msgpackCodec)
   expect(hex(codec.encode(result))).toBe(hex(previousCodec.encode(result)))

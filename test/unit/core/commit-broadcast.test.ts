@@ -66,7 +66,7 @@ describe('the commit broadcast', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm: 2 })
   })
 
-  it('a commit announcement still requests a response if it replaces a ReadIndex heartbeat in the same Output', () => {
+  it('a heartbeat that announces the commit index still requests a response if it replaces a ReadIndex heartbeat in the same Output', () => {
     const { cluster } = idleCluster()
     const leader = cluster.node('a')
     leader.propose('x')

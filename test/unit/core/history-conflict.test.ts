@@ -55,7 +55,7 @@ describe.each([{ isCompacted: false }, { isCompacted: true }])('AppendEntries, c
 })
 
 describe('a follower without a term history', () => {
-  it("a follower without a term history stops if the leader sends an already compacted index with a later term than the snapshot's", () => {
+  it("a follower without a term history stops if the leader sends an entry at an index that the follower has compacted, with a later term than its snapshot's", () => {
     const node = follower({ isCompacted: true })
     node.state.log.termHistory = undefined
     node.receive('c', append({ term: 4, prevLogIndex: 2, prevLogTerm: 1 }))
@@ -80,7 +80,7 @@ describe('a snapshot that ends after the log', () => {
     ['unknown', [start(6, 4)]],
     ['unknown', undefined],
   ])(
-    'a follower accepts a snapshot that is consistent with its committed entries, and classifies the entries that it loses as %s',
+    "a follower accepts a snapshot that is consistent with its committed entries, and entriesLostTo() reports the entries that the snapshot discards as '%s'",
     (lost, history) => {
       const [node, meta] = [follower(), snapshotOf(20, history)]
       expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
@@ -96,7 +96,7 @@ describe('before the logs are compared', () => {
   }
   const match = (node: SoloCore) => node.receive('c', append({ term: 4, prevLogIndex: 4, prevLogTerm: 3 }))
 
-  it("a follower serves a read from its own committed entries only once they match its new leader's", () => {
+  it("a follower retries a read whose read index it committed under an earlier leader, until its log is known to match the new leader's", () => {
     const node = withNewLeader()
     const read = (readIndex: number) =>
       node.receive('c', { type: 'readIndexResponse', term: 4, boot: node.boot, number: node.read(), readIndex })
@@ -106,7 +106,7 @@ describe('before the logs are compared', () => {
     expect(read(4)?.type).toBe('ready')
   })
 
-  it("a follower counts as up to date for stale reads only once its committed entries match its new leader's", () => {
+  it("a follower counts as up to date for stale reads only once its committed entries are known to match its new leader's log", () => {
     const node = withNewLeader()
     const echo = heartbeat({ term: 4, leaderCommit: 4, echoMs: 0, echoBoot: node.boot })
     node.receive('c', echo)
@@ -116,7 +116,7 @@ describe('before the logs are compared', () => {
     expect(node.state.freshAt).toBe(0)
   })
 
-  it("a follower doesn't mistake an entry that it committed under another leader for its forwarded proposal", () => {
+  it("a follower ignores a new leader's response that places its forwarded proposal at an index that the follower committed under an earlier leader", () => {
     const node = withNewLeader()
     const response = {
       type: 'proposeResponse',
@@ -147,7 +147,7 @@ describe('votes', () => {
 
 describe('the term history', () => {
   it.each([-1, 0, 1])(
-    'the term history keeps at most the latest MAX_TERM_HISTORY terms (log with limit + %i terms)',
+    'the term history keeps at most the latest MAX_TERM_HISTORY terms (log with MAX_TERM_HISTORY + %i terms)',
     (excess) => {
       const terms = Array.from({ length: MAX_TERM_HISTORY + excess }, (_, at) => at + 1)
       const node = new SoloCore()

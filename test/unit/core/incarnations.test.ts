@@ -1,5 +1,5 @@
-// Tests that the leader accepts requests from a node's new store, whose boot numbers may be lower than the old store's
-// (H66, H115).
+// Tests that the leader accepts requests from a node whose store was replaced, although the new store's boot number
+// (restart counter) may be lower than the old store's (H66, H115).
 import { expect, it } from 'vitest'
 import { MAX_EARLIER_INCARNATIONS } from '../../../src/core/incarnations.js'
 import { heartbeatResponse, proposeRequest, SoloCore } from '../../support/solo-core.js'
@@ -23,7 +23,7 @@ function appends(leader: SoloCore, boot: number, number = 1): boolean {
   return leader.state.log.lastIndex > before
 }
 
-it('the leader accepts a proposal with a lower boot number from a new store, but not from the same store', () => {
+it('the leader accepts a proposal whose boot number (restart counter) has decreased only if the sender has a new store', () => {
   const leader = newLeader()
   expect([appends(leader, 100), appends(leader, 50)]).toEqual([true, false])
   connect(leader, 'new')
@@ -40,7 +40,7 @@ it("the leader ignores delayed duplicate proposals from a node's old store, and 
 })
 
 it.each([-1, 0, 1])(
-  "the leader remembers a bounded number of a node's restarts, and ignores proposals from evicted ones (bound + %i)",
+  'the leader remembers at most MAX_EARLIER_INCARNATIONS earlier runs of a node, and still ignores proposals from a run that it has evicted (limit + %i runs)',
   (excess) => {
     const leader = newLeader()
     for (let boot = 1; boot <= MAX_EARLIER_INCARNATIONS + excess + 1; boot++) appends(leader, boot)
@@ -49,7 +49,7 @@ it.each([-1, 0, 1])(
   },
 )
 
-it('the leader answers a membership request with a lower boot number from a new store, but not from the same store', () => {
+it('the leader answers a membership request whose boot number (restart counter) has decreased only if the sender has a new store', () => {
   const leader = newLeader()
   const isAnswered = (boot: number): boolean => {
     const change = { type: 'remove', members: [{ id: 'x', address: '', suffrage: 'learner' }] } as const
@@ -61,7 +61,7 @@ it('the leader answers a membership request with a lower boot number from a new 
   expect([isAnswered(50), isAnswered(100), isAnswered(50)]).toEqual([true, false, true])
 })
 
-it("the leader tracks a new store's boot number for its heartbeats, even if the old store had a higher one", () => {
+it("the leader records the boot number (restart counter) in a heartbeat response from a node's new store, even if the old store's number was higher", () => {
   const leader = newLeader()
   leader.receive('c', heartbeatResponse({ term: 1, boot: 100 }))
   connect(leader, 'new')

@@ -57,7 +57,7 @@ describe('batches for learners', () => {
     expect(lags()).toEqual([0, 0, 0, 0])
   })
 
-  it("a batch of entries triggered by one learner's late response is sent to the other learners too", () => {
+  it("when one learner's late response makes the leader send it a batch of entries, the other learners get the batch too", () => {
     const { cluster, lags } = busyCluster()
     const writeUnansweredByD = (): void => {
       cluster.node('a').propose('x')

@@ -68,7 +68,7 @@ describe("a follower's ReadIndex request", () => {
     expect(ask(leader, 'b')).toEqual([3])
   })
 
-  it("H19: a ReadIndex request counts toward the quorum only if its sender connected with the member's recorded store", () => {
+  it("H19: a ReadIndex request counts toward the quorum only if its sender's store id matches the one in the configuration", () => {
     const leader = settledLeader()
     const { index, configuration: held } = leader.state.log.configurations.pop()!
     const configuration: Configuration = { ...held, members: held.members.map((each) => ({ ...each, storeId: 'own' })) }
@@ -90,7 +90,7 @@ describe("a follower's ReadIndex request", () => {
   })
 
   it.each(['b', 'd'])(
-    'node %s is sent the commit index that its read needs immediately, even while commit announcements are delayed',
+    'the leader immediately sends node %s the commit index that its read needs, even while commit announcements are delayed',
     (id) => {
       const cluster = new CoreCluster({ learners: ['d'] })
       cluster.elect('a')

@@ -117,7 +117,8 @@ describe('announced state machine versions', () => {
   const ELECTION_ROUNDS = 5
 
   /**
-   * Returns the active version after a leader that has `c`'s version announcement has run for over an election timeout.
+   * Runs a leader that knows `c`'s announced version for over an election timeout, and returns the state machine
+   * version that is then active.
    */
   function versionAfter(announced: Partial<AnnouncedVersion>, answerOfC?: number): number {
     const announcedVersions = [{ id: 'c', addedAt: 0, version: 2, endedBoot: 0, ...announced }]
@@ -138,7 +139,7 @@ describe('announced state machine versions', () => {
     expect(versionAfter({ addedAt: 7 })).toBe(1)
   })
 
-  it('the state machine version that a member reports overrides its logged announcement, unless that incarnation was declared dead', () => {
+  it("the state machine version in a member's response overrides the version that it announced in the log, unless the responding process was declared dead", () => {
     expect([0, 7, 1].map((endedBoot) => versionAfter({ endedBoot }, 1))).toEqual([1, 1, 2])
   })
 })

@@ -1,4 +1,5 @@
-// The failure model claims only what is tested: each row of its map names an existing test.
+// Checks that the documented failure model claims only what is tested: each row of failure-map.md names an existing
+// test.
 import { describe, expect, it } from 'vitest'
 import { brokenReferencesIn, isSimulatorName, read } from './references.js'
 

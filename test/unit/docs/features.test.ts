@@ -1,4 +1,4 @@
-// The index names an alternative for everything that is not offered.
+// Checks that docs/README.md names an alternative for every feature that it lists as not offered.
 import { expect, it } from 'vitest'
 import { read } from './references.js'
 

@@ -1,5 +1,5 @@
-// The page for users of other Raft libraries maps their names to ours. Ours are checked against the API reference,
-// which is generated from the types.
+// comparison.md maps the API names of other Raft libraries to those of helios-raft. These tests check the helios-raft
+// names against the API reference, which is generated from the types.
 import { expect, it } from 'vitest'
 import { sectionsOf } from './pages.js'
 import { filesIn, read } from './references.js'
@@ -14,7 +14,10 @@ function hasMember(type: string, member: string): boolean {
   return isField || sectionOf(`${type}\\.${member}`) !== undefined
 }
 
-/** Accepts an export, an option, `node.method`, `group.option` or `Type.member`. */
+/**
+ * Returns whether `name` is in the public API. It may be an export, an option, `node.method`, `group.option` or
+ * `Type.member`.
+ */
 function exists(name: string): boolean {
   const [owner = '', member] = name.split('.')
   if (owner === 'node') return read('docs/reference/api/raft-node.md').includes(`\n### ${member}()\n`)

@@ -22,7 +22,7 @@ async function payments() {
 }
 
 describe('the idempotency key sample', () => {
-  it('proposeWithKey repeats the first answer on any node and after a restart, and refuses the key for another command', async () => {
+  it('proposeWithKey returns the original result for a repeated key on any node and after a restart, and refuses that key for a different command', async () => {
     const { cluster, pay } = await payments()
     expect([await pay('n1', 'k', 5), await pay('n2', 'other', 1)]).toEqual([{ total: 5 }, { total: 6 }])
     for (const type of ['snapshot', 'crash', 'restart'] as const) {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { filesIn, read } from './references.js'
 import { pages, locationOf } from './pages.js'
 
-/** Options written out in a call, or in the file that the guides share. */
+/** Matches the options object in an `openCluster` call, or in cluster-options.mjs, which the guides share. */
 const OPTIONS = /(?:openCluster\(|\/\/ cluster-options\.mjs\n.*)\{\n[^]*?\n\}/g
 
 it('every docs example that opens a cluster over the network passes the `signals` option, so that it closes cleanly on a process signal', () => {

@@ -21,7 +21,7 @@ it('the troubleshooting guide has a section for each common symptom', () => {
 })
 
 it('the troubleshooting guides list exactly the kinds of problem that the diagnostic tools report, each with its symptoms and a fix', () => {
-  // The last two are reported by atlasctl only, so Atlas KV's guide lists them.
+  // Only atlasctl reports 'unanswered' and 'crowded', so they are listed in Atlas KV's guide.
   const known = [...kinds, 'unanswered', 'crowded'].map((kind) => `\`${kind}\``)
   const [ofAtlas = ''] = read('examples/atlas-kv/docs/find-what-is-wrong.md').split('\n## ')
   const rows = [...rowsOf(byCause), ...rowsOf(ofAtlas)]

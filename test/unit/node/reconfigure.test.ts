@@ -328,7 +328,7 @@ describe('changing learnerBatchMs', () => {
     const { leader, clock } = cluster
     const learner = cluster.followers[0]!
     await cluster.settled(leader.demote(learner.id))
-    /** Returns how many of two writes, 5 ms apart, the learner lacks 5 ms after the second. */
+    /** Makes two writes 5 ms apart, waits another 5 ms, and returns how many of them the learner lacks. */
     const lag = async (): Promise<number> => {
       await clock.run(100)
       for (const value of [1, 2]) await Promise.all([leader.propose(bytes(value)), clock.run(5)])

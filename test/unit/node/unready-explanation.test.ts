@@ -6,7 +6,7 @@ let cluster: TestCluster
 afterEach(() => cluster.stop())
 
 describe('a follower that is not ready', () => {
-  test("a follower that has applied its whole log explains that it waits for the leader's confirmation", async () => {
+  test("a follower that has applied its whole log but isn't ready explains that it waits for the leader to confirm that it is up to date", async () => {
     cluster = await new TestCluster().start()
     const { leader, followers, network, clock } = cluster
     network.isLost = ({ message }) => message.type === 'readIndexResponse'

@@ -149,7 +149,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.apply({ part: 'total', command: { add: 1 } }, context)).toBe(2)
   })
 
-  it('with combine(), a restore keeps at most 64 MiB of previous state for a rollback, however many parts there are', async () => {
+  it('with combine(), a restore keeps at most 64 MiB of previous state for a rollback, however many state machines are combined', async () => {
     const mebibyte = new Uint8Array(1024 * 1024)
     let pulledCount = 0
     const large = () =>

@@ -173,7 +173,7 @@ describe('createStateMachine', () => {
     expect(machine.state).toStrictEqual({ value })
   })
 
-  it('createStateMachine passes on version and beforePropose, and gives digest the current state', async () => {
+  it('createStateMachine exposes its version and beforePropose options, and calls its digest option with the current state', async () => {
     const machine = createStateMachine({
       initialState: { count: 0 },
       apply: (state, by: number) => (state.count += by),

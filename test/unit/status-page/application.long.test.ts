@@ -56,7 +56,7 @@ describe('the status page of a cluster', () => {
     expect([body.includes('secret'), body.includes('<img')]).toEqual([false, false])
   })
 
-  it('the status page warns of a nearly full budget, and shows no budgets if it is given only the node', async () => {
+  it('the status page warns of a nearly full budget, and shows no budgets if it is given a RaftNode instead of a cluster', async () => {
     const { state, cluster, node } = sim.leader
     const limits = { ...state.limits, mapBytes: 10_000 }
     Object.defineProperty(state, 'limits', { value: limits })

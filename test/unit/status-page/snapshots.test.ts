@@ -35,7 +35,7 @@ describe('snapshots on the status page', () => {
     },
   )
 
-  test("without a follower's own status, the status page shows that the leader is waiting for it to install a snapshot", async () => {
+  test("the status page shows that the leader is waiting for a follower to install a snapshot, even if that follower's own status is unavailable", async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     const { words } = await renderPage(cluster.node('a'))
@@ -44,7 +44,7 @@ describe('snapshots on the status page', () => {
 })
 
 describe('states on disk on the status page', () => {
-  test('the status page has a row with the committed index for each state on disk, and escapes HTML in its name', async () => {
+  test("the status page has a row with the committed index for each state on disk, and escapes HTML in the state's name", async () => {
     const name = '<img src=x onerror=alert(1)>'
     const statesOnDisk = [
       { name, committedIndex: 1_234, commitMs: 12 },

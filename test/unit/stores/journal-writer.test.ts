@@ -1,5 +1,5 @@
-// The high-water mark that JournalWriter records for a LevelDB log on close, including a retried close and a concurrent
-// compaction, and the directory sync for a new journal.
+// Tests that JournalWriter records a LevelDB log's high-water mark (how far its durable writes reach) on close, even if
+// the close is retried or overlaps a compaction. Also tests that it syncs the directory for a new journal file.
 import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -56,14 +56,14 @@ test('JournalWriter syncs the directory before it acknowledges the first write t
     await journal.commit(write)
     return vi.mocked(syncDirectory).mock.calls.length
   }
-  // The timer of the high-water mark would sync the directory too.
+  // Use fake timers, because the timer that records the high-water mark would also sync the directory.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
 
   expect(await syncsDuring(appendTo('000005.log'))).toBe(0)
   expect(await syncsDuring(appendTo('000007.log'))).toBe(1)
   expect(await syncsDuring(appendTo('000007.log'))).toBe(0)
-  // The old journal grows by an unsynced write, just before the new one begins.
+  // Append to the old journal without a sync, just before the new journal is created.
   await journal.run(appendTo('000007.log'))
   expect(await syncsDuring(appendTo('000009.log'))).toBe(1)
   await rm(join(folder, '000009.log'))

@@ -1,4 +1,5 @@
-// LevelLogStore avoids google/leveldb#320: no iterator is open when LevelDB may flush a write that is newer than it.
+// Tests that LevelLogStore avoids the bug google/leveldb#320: no iterator may still be open when LevelDB could flush a
+// write that was made after the iterator was created.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { decodeEntry } from '../../../src/codec/entry-codec.js'
@@ -44,7 +45,7 @@ test.each<[string, (store: LevelLogStore) => Promise<void>]>([
   ['a commit position', (store) => store.noteCommitted({ index: 1, term: 1 })],
   ['a compaction', (store) => store.compact(1)],
 ])(
-  'a LevelLogStore read may overlap one write, but %s after that waits until its iterator is closed',
+  "a LevelLogStore read may overlap one write, but a second write (%s) waits until the read's iterator is closed",
   async (_, call) => {
     const { database, store, holdRead } = await filledStore()
     const endRead = holdRead()
@@ -77,7 +78,7 @@ test('LevelLogStore begins to reclaim space only once the iterators of its reads
   expect(database.compactRange).toHaveBeenCalledOnce()
 })
 
-test('while LevelLogStore reclaims space, which may flush at any moment, no read overlaps a write', async () => {
+test('no read overlaps a write while LevelLogStore reclaims space, because LevelDB may then flush at any moment', async () => {
   const { database, store, holdRead } = await filledStore(RECLAIMED)
   await store.compact(1)
   expect(database.compactRange).toHaveBeenCalledOnce()
@@ -113,7 +114,7 @@ test('a LevelLogStore read of several pages returns no mix of old and new entrie
   expect(await store.read(2, 600, ALL)).toEqual([...commands(2, 99, 1), ...commands(100, 600, 2)])
 })
 
-test('a LevelLogStore opens if LevelDB has put a truncated entry above its replacement under an earlier release', async () => {
+test("a LevelLogStore opens and reads the right entries from an earlier release's database, in which a LevelDB bug made a truncated entry hide its replacement", async () => {
   const level = await openSmallLevel(tempDirectory())
   const database = level as unknown as LevelDatabase
   const store = new LevelLogStore({ database })

@@ -1,4 +1,5 @@
-// Files of a LevelDB log that pass verification, and then fail while LevelDB itself opens the database.
+// Tests a LevelDB log whose files pass the store's verification, but then can't be accessed when LevelDB itself opens
+// the database.
 import { readdirSync, readFileSync, renameSync, truncateSync } from 'node:fs'
 import { link, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -55,7 +56,7 @@ test.runIf(process.platform === 'linux').each([
   },
 )
 
-/** Returns a closed log whose journal LevelDB has skipped and deleted in an opening that then failed. */
+/** Returns a closed log after a failed `open()`, during which LevelDB skipped and deleted the journal. */
 async function interruptedLog(prepare?: () => unknown) {
   const log = await closedLog()
   prepare?.()
@@ -74,20 +75,23 @@ const keptIn = (folder: string) => readdirSync(folder).filter((name) => name.end
 test.runIf(process.platform === 'linux').each([
   ['with', () => undefined],
   ['without', () => vi.mocked(link).mockRejectedValueOnce(Object.assign(new Error('link'), { code: 'EPERM' }))],
-])('a LevelDB log regains a skipped journal after two interrupted starts, %s hard links', async (_, prepare) => {
-  const { store, folder } = await interruptedLog(prepare)
-  failNextChainedBatch()
-  await expect(store.open()).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
-  for (const readOnly of [true, false, false]) {
-    expect(await store.open({ readOnly })).toMatchObject({ hardState: VOTE, lastIndex: 5 })
-    expect(await store.read(1, 9, ALL)).toEqual(ENTRIES)
-    expect(keptIn(folder)).toHaveLength(readOnly ? 1 : 0)
-    await store.close()
-  }
-})
+])(
+  'a LevelDB log recovers the writes of a journal that LevelDB skipped, even after two interrupted starts, %s hard links',
+  async (_, prepare) => {
+    const { store, folder } = await interruptedLog(prepare)
+    failNextChainedBatch()
+    await expect(store.open()).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
+    for (const readOnly of [true, false, false]) {
+      expect(await store.open({ readOnly })).toMatchObject({ hardState: VOTE, lastIndex: 5 })
+      expect(await store.read(1, 9, ALL)).toEqual(ENTRIES)
+      expect(keptIn(folder)).toHaveLength(readOnly ? 1 : 0)
+      await store.close()
+    }
+  },
+)
 
 test.runIf(process.platform === 'linux')(
-  'a LevelDB log fails with RAFT_CORRUPTION if a kept journal has lost writes',
+  'a LevelDB log fails with RAFT_CORRUPTION if the backup copy of a skipped journal has lost writes',
   async () => {
     const { store, folder } = await interruptedLog()
     truncateSync(join(folder, keptIn(folder)[0]!), 10)
@@ -98,23 +102,26 @@ test.runIf(process.platform === 'linux')(
 test.each([
   ['a journal', 1],
   ['a table', 2],
-])('a kept journal does not undo a vote that an earlier release has since stored in %s', async (_, starts) => {
-  const { store, folder } = await closedLog()
-  beforeLevelOpens(() => vi.mocked(unlink).mockRejectedValueOnce(new Error('killed')))
-  await expect(store.open()).rejects.toThrow('killed')
-  expect(keptIn(folder)).toHaveLength(1)
-  const hardState = { currentTerm: 3, votedFor: 'c' }
-  for (let start = 0; start < starts; start++) {
-    const earlier = new LevelLogStore({ database: new Level(folder) })
-    await earlier.open()
-    if (start === 0) await earlier.write({ hardState })
-    await earlier.close()
-  }
-  expect(await store.open()).toMatchObject({ hardState })
-  expect(keptIn(folder)).toEqual([])
-})
+])(
+  'a leftover backup copy of a LevelDB journal does not undo a vote that an earlier release has since stored in %s',
+  async (_, starts) => {
+    const { store, folder } = await closedLog()
+    beforeLevelOpens(() => vi.mocked(unlink).mockRejectedValueOnce(new Error('killed')))
+    await expect(store.open()).rejects.toThrow('killed')
+    expect(keptIn(folder)).toHaveLength(1)
+    const hardState = { currentTerm: 3, votedFor: 'c' }
+    for (let start = 0; start < starts; start++) {
+      const earlier = new LevelLogStore({ database: new Level(folder) })
+      await earlier.open()
+      if (start === 0) await earlier.write({ hardState })
+      await earlier.close()
+    }
+    expect(await store.open()).toMatchObject({ hardState })
+    expect(keptIn(folder)).toEqual([])
+  },
+)
 
-test('opening a LevelDB log writes nothing again if LevelDB has replayed the journal', async () => {
+test("opening a LevelDB log doesn't rewrite the journal's contents if LevelDB has replayed that journal itself", async () => {
   const { store, folder } = await closedLog()
   await store.open()
   const journals = readdirSync(folder).filter((name) => name.endsWith('.log'))

@@ -29,7 +29,7 @@ async function storedSnapshot() {
   return { read: (offset: number) => buffer(snapshot.read(offset)), damage }
 }
 
-it('a snapshot file is read correctly to its end from offsets around a point where its running hash was saved', async () => {
+it('a snapshot file is read correctly from offsets just before, at and after the point where an earlier read saved its partial hash', async () => {
   const { read } = await storedSnapshot()
   for (const offset of [RESUME_BYTES + 1, RESUME_BYTES - 1, RESUME_BYTES, CONTENT.length - 1, CONTENT.length, 0])
     expect((await read(offset)).equals(CONTENT.subarray(offset)), `from ${offset}`).toBe(true)

@@ -26,7 +26,7 @@ test.each([
   { what: 'an older release, a day old', text: () => HEARTBEAT, isOld: true, isKept: false },
   { what: 'another program', text: () => `{"pid":${PID}}\n`, isOld: true, isKept: true },
 ])(
-  'the stale lock marker cleanup keeps or removes the marker of $what (kept: $isKept)',
+  'the cleanup of stale lock marker files, given the marker of $what, keeps it: $isKept',
   async ({ text, exists, isOld, isRunning = false, isKept }) => {
     const [folder, directory] = [tempDirectory('helios-markers-'), join(tempDirectory('helios-markers-'), 'data')]
     mkdirSync(directory)

@@ -1,4 +1,4 @@
-// An intact log is never reported as damaged, or repaired, because of an error that passes.
+// Tests that a transient error never causes an intact log to be reported as damaged, or to be repaired.
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -38,7 +38,7 @@ async function levelLog(): Promise<{ readonly store: LogStore; readonly folder: 
   return { store, folder: join(directory, 'log') }
 }
 
-test("a LevelDB log whose table can't be opened for a moment fails the read with RAFT_STORAGE, and reads it afterwards", async () => {
+test("a read of a LevelDB log fails with RAFT_STORAGE while a table file can't be opened, and succeeds afterwards", async () => {
   const directory = tempDirectory()
   const folder = join(directory, 'log')
   const store = levelStorage({ directory }).logStore
@@ -68,20 +68,29 @@ test("a LevelDB log whose table can't be opened for a moment fails the read with
 test.each([
   ['verified', Number.POSITIVE_INFINITY],
   ['only read', 0],
-])('a LevelDB table that is %s at startup passes although the system returns it in short reads', async (_, bytes) => {
-  const { folder } = await levelLog()
-  const file = await open(join(folder, 'CURRENT'))
-  await file.close()
-  const handles = Object.getPrototypeOf(file) as {
-    read(this: FileHandle, bytes: Uint8Array, offset: number, length: number, position: number): Promise<unknown>
-  }
-  const { read } = handles
-  const shortRead = vi.spyOn(handles, 'read').mockImplementation(function (this: FileHandle, into, offset, length, at) {
-    return read.call(this, into, offset, Math.min(length, 100), at)
-  })
-  await verifyDatabase(folder, bytes)
-  expect(shortRead.mock.calls.length).toBeGreaterThan(2)
-})
+])(
+  'a LevelDB table that is %s at startup is not reported as damaged if file reads return fewer bytes than requested',
+  async (_, bytes) => {
+    const { folder } = await levelLog()
+    const file = await open(join(folder, 'CURRENT'))
+    await file.close()
+    const handles = Object.getPrototypeOf(file) as {
+      read(this: FileHandle, bytes: Uint8Array, offset: number, length: number, position: number): Promise<unknown>
+    }
+    const { read } = handles
+    const shortRead = vi.spyOn(handles, 'read').mockImplementation(function (
+      this: FileHandle,
+      into,
+      offset,
+      length,
+      at,
+    ) {
+      return read.call(this, into, offset, Math.min(length, 100), at)
+    })
+    await verifyDatabase(folder, bytes)
+    expect(shortRead.mock.calls.length).toBeGreaterThan(2)
+  },
+)
 
 test('a failed allocation while any block of a LevelDB log is verified gives RAFT_STORAGE, and discards nothing', async () => {
   const { store, folder } = await levelLog()

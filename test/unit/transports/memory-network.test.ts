@@ -212,7 +212,7 @@ describe('MemoryNetwork', () => {
     expect(a.told).toEqual(['b up', 'b reset', 'b up'])
   })
 
-  it('if a peer restarts during a partition and then sends first, MemoryNetwork reports the reset before the new connection', async () => {
+  it("if a peer restarts during a partition and sends a message after it heals, MemoryNetwork reports the old connection's reset before the new connection", async () => {
     const [network, a, b] = await threeNodes()
     a.send('b', 1)
     await turn()

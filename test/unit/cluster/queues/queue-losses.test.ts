@@ -85,7 +85,7 @@ describe('failed jobs', () => {
     expect(queue.counts.failed).toBe(1)
   })
 
-  it('a deleteFailed call that is refused because a member runs an older release does not request state version 4', async () => {
+  it('deleteFailed, when refused because a member runs an older release, leaves no pending request to upgrade to state version 4', async () => {
     await stayOnVersion2()
     await failJobs(1)
     await expect(sim.settled(queue.deleteFailed())).rejects.toMatchObject({
@@ -124,7 +124,7 @@ describe("values that can't be stored", () => {
     ['a cycle', cyclic, 4],
     ['too many bytes', 'x'.repeat(1_000_001), 4],
   ])(
-    "a job whose result can't be stored because it has %s still counts as done and keeps its id, and only result() rejects (%#)",
+    "a job whose result can't be stored because it has %s still counts as done, its id stays in use, and only result() rejects (%#)",
     async (_, result, version) => {
       if (version === 2) await stayOnVersion2()
       let runs = 0
@@ -154,7 +154,7 @@ describe("values that can't be stored", () => {
     expect(queue.get(date.id)).not.toHaveProperty('result')
   })
 
-  it("a job's run still counts as a success or failure if its result or error exceeds the command size limit", async () => {
+  it('a job attempt is still recorded as a success or failure if its result or error exceeds the command size limit', async () => {
     const propose = own.engine.proposeUntilApplied.bind(own.engine)
     own.engine.proposeUntilApplied = (process, part, command) =>
       JSON.stringify(command).length > 500
@@ -189,7 +189,7 @@ describe('schedules', () => {
     ['nothing', () => undefined],
     ['an error', () => JSON.parse('')],
   ])(
-    'a schedule whose next function temporarily produces %s logs the failure, and resumes afterwards',
+    'a schedule whose next() function temporarily produces %s logs the failure, and resumes once next() returns a valid date',
     async (_, fail) => {
       const badUntil = sim.clock.wallTime() + 2_000
       const next = (after: Date) => (after.getTime() < badUntil ? (fail(after) as Date) : everySecond(after))
@@ -200,7 +200,7 @@ describe('schedules', () => {
     },
   )
 
-  it("a scheduled run that fell due during a restart still runs, even if the schedule's next function fails for the last stored time", async () => {
+  it("a scheduled run that fell due during a restart still runs, even if the schedule's next() function fails for the time stored before the restart", async () => {
     const start = sim.clock.wallTime()
     const due = new Date(start + 4_000)
     const next = (after: Date) => (after.getTime() < start + 2_000 ? new Date(0) : after < due ? due : null)

@@ -319,7 +319,7 @@ describe('schedules', () => {
   })
 })
 
-it('queues use state version 2 while a member lacks version 4, and upgrade automatically once that member does', async () => {
+it("queues use state version 2 while a member doesn't support version 4, and switch to version 4 automatically once that member is upgraded", async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
   await sim.stop()
   const older = poseAsOlderRelease(['c'], 3)
@@ -333,7 +333,7 @@ it('queues use state version 2 while a member lacks version 4, and upgrade autom
   expect(versions()).toEqual([4, 4, 4])
 })
 
-it("the error for a cluster's first job names the member that blocks the upgrade by never announcing its versions", async () => {
+it("adding a cluster's first job fails with an error naming the member that blocks the state version upgrade by never announcing its supported versions", async () => {
   await sim.stop()
   poseAsOlderRelease(['c'])
   await start()

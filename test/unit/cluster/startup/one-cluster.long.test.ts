@@ -5,7 +5,7 @@ import type { Cluster } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
 
-/** The options of a first process that starts without `members` and `join`. */
+/** Options for a process that starts a cluster alone, without `members` and `join`. */
 const ALONE = { members: undefined, join: undefined }
 const DISKLESS = { storage: undefined }
 
@@ -58,7 +58,7 @@ function withService(fault: () => Error | null): Transport {
 }
 
 describe('a spare whose sole voter is down', () => {
-  test('a non-voter dials its stopped sole voter often enough to reach it before that voter, restarted with an empty disk, creates a second cluster', async () => {
+  test("a non-voter redials the cluster's stopped sole voter so often that the voter, if restarted with an empty disk, is reached before it creates a second cluster", async () => {
     const aliveMs = 60_000
     const transport = all.network.transport('b')
     const whoIsAt = transport.whoIsAt!.bind(transport)
@@ -80,7 +80,7 @@ describe('a spare whose sole voter is down', () => {
 
 describe('an initial member with an empty disk and join', () => {
   test.each(['EAI_AGAIN', 'ETIMEDOUT', 'EHOSTUNREACH'])(
-    'an initial member with an empty disk creates no cluster while probing its join address fails with %s, reports why, and rejoins later',
+    'an initial member with an empty disk creates no cluster while dialling its join address fails with %s, reports why, and rejoins later',
     async (code) => {
       const bootstrapId = await growFromOne()
       await all.closeAndWipe('a')
@@ -111,7 +111,7 @@ describe('an initial member with an empty disk and join', () => {
     expect(logged('a', 'Creating a new, empty cluster, because none is running at the addresses in join')).toBe(true)
   })
 
-  test('an initial member abandons the cluster that it created when an older cluster, which no longer lists it, starts at a join address', async () => {
+  test('a former member with an empty disk abandons the cluster that it just created once the older cluster, which has removed it, comes up at a join address', async () => {
     await growFromOne()
     await all.close('a', { leave: true })
     for (const id of ['b', 'c']) await all.kill(id)
@@ -124,7 +124,7 @@ describe('an initial member with an empty disk and join', () => {
 })
 
 describe('two clusters with the same id that meet', () => {
-  test('when two clusters with the same id meet, the newer single-node cluster loses its roles and stops, both log an error, and the older cluster keeps serving', async () => {
+  test('when two clusters with the same id meet, both log an error, the newer single-node cluster stops and aborts its lead() roles, and the older cluster keeps serving', async () => {
     await growFromOne()
     const second = await createSecondCluster()
     let role: AbortSignal | undefined
@@ -245,7 +245,7 @@ describe('a diskless process', () => {
   })
 
   test.each(['a', 'c'])(
-    'a diskless process of a lost cluster that contacted the empty initial member %s and then stopped does not prevent a new cluster from forming',
+    'after all disks are lost, a new cluster still forms if a diskless process of the old cluster contacted the initial member %s and then stopped',
     async (first) => {
       await all.bootstrap(['a', 'b', 'c'])
       const { bootstrapId } = (await all.add('pod', DISKLESS)).node.status()
@@ -280,7 +280,7 @@ describe('a process that takes the id of a restarting voter', () => {
   })
 })
 
-test('a process of another cluster with an empty disk does not cause the removal of a stopped voter with the same id', async () => {
+test("a process with an empty disk and another cluster's member list does not cause the removal of a stopped voter that has the same node id", async () => {
   const storage = memoryStorage()
   await all.bootstrap(['a', 'b', 'c'], (id) => (id === 'c' ? { storage } : {}))
   const { storeId } = statusOf('a').configuration.members.find(({ id }) => id === 'c')!

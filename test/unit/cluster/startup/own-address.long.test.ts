@@ -1,5 +1,5 @@
-// A process that joins through a member on its own machine, while another member runs elsewhere. Machines, routes and
-// DNS are mocked: every socket is really on loopback.
+// Tests which address a process announces when it joins through a member on its own machine, while another member runs
+// elsewhere. Machines, routes and DNS are mocked: every socket is really on loopback.
 import dgram from 'node:dgram'
 import dns from 'node:dns'
 import { EventEmitter } from 'node:events'
@@ -20,7 +20,7 @@ import { poll } from '../../../support/poll.mjs'
 const [HERE, THERE] = ['192.0.2.1', '192.0.2.2']
 const SECRET = { secret: 'a secret that is long enough for the tests' }
 
-/** The machine and the host of each listening port. */
+/** For each listening port, the mock machine that owns it and the host that it is bound to. */
 let bound: Map<number, { readonly machine: string; readonly host: string }>
 let running: Cluster[]
 let warnings: string[]
@@ -121,7 +121,7 @@ it.each([
   },
 )
 
-it('a worker with a disk that joined through its own machine announces its new network address after a restart', async () => {
+it('a worker with a disk that joined through a member on the same machine announces its new network address after a restart', async () => {
   const { leader, port } = await startMembers(THERE, SECRET)
   const storage: RaftStorage = memoryStorage()
   const options = { ...SECRET, storage, votes: false, join: `this-machine:${port}` }

@@ -11,7 +11,7 @@ function hello(state: ClusterState, fields: object): void {
 }
 
 it.each([-1, 0, 1])(
-  'the oldest version announcement is evicted only when there are more than MAX_ANNOUNCEMENTS (limit + %i)',
+  'the oldest version announcement is evicted only when there are more than MAX_ANNOUNCEMENTS (MAX_ANNOUNCEMENTS + %i recorded)',
   (excess) => {
     const announcements = new Announcements()
     for (let at = 0; at < MAX_ANNOUNCEMENTS + excess; at++) announcements.record(`n${at}`, supports, at)
@@ -34,7 +34,7 @@ it('version announcements from a backup are dropped when the restored cluster st
 })
 
 it.each([0, 1, 2, 3])(
-  'a replica that restores after %i heartbeats saves the same bytes as one that never does',
+  'a replica that is restored from a snapshot after %i heartbeats saves the same version announcements as a replica that is never restored',
   (cut) => {
     const saved = [cut, null].map((restoreAt) => {
       let announcements = new Announcements()

@@ -5,7 +5,10 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { collectGarbage } from '../../../support/live-buffers.js'
 import { BudgetReplica } from './budget-replica.js'
 
-/** The budgeted bytes of a session or cache entry with a three-character key, and of a rate-limit counter. */
+/**
+ * The bytes that count toward a budget: `ENTRY` for a session or cache entry with a three-character key, and `COUNTER`
+ * for a rate-limit counter.
+ */
 const [ENTRY, COUNTER] = [400, 335]
 const [SESSION, CACHE] = [{ budget: 'sessions' }, { budget: 'cache' }]
 const keysOf = (letter: string, count: number): string[] =>
@@ -28,7 +31,7 @@ describe.each([
     })
   beforeEach(() => replica.limit(limits))
 
-  it('a session store evicts nothing until it is full, and then evicts the oldest session that was never used again', () => {
+  it('a session store evicts nothing until it is full, and then evicts the oldest session whose user never returned', () => {
     logIn(['ada'])
     save(keysOf('v', 19))
     expect(replica.keys('s')).toHaveLength(20)
@@ -36,7 +39,7 @@ describe.each([
     expect(replica.keys('s')).toEqual(['ada', ...keysOf('v', 19).slice(1), 'new'])
   })
 
-  it("a full session store keeps every returning user's session during a flood of new sessions, even if each is saved twice", () => {
+  it("a full session store keeps every returning user's session during a flood of new sessions, even if each new session is saved twice", () => {
     logIn(keysOf('u', 18))
     save(keysOf('v', 99).flatMap((key) => [key, key]))
     save(['u00'])
@@ -63,7 +66,7 @@ describe('stores', () => {
     expect(replica.set('m', 'two')).toEqual({ type: 'full', limit: 'bytes' })
   })
 
-  it("a cache evicts from its largest map, and never the application's own keys", () => {
+  it('a full cache evicts from the map with the most cached data, and never evicts keys that the application set directly', () => {
     replica.limit({ cacheBytes: 4 * ENTRY })
     replica.set('small', 'one', CACHE)
     replica.set('large', 'own')
@@ -88,7 +91,7 @@ describe('stores', () => {
     expect([replica.keys('c').length, replica.state.nextDue()]).toEqual([9, null])
   })
 
-  it("state version 3 ignores a write's budget field, and the entries count toward that budget once they are marked under version 4", () => {
+  it("a map write's budget field is ignored under state version 3, and the entry counts toward a budget once a mark command assigns it under version 4", () => {
     const plain = new BudgetReplica(3)
     replica = new BudgetReplica(3)
     for (const key of keysOf('k', 5)) {
@@ -105,7 +108,7 @@ describe('stores', () => {
     expect([replica.keys('s'), replica.usage('maps').items]).toEqual([['k02', 'k03', 'k04'], 0])
   })
 
-  it('lowering the session limit evicts no session that was used again, but stops the store from growing', () => {
+  it("lowering the session limit evicts no returning user's session, but stops the session store from growing", () => {
     for (const key of keysOf('k', 20)) replica.set('s', key, SESSION)
     replica.mark('s', 'session', ...keysOf('k', 15))
     replica.limit({ sessionBytes: 10 * ENTRY })
@@ -152,7 +155,7 @@ describe('memory', () => {
     expect([read.deref() === undefined, (entry.value as object[]).length]).toEqual([true, 500])
   })
 
-  it('locks and once keys can still use a small guaranteed share of the memory after maps have filled it', () => {
+  it('locks and the keys of once() can still use a small guaranteed share of the memory limit after maps have filled the rest', () => {
     replica.limit({ memoryBytes: 32 * 500 })
     for (const key of keysOf('k', 40)) replica.set('m', key)
     const full = { type: 'full', limit: 'memory' }
@@ -184,7 +187,7 @@ describe('a full rate limiter', () => {
     expect([has('ada'), replica.usage('rateLimits').items]).toEqual([true, 18])
   })
 
-  it('a full rate limiter evicts the keys with the lowest counts first if their limit is unknown', () => {
+  it("a full rate limiter evicts the keys with the lowest counts first if the requests don't state the allowed count", () => {
     replica.draw('logins', 'ada', { want: 6 })
     for (const key of keysOf('k', 99)) replica.draw('logins', key, { want: 5 })
     expect(has('ada')).toBe(true)
@@ -197,7 +200,7 @@ describe('a full rate limiter', () => {
     expect(has('ada')).toBe(true)
   })
 
-  it('a rate limiter that is full of blocked keys refuses new keys but leaves space for other limiters, even after the limit is lowered', () => {
+  it('a rate limiter that is full of blocked keys refuses new keys but leaves space for other limiters, even after rateLimitBytes is lowered', () => {
     replica.limit({})
     for (const key of keysOf('k', 30)) replica.draw('logins', key, { limit: 1 })
     replica.limit({ rateLimitBytes: 20 * COUNTER })

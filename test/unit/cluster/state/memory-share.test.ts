@@ -1,4 +1,5 @@
-// Tests that each part of the state keeps its guaranteed share of the memory after other parts have filled the rest.
+// Tests that each component of the cluster's state (maps, queues, locks and so on) keeps its guaranteed share of the
+// memory after the others have filled the rest.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { jobOf } from '../../bullmq/replica.js'
 import { QueueReplica } from './queue-replica.js'
@@ -30,7 +31,7 @@ describe('the guaranteed share of the memory', () => {
     expect([q.table.counts.done, q.table.counts.running, pressure]).toEqual([1, 1, []])
   })
 
-  it('a full queue skips a due scheduled run, instead of using the memory share of the lock command that is being applied', () => {
+  it("a scheduled run that falls due during a lock command is skipped if the memory is full, and doesn't use the locks' guaranteed memory share", () => {
     q.do('schedule', { name: 's', everyMs: 100, data: bytes(1) })
     q.put('larger', { queue: 'other', data: bytes(MEMORY_BYTES) })
     q.limits = { memoryBytes: MEMORY_BYTES }

@@ -24,7 +24,9 @@ class BudgetReplica extends QueueReplica {
     return count
   }
 
-  /** Adds a job and ends its run. The queue must have a free worker. */
+  /**
+   * Adds a job, which starts immediately, and finishes it with the outcome `end`. The queue must have a free worker.
+   */
   runOne(queue: string, id: string, end: object): void {
     this.put(id, { queue })
     const token = this.state.parts.queues.table(queue)?.jobs.get(id)?.run?.token
@@ -70,7 +72,7 @@ describe('failed jobs', () => {
     expect(q.get('a')).toMatchObject({ state: 'failed', error: { message, stack: '' } })
   })
 
-  it('the expiry of failed jobs emits a pressure event, but the expiry of done jobs does not', () => {
+  it("the expiry of failed jobs is reported in a 'pressure' event, but the expiry of done jobs is not", () => {
     q.runOne('q', 'done', DONE)
     for (const id of ['a', 'b']) q.runOne('q', id, FAILED)
     q.advance(RETENTION_MS.failed - 1)
@@ -79,7 +81,7 @@ describe('failed jobs', () => {
     expect(pressure).toEqual([[{ budget: 'jobs', action: 'evicted', count: 2, owner: 'q', isExpired: true }]])
   })
 
-  it('before state version 4, failed jobs are evicted when space runs out, and a pressure event reports it', () => {
+  it("before state version 4, failed jobs are evicted when space runs out, and a 'pressure' event reports the eviction", () => {
     q = Object.assign(new BudgetReplica(), { stateVersion: 2 })
     pressure = q.listen('pressure')
     q.room(1)
@@ -90,7 +92,7 @@ describe('failed jobs', () => {
   })
 
   it.each(['retryFailed', 'deleteFailed'])(
-    '%s handles a bounded batch of failed jobs per log entry, and skips jobs that failed after the first batch',
+    '%s handles a bounded batch of failed jobs per log entry, and its later batches skip jobs that failed after the first batch',
     (type) => {
       q.room(1, { queue: 'other', worker: 2 })
       q.runOne('other', 'x', FAILED)
@@ -113,7 +115,7 @@ describe('failed jobs', () => {
 })
 
 describe('sharing', () => {
-  it('one queue may use the whole job limit, and each further queue may use half of the remaining reserve above that limit', () => {
+  it('one queue may use the whole job limit, and each further queue may use half of what is left of an extra reserve for other queues', () => {
     q.limit({ jobs: 64 })
     expect(['q', 'r', 's', 't', 'q'].map((queue) => q.fill(queue))).toEqual([64, 8, 4, 2, 0])
   })
@@ -172,7 +174,7 @@ describe('sharing', () => {
 })
 
 describe('done jobs and memory', () => {
-  it('when done jobs exceed their budget, the queue with the most done jobs evicts its oldest, and a pressure event reports it', () => {
+  it("when done jobs exceed their budget, the queue with the most done jobs evicts its oldest, and a 'pressure' event reports the eviction", () => {
     q.limit({ doneJobBytes: 3 * 402 })
     q.room(1)
     q.room(1, { queue: 'r', worker: 2 })

@@ -12,7 +12,10 @@ interface Counter {
   drawn: number
 }
 
-/** Returns a function that counts a request in a limiter of `SIZE` keys, and returns whether it is allowed. */
+/**
+ * Creates a rate limiter that holds `SIZE` keys. The returned function counts a request and returns whether it is
+ * allowed.
+ */
 function limiter(): (key: string) => boolean {
   const ranks = new RateRanks<Counter>((one, other) => one.began - other.began)
   const counters = new Map<string, Counter>()
@@ -33,7 +36,7 @@ function limiter(): (key: string) => boolean {
 }
 
 it.each([1, 2, 3, 4])(
-  "after a flood with %i requests per key, a client can't exceed its rate limit by sending a request with a new key between its own requests",
+  "after a flood with %i requests per key fills a rate limiter, a client can't reset its counter by alternating its own key with new keys",
   (count) => {
     const take = limiter()
     for (let at = 0; at < SIZE * count; at++) take(`flood ${Math.floor(at / count)}`)

@@ -1,4 +1,5 @@
-// RecordWriter writes the same bytes as the codec, wherever a chunk ends.
+// Tests that RecordWriter writes the same bytes as msgpackCodec, wherever the boundaries between its output chunks
+// fall.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RecordWriter } from '../../../../src/cluster/state/record-writer.js'

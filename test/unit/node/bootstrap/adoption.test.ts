@@ -1,4 +1,4 @@
-// Which cluster a node with an empty store joins when a leader first contacts it (H49).
+// Tests which cluster a node with an empty store joins when a leader first contacts it (H49).
 import { describe, expect, test } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
@@ -28,20 +28,20 @@ function createNode({ canProbe }: { canProbe: boolean }) {
 }
 
 describe.each([true, false])('with a transport that can probe: %s', (canProbe) => {
-  test("a node adopts the nonce in the leader's hello, whatever other peers announced", () => {
+  test("a node with an empty store adopts the cluster nonce (random id) in the leader's handshake, whatever other peers announced", () => {
     const { adoption, hears } = createNode({ canProbe })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('b', { ...MEMBER, nonce: 'new' })
     expect(adoption.nonceOf('b')).toBe('new')
   })
 
-  test('a node adopts the nonce that the leader offered before the cluster existed, if no peer contradicts it', () => {
+  test('a node with an empty store adopts the cluster nonce (random id) that the leader offered before creating the cluster, if no peer announced another', () => {
     const { adoption, hears } = createNode({ canProbe })
     hears('0', { nonce: 'offered' })
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test('a node adopts no nonce while the hello of its leader has none, even if another peer has announced a nonce', () => {
+  test("a node with an empty store adopts no cluster nonce (random id) while the leader's handshake has none, even if another peer has announced one", () => {
     const { adoption, hears } = createNode({ canProbe })
     expect(adoption.nonceOf('b')).toBe('')
     hears('b')
@@ -51,7 +51,7 @@ describe.each([true, false])('with a transport that can probe: %s', (canProbe) =
 })
 
 describe('a leader whose hello is from before the cluster existed', () => {
-  test("if another peer's nonce contradicts the leader's offered nonce, a node probes the leader once and adopts the nonce that it offers again", async () => {
+  test("if the leader and another peer announce different cluster nonces (random ids), a node repeats the handshake with the leader once and adopts the leader's nonce", async () => {
     const { adoption, hears, probed } = createNode({ canProbe: true })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })
@@ -62,7 +62,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test("if the leader offered a nonce but has since joined an existing cluster, a node adopts the existing cluster's nonce", () => {
+  test("if the leader offered to create a cluster but has since joined an existing one, a node adopts the existing cluster's nonce (random id)", () => {
     const { adoption, hears } = createNode({ canProbe: true })
     hears('b', { ...MEMBER, nonce: 'existing' })
     hears('0', { nonce: 'never used' })
@@ -71,7 +71,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('existing')
   })
 
-  test('a node whose transport cannot probe adopts the nonce of the other initial members, and ignores a peer outside the bootstrap list', () => {
+  test("a node whose transport can't repeat a handshake adopts the cluster nonce (random id) of the other initial members, and ignores a peer outside the bootstrap list", () => {
     const { adoption, hears } = createNode({ canProbe: false })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })

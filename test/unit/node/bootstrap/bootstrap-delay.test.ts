@@ -1,5 +1,5 @@
-// A plain node with an empty store waits to be dialled before it creates a cluster, unless no peer can know its address
-// (H49).
+// Tests the bootstrap delay: before a RaftNode with an empty store creates a cluster, it waits in case a member of an
+// existing cluster dials it. It doesn't wait if no peer can know its address (H49).
 import { memoryStorage, RaftNode, type Transport, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -37,7 +37,7 @@ describe('the only initial member, with an empty store', () => {
     expect(again.node.isLeader).toBe(true)
   })
 
-  it('a lone initial member creates no cluster if a member of an existing one dials it while it waits', async () => {
+  it('a lone initial member creates no cluster if a member of an existing cluster dials it during the bootstrap delay', async () => {
     const clock = new TestClock()
     const { node, seen, hasCluster } = createAlone(ROUTED, clock)
     await node.start()
@@ -79,6 +79,6 @@ describe('the only initial member, with an empty store', () => {
 it.each([
   ['127.0.0.1:0', true],
   ['127.0.0.1:7100', false],
-])('a TcpTransport that is to listen on %s has hasEphemeralPort %s', (listen, expected) => {
+])('for a TcpTransport with the listen address %s, hasEphemeralPort is %s', (listen, expected) => {
   expect(new TcpTransport({ listen }).hasEphemeralPort).toBe(expected)
 })

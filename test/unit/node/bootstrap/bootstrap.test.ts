@@ -129,7 +129,7 @@ describe('the bootstrapping node', () => {
     ['with', LIST],
     ['without', null],
   ])(
-    'the bootstrapping node creates the cluster when a member %s a bootstrap list answers its probes, although the transport last reported that member as reset',
+    "the bootstrapping node creates the cluster when a member %s a bootstrap list answers its probe messages, even if the transport last reported that member's connection as reset",
     async (_, list) => {
       const [a, b] = [createBootstrap('a'), createBootstrap('b', list)]
       for (const { bootstrap } of [a, b]) bootstrap.begin()

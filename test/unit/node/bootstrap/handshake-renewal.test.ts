@@ -1,4 +1,5 @@
-// A leader that once offered to create a cluster repeats the handshakes that had its offer.
+// Tests a leader that offered to create a cluster but then joined an existing one: it repeats the handshake with each
+// peer that received the outdated offer.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it, vi } from 'vitest'
 import { HandshakeRenewal } from '../../../../src/node/bootstrap/handshake-renewal.js'
@@ -14,7 +15,7 @@ function leaderWith(offerWithdrawnAt: number | null) {
   return { helloAt, whoIsAt, send }
 }
 
-it('a leader that withdrew its bootstrap offer probes a peer that saw the offer, one probe at a time, until a new hello arrives', async () => {
+it('a leader that withdrew its offer to create a cluster retries the handshake with a peer that received the offer, one attempt at a time, until it succeeds', async () => {
   const { helloAt, whoIsAt, send } = leaderWith(10)
   whoIsAt.mockRejectedValueOnce(new Error('nobody answers'))
   send('heartbeat')
@@ -29,7 +30,7 @@ it('a leader that withdrew its bootstrap offer probes a peer that saw the offer,
   expect(whoIsAt).toHaveBeenCalledTimes(2)
 })
 
-it('no handshake is repeated by a follower, or by a leader that never withdrew a bootstrap offer', async () => {
+it('neither a follower nor a leader that never withdrew an offer to create a cluster repeats a handshake', async () => {
   const [follower, leader] = [leaderWith(10), leaderWith(null)]
   follower.send('heartbeatResponse')
   leader.send('heartbeat')

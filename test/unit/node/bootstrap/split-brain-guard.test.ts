@@ -1,4 +1,5 @@
-// Which of two clusters with the same id is abandoned (H49). The nodes exchange only hellos, which the test delivers.
+// Tests which of two clusters with the same id is abandoned (H49). The nodes exchange only handshake messages (hellos),
+// which the test delivers.
 import { createStateMachine, memoryStorage, type RaftError, RaftNode, type TransportLocal } from 'helios-raft'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hello.js'
@@ -40,7 +41,9 @@ async function startAlone(storage = memoryStorage(), join?: string) {
   onTestFinished(() => node.stop({ transferMs: 0 }))
   await node.start()
   await clock.run(0)
-  /** Presents a hello to the node. Returns its refusal, or undefined if it accepts the hello. */
+  /**
+   * Delivers a handshake message (hello) to the node. Returns the node's refusal, or undefined if the node accepts it.
+   */
   const greet = (hello: Uint8Array): HelloRefusal | undefined => {
     try {
       local.accept(hello)
@@ -116,7 +119,7 @@ describe('SplitBrainGuard', () => {
     await expect(startAlone(storage)).rejects.toThrow(ways)
   })
 
-  it('a cluster probes its join addresses only while it is new, and not after a restart', async () => {
+  it('a node checks its join addresses for an older cluster only shortly after creating its own, and not after a restart', async () => {
     const storage = memoryStorage()
     const a = await startAlone(storage, 'b')
     await clock.run(NEW_MS)

@@ -56,7 +56,7 @@ describe('a long snapshot', () => {
     expect(cluster.node('c').status().explanation).toMatch(/^No leader is known/)
   })
 
-  test('a node that is restoring a snapshot reports its progress, and its status announces no election when it loses its leader', async () => {
+  test('a node that is restoring a snapshot reports its progress, and after losing its leader explains that it starts no election', async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     await cluster.clock.run(200)

@@ -12,7 +12,7 @@ import type { NodeOpenContext } from '../../../../src/node/disks/open-context.js
 import { committedIndex, DiskCluster, gate } from './disk-cluster.js'
 
 describe('commits of states on disk', () => {
-  it("a changed state on disk commits once per interval at the applied index, and an unchanged state doesn't commit", async () => {
+  it('a state on disk that has changed is committed once per commit interval, at the applied index, and an unchanged state is not committed', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'x', 1)
@@ -27,7 +27,7 @@ describe('commits of states on disk', () => {
     ])
   })
 
-  it('during a slow commit of a state on disk, commands are applied up to COMMIT_BYTES, and the status then blames the commit', async () => {
+  it('during a slow commit of a state on disk, applying pauses after COMMIT_BYTES of commands, and the status names the commit as the cause', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     const slow = gate()
@@ -87,14 +87,14 @@ describe('commits of states on disk', () => {
     expect([a.fatal[0]?.code, a.x.commits]).toEqual(['RAFT_STATE_MACHINE', []])
   })
 
-  it('commit receipts are kept, up to a limit, while the log is complete and could replace a damaged snapshot', () => {
+  it('the records of disk commits (receipts) are kept for up to MAX_REPLAYABLE_ENTRIES entries while the uncompacted log could replace a damaged snapshot', () => {
     const keptAfter = (snapshotIndex: number, isLogComplete: boolean) =>
       DISK_RULES.receiptsKeptAfter({ snapshotIndex, appliedIndex: snapshotIndex + 5, isLogComplete, resultBytes: 0 })
     const limit = MAX_REPLAYABLE_ENTRIES
     expect([keptAfter(7, false), keptAfter(limit, true), keptAfter(limit + 1, true)]).toEqual([7, 0, limit + 1])
   })
 
-  it('commit receipts that a checkpoint covers are deleted, except for the newest receipt', async () => {
+  it('the records of disk commits (receipts) from before a checkpoint are deleted, and the newest record is kept', async () => {
     const cluster = new DiskCluster(['a'], { snapshot: { trailingEntries: 0 } })
     const a = await cluster.start()
     for (const amount of [1, 2]) await cluster.addDurably(a, 'x', amount)
@@ -144,7 +144,7 @@ describe('a state on disk that turns out to be damaged', () => {
     },
   )
 
-  it("the progress of a state's slow opening appears in the node's log, with the names of node and state", async () => {
+  it("the progress that a state on disk reports while it opens is logged with the node's id and the state's name", async () => {
     const lines: unknown[] = []
     const logger = { debug() {}, info: (...line: unknown[]) => lines.push(line), warn() {}, error() {} }
     const a = await new DiskCluster().start('a', { logger })

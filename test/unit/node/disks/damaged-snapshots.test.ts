@@ -18,7 +18,7 @@ async function damageSnapshot(cluster: DiskCluster): Promise<void> {
   snapshotStore.latest = async () => ({ meta, sizeBytes, digest, read })
 }
 
-/** Returns a cluster whose only node is stopped, with a checkpoint and a log that begins at index 1. */
+/** Returns a cluster whose only node is stopped. That node has a checkpoint, and its log still begins at index 1. */
 async function stoppedWithWholeLog(): Promise<DiskCluster> {
   const cluster = new DiskCluster()
   const a = await cluster.start()
@@ -30,8 +30,8 @@ async function stoppedWithWholeLog(): Promise<DiskCluster> {
 
 describe('a damaged snapshot next to a state on disk', () => {
   /**
-   * Returns a stopped node with a damaged snapshot. Its last part is on disk, so no in-memory part reads the snapshot's
-   * end.
+   * Returns a stopped node with a damaged snapshot. The last of its combined state machines is on disk and needs no
+   * restore, so no state machine reads the end of the snapshot.
    */
   async function stoppedWithDamage(
     options = {},
@@ -47,7 +47,7 @@ describe('a damaged snapshot next to a state on disk', () => {
     return { cluster, parts: makeParts() }
   }
 
-  it('a node replays its log instead of a damaged snapshot, even if the damage is in the section that a state on disk skips', async () => {
+  it('a node replays its log instead of using a damaged snapshot, even if the damage is in the data of a state on disk that needs no restore', async () => {
     const { cluster, parts } = await stoppedWithDamage()
     const { node } = await cluster.start('a', { stateMachine: combine(parts) })
     await cluster.settled(node.read(() => undefined))
@@ -60,7 +60,7 @@ describe('a damaged snapshot next to a state on disk', () => {
     await expect(starting).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  it("a node replays its log if a part rejects a damaged snapshot's bytes before the checksum is verified", async () => {
+  it("a node replays its log if one of its combined state machines rejects a damaged snapshot's bytes before the checksum is verified", async () => {
     const { cluster, parts } = await stoppedWithDamage()
     parts.memory.restore = () => Promise.reject(new Error('not a number'))
     const { node } = await cluster.start('a', { stateMachine: combine(parts) })

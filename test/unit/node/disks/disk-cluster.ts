@@ -96,7 +96,10 @@ export function gate(): { readonly wait: () => Promise<void>; readonly release: 
 
 type Options = Partial<RaftNodeOptions<any, any>>
 
-/** One run of a node: two parts on disk and one in memory, unless the options give another state machine. */
+/**
+ * A started node and its three combined counters: two on disk and one in memory. The node uses them unless the options
+ * give another state machine.
+ */
 export interface Run {
   readonly node: RaftNode<any, any>
   readonly x: DiskCounter
@@ -157,7 +160,7 @@ export class DiskCluster {
     return this.settled(node.propose({ part, command }))
   }
 
-  /** Proposes a command and waits until the part has committed it. */
+  /** Proposes a command for the counter named `part`, and waits until that counter has committed it to disk. */
   async addDurably(run: Run, part: 'x' | 'y', command: Command): Promise<number> {
     const { index } = await this.add(run, part, command)
     await this.until(() => committedIndex(run, part) >= index)

@@ -1,4 +1,5 @@
-// A checkpoint and a full snapshot fail for different reasons, and the failure of one must not prevent the other.
+// Tests that a failing full snapshot doesn't prevent checkpoints (snapshots that omit the states on disk), and vice
+// versa. The two can fail for different reasons.
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { DiskCluster } from './disk-cluster.js'
@@ -23,7 +24,7 @@ describe('a failed snapshot of states on disk', () => {
     expect(leader.node.status().firstIndex).toBeGreaterThan(firstIndex)
   })
 
-  it('a failed checkpoint that was to replace a full snapshot is retried', async () => {
+  it('a checkpoint that fails while replacing a full snapshot is retried', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     a.x.snapshotBytes = LARGE_BYTES

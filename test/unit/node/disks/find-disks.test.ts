@@ -31,7 +31,7 @@ describe('finding states on disk', () => {
     expect([parts.orders.total, parts.orders.calls, parts.carts.total]).toEqual([3, ['open'], 3])
   })
 
-  it('a wrapper around a combined state machine can commit to disk if it passes the `disk` property on', async () => {
+  it("a wrapper around a combined state machine can commit to disk if it exposes that state machine's `disk` property", async () => {
     const cluster = new DiskCluster()
     const inner = combine({ x: new DiskCounter(cluster.disk().x) })
     const a = await cluster.start('a', { stateMachine: wrapped(inner, { disk: inner.disk }) })
@@ -77,7 +77,7 @@ describe('finding states on disk', () => {
     expect(node.status()).not.toHaveProperty('statesOnDisk')
   })
 
-  it('combine() refuses a part whose `disk` lacks a required method', () => {
+  it('combine() refuses a state machine whose `disk` property lacks a required method', () => {
     const x = Object.assign(new Counter(), { disk: { open: () => [], commit() {} } })
     expect(() => combine({ x: x as never })).toThrow("the disk of the part 'x' has no method 'close'")
   })

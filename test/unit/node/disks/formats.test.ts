@@ -1,5 +1,5 @@
-// Tests the stored bytes of commit receipts and checkpoints against docs/reference/on-disk-format.md. These formats
-// must not change.
+// Tests the stored bytes of receipts (records of disk commits) and checkpoints (snapshots that omit the states on disk)
+// against docs/reference/on-disk-format.md. These formats must not change.
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
@@ -16,12 +16,12 @@ function sealed(format: string): Uint8Array {
   return Uint8Array.from([...body, ...Buffer.from(crc32(body).toString(16).padStart(8, '0'), 'hex')])
 }
 
-it('a commit receipt is encoded in the documented byte format', () => {
+it('the record of a disk commit (receipt) is encoded in the documented byte format', () => {
   const receipt = { ...RECEIPT, results: [RESULT] }
   expect([encodeReceipt(receipt), decodeReceipt(sealed('01'))]).toEqual([sealed('01'), receipt])
 })
 
-it('a commit receipt in a newer format is refused with RAFT_VERSION, not as corruption', () => {
+it('the record of a disk commit (receipt) in a newer format is refused with RAFT_VERSION, not as corruption', () => {
   expect(() => decodeReceipt(sealed('02'))).toThrow(expect.objectContaining({ code: 'RAFT_VERSION' }))
 })
 

@@ -1,4 +1,5 @@
-// Checkpoints stay on their node; transfers and backups get a full snapshot, which a checkpoint then replaces.
+// Tests that a checkpoint (a snapshot that omits the states on disk) never leaves its node. Followers and backups get a
+// full snapshot, which the node later replaces with a checkpoint.
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { combine, memoryStorage, restoreBackup } from 'helios-raft'
@@ -45,7 +46,7 @@ describe('a checkpoint', () => {
     expect(await cluster.totals(await cluster.start())).toEqual([1, 0, 1])
   })
 
-  it('a due checkpoint waits for the state commit in progress, and begins before the next commit', async () => {
+  it('a checkpoint that falls due while a state is committing to disk waits for that commit, and begins before the next commit', async () => {
     const cluster = new DiskCluster(['a'], { snapshot: { everyEntries: 5 } })
     const a = await cluster.start()
     const slow = gate()
@@ -72,7 +73,7 @@ describe('a checkpoint', () => {
 })
 
 describe('a full snapshot', () => {
-  it('a lagging follower gets a full snapshot and commits it before applying, and both nodes then return to checkpoints', async () => {
+  it('a lagging follower commits a received full snapshot to disk before applying entries, and both it and the leader later replace that snapshot with a checkpoint', async () => {
     const { cluster, leader } = await leaderWithCheckpoint()
     expect([holdsFull(leader), snapshotsOf(leader)]).toEqual([false, 0])
     const c = await cluster.start('c')

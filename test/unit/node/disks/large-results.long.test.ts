@@ -1,11 +1,12 @@
-// Startup reads all commit receipts into memory, so large results of session commands must not pile up in them.
+// The record of each disk commit (receipt) includes the results of session commands. Startup reads all receipts into
+// memory, so large results must not accumulate in them.
 import { expect, it } from 'vitest'
 import { MAX_RESULT_BYTES_IN_RECEIPTS } from '../../../../src/node/rules/disk-rules.js'
 import { DiskCluster, DiskCounter } from './disk-cluster.js'
 
 const RESULT_BYTES = MAX_RESULT_BYTES_IN_RECEIPTS / 16
 
-it('large session results trigger a checkpoint and the deletion of their receipts, even if the log is small and complete', async () => {
+it('large results of session commands trigger a checkpoint, so that their stored copies (receipts) are deleted even if the log is small and uncompacted', async () => {
   const cluster = new DiskCluster()
   const { x: medium } = cluster.disk()
   const counter = new DiskCounter(medium)

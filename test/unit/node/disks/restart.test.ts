@@ -24,7 +24,7 @@ async function stoppedAfterCheckpoint(): Promise<{ cluster: DiskCluster; early: 
 }
 
 describe('a restart with states on disk', () => {
-  it('after a crash, each part of the state machine is replayed only the commands that it lacks', async () => {
+  it('after a crash, each of the combined state machines reapplies only the commands that it lacks', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
     await cluster.add(a, 'memory', 1)
@@ -74,7 +74,7 @@ describe('a restart with states on disk', () => {
     expect(await cluster.totals(await cluster.start())).toEqual([15, 0, 0])
   })
 
-  it('a state machine that newly has a disk restores the existing snapshot once, and then replaces it with a checkpoint', async () => {
+  it('a state machine that was changed to keep its state on disk restores the existing snapshot once, and the node then replaces that snapshot with a checkpoint', async () => {
     const cluster = new DiskCluster(['a'], COMPACTING)
     const before = await cluster.start('a', { stateMachine: new Counter() })
     await cluster.settled(before.node.propose(7))
@@ -90,7 +90,7 @@ describe('a restart with states on disk', () => {
     expect([second.calls, second.total, node.status().statesOnDisk?.[0]?.name]).toEqual([['open'], 7, 'main'])
   })
 
-  it('snapshots stay readable by the previous program as long as a newly added state on disk is unused', async () => {
+  it("snapshots stay readable by the application's previous release as long as a newly added state on disk is unused", async () => {
     const cluster = new DiskCluster(['a'], { ...COMPACTING, maxVersion: 1 })
     for (const amount of [1, 2]) {
       const a = await cluster.start()
@@ -103,7 +103,7 @@ describe('a restart with states on disk', () => {
     expect(memory.total).toBe(3)
   })
 
-  it('a restored state on disk is discarded and rebuilt from the log if a later part of the snapshot is damaged', async () => {
+  it('a state on disk that was just restored is discarded and rebuilt from the log if the rest of the snapshot turns out to be damaged', async () => {
     const cluster = new DiskCluster()
     const parts = { x: new Counter(), y: new Counter(), memory: new Counter() }
     const before = await cluster.start('a', { stateMachine: combine(parts) })
@@ -161,7 +161,7 @@ describe('a state on disk that does not match its log', () => {
     await expect(cluster.start()).rejects.toMatchObject(refusal('RAFT_CORRUPTION', /has lost the commit of index/))
   })
 
-  it('a node refuses to start if any byte of a commit receipt has a flipped bit', async () => {
+  it('a node refuses to start if a bit is flipped in any byte of the record of a disk commit (receipt)', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const [receipt] = [...cluster.disk().x.receipts.values()] as [Uint8Array]
     for (const [at, byte] of receipt.entries()) {
@@ -180,7 +180,7 @@ describe('a state on disk that does not match its log', () => {
     )
   })
 
-  it('a node refuses to start with a used state on disk and an empty log, and leaves the log empty', async () => {
+  it('a node refuses to start if its state on disk has data but its log is empty, and leaves the log empty', async () => {
     const { cluster } = await stoppedAfterCheckpoint()
     const storage = memoryStorage()
     await expect(cluster.start('a', storage)).rejects.toMatchObject(refusal('RAFT_IDENTITY', /has lost its log/))
@@ -212,7 +212,7 @@ describe('a state on disk that does not match its log', () => {
     ['no part has', () => new Counter()],
     ['only another part has', () => new DiskCounter(new Medium())],
   ])(
-    'a node whose checkpoint omits a state on disk refuses to start, and changes nothing, if %s a disk in the new program',
+    'a node refuses to start, and changes nothing, if its checkpoint relies on a state on disk that combine() now keeps in memory (%s a `disk` property)',
     async (_, y) => {
       const { cluster } = await stoppedAfterCheckpoint()
       const stateMachine = combine({ x: new Counter(), y: y(), memory: new Counter() })

@@ -1,4 +1,5 @@
-// A retry that `beforePropose` can't handle must not be reported as rejected, because an earlier attempt may have run.
+// A retried session command for which `beforePropose` throws must not be reported as rejected, because an earlier
+// attempt may have run.
 import { RaftError } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { Counter, DiskCluster } from './disk-cluster.js'
@@ -13,7 +14,7 @@ it('a session retry after the node has stopped and closed its states on disk fai
   await expect(attempt()).rejects.toMatchObject({ code: 'RAFT_STOPPED', outcome: 'unknown' })
 })
 
-it('a retryable refusal by beforePropose has the outcome rejected for a new session command, and unknown for a retry', async () => {
+it("a retryable error from beforePropose has the outcome 'rejected' for a new session command, and 'unknown' for a retried command", async () => {
   const cluster = new DiskCluster()
   const beforePropose = (): never => {
     throw new RaftError('RAFT_VERSION', 'not yet', { retryable: true })

@@ -157,7 +157,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(hears(late, { ...member, storeId: newer })).toBe('b')
   })
 
-  test('a node without a leader accepts a store that looks older, unless the listed store is connected, because it may be a replacement with a clock that is behind', async () => {
+  test('a node without a leader accepts a peer whose store id looks older than the configured one (its clock may be behind), unless the configured store is connected', async () => {
     const [listed, replacement] = ['00000000000bold', '00000000000anew']
     const runtime = runtimeOf({})
     runtime.configuration = {
@@ -174,7 +174,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect([hears(own, { ...member, storeId: replacement }), own.hasOtherStore('b')]).toEqual(['b', true])
   })
 
-  test('a store that first connected empty counts as a replacement after it has adopted the cluster, even if it looks older', () => {
+  test("a peer's store that was empty when it first connected counts as replacing the configured store once it has joined the cluster, even if its id looks older", () => {
     const [listed, replacement] = ['00000000000bold', '00000000000anew']
     const runtime = runtimeOf({})
     runtime.configuration = null

@@ -1,4 +1,5 @@
-// The node's record of its peers: connections, hellos and refusals, and the limit on each.
+// Tests the node's table of peers: their connections, handshake messages (hellos) and refused handshakes, and the size
+// limit of each.
 import { describe, expect, test } from 'vitest'
 import { MAX_PEERS, MAX_REFUSALS, type PeerHello, PeerTable } from '../../../../src/node/identity/peer-table.js'
 import { identityError } from '../../../../src/node/identity/store-identity.js'
@@ -33,7 +34,7 @@ describe('PeerTable', () => {
     expect([table.resetAt('b'), table.isUnreachable('b')]).toEqual([Number.NEGATIVE_INFINITY, false])
   })
 
-  test('a peer that answers a bootstrap probe is present but not connected, until its connection ends again', () => {
+  test('a peer that answers a probe message during bootstrap counts as present, though not as connected, until the transport reports its connection closed', () => {
     const { table } = createTable()
     table.onProbeResponse('b')
     expect([table.isPresent('b'), table.isConnected('b')]).toEqual([true, false])
@@ -41,7 +42,7 @@ describe('PeerTable', () => {
     expect(table.isPresent('b')).toBe(false)
   })
 
-  test('a refusal is reported until it is older than asked for, or the peer is accepted', async () => {
+  test("refusalOf() returns a peer's refused handshake until it is older than the given maximum age, or the peer is accepted", async () => {
     const { clock, table } = createTable()
     table.onRefused('b', REFUSAL)
     await clock.run(100)
@@ -50,7 +51,7 @@ describe('PeerTable', () => {
     expect(table.refusalOf('b', 100)).toBeNull()
   })
 
-  test("a connected peer's hello is not evicted, however many short-lived peers come after it", () => {
+  test("a connected peer's handshake message (hello) is not evicted from the peer table, however many short-lived peers follow", () => {
     const { table } = createTable()
     table.onHello('voter', HELLO)
     table.onStatus('voter', 'up')

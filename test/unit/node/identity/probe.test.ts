@@ -1,4 +1,5 @@
-// How the answers and errors of a transport become the outcome of a probe. Only `absent` allows a bootstrap (H49).
+// Tests how `probe()`, which asks who is at an address, classifies a transport's answers and errors. Only the outcome
+// `absent` allows a bootstrap (H49).
 import { RaftError } from 'helios-raft'
 import { describe, expect, test, vi } from 'vitest'
 import { probe } from '../../../../src/node/identity/probe.js'
@@ -10,7 +11,7 @@ const throwing = (error: unknown) => (): never => {
 }
 
 describe('probe', () => {
-  test('a probe returns the id of the node that answers at the address', async () => {
+  test('probe() returns the id of the node that answers at an address', async () => {
     expect(await probe({ whoIsAt: async () => 'b' }, { address })).toEqual({ type: 'node', address, id: 'b' })
   })
 
@@ -37,12 +38,12 @@ describe('probe', () => {
     ],
     ["TCP's error for a reset dial", 'unknown', probeError({ id: null, reason: 'ECONNRESET', counter: 'failedDials' })],
     ["TCP's error for a refused hello", 'refused', probeError({ id: null, reason: 'no', counter: 'refusedByPeers' })],
-  ])('a probe reports %s as %s, whether whoIsAt rejects or throws', async (_, type, error) => {
+  ])("probe() classifies %s as '%s', whether the transport's whoIsAt rejects or throws", async (_, type, error) => {
     for (const whoIsAt of [() => Promise.reject(error), throwing(error)])
       expect(await probe({ whoIsAt }, { address })).toEqual({ type, address, reason: error.message })
   })
 
-  test('a probe for an expected node reports node if it responds, absent if not, and unknown if answersAt throws', async () => {
+  test("probe() with an expected node id reports 'node' if that node responds, 'absent' if it doesn't, and 'unknown' if the transport's answersAt throws", async () => {
     const answersAt = async (id: string, at: string) => id === 'b' && at === address
     const outcomes = await Promise.all([
       probe({ answersAt }, { address, expectedId: 'b' }),
@@ -52,7 +53,7 @@ describe('probe', () => {
     expect(outcomes).toMatchObject([{ type: 'node', id: 'b' }, { type: 'absent' }, { type: 'unknown' }])
   })
 
-  test('a probe reports unknown if the transport lacks the method that it needs', async () => {
+  test("probe() reports 'unknown' if the transport lacks the required method (whoIsAt or answersAt)", async () => {
     const outcomes = await Promise.all([
       probe({ answersAt: async () => true }, { address }),
       probe({ whoIsAt: async () => 'b' }, { address, expectedId: 'b' }),
@@ -60,7 +61,7 @@ describe('probe', () => {
     expect(outcomes).toMatchObject([{ type: 'unknown' }, { type: 'unknown' }])
   })
 
-  test("a probe never calls the transport synchronously, because it may start in the transport's callback (H99)", async () => {
+  test('probe() never calls the transport synchronously, because it may itself be called from a transport callback (H99)', async () => {
     const whoIsAt = vi.fn(async () => 'b')
     const outcome = probe({ whoIsAt }, { address })
     expect(whoIsAt).not.toHaveBeenCalled()

@@ -1,4 +1,5 @@
-// The hint that goes with a refused hello comes from a peer, so every field is checked.
+// Tests the hint that a peer sends to explain why it refused a handshake. It comes from the network, so every field is
+// validated.
 import { expect, test } from 'vitest'
 import { decodeHint, encodeHint, type RefusalHint } from '../../../../src/node/identity/refusal-hint.js'
 
@@ -8,11 +9,11 @@ const longest: RefusalHint = {
 }
 
 test.each<RefusalHint>([longest, { type: 'join', address: `${'h'.repeat(253)}:65535` }])(
-  'a refusal hint of type $type with the longest fields survives encoding',
+  'the hint of type $type in a handshake refusal round-trips with fields of maximum length',
   (hint) => expect(decodeHint(encodeHint(hint) ?? '')).toEqual(hint),
 )
 
-test('a hint that is too long for a refusal frame, or not ASCII, is not sent', () => {
+test('a hint is left out of a handshake refusal if it is too long for the frame, or not ASCII', () => {
   expect(encodeHint({ type: 'join', address: 'h'.repeat(500) })).toBeUndefined()
   expect(encodeHint({ type: 'join', address: 'höst:1' })).toBeUndefined()
 })

@@ -168,8 +168,8 @@ describe('a call made from inside apply', () => {
 
 describe('an entry with several commands', () => {
   /**
-   * Proposes the values in one entry. On the leader, each takes a tenth of the stall timeout to apply, and `SLOW`
-   * hangs.
+   * Proposes the values in one entry. On the leader, applying the value `SLOW` hangs, and every other value takes a
+   * tenth of the stall timeout.
    */
   async function proposeBatch(values: readonly number[]): Promise<Promise<number>[]> {
     const { leader, clock } = cluster

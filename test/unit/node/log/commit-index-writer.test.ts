@@ -79,7 +79,7 @@ describe('a node that restarts without its peers', () => {
     expect(next.machine.values).toEqual([])
   })
 
-  test('a node keeps its persisted commit index when it fails with RAFT_INVARIANT, so that no leader overwrites those entries after a restart', async () => {
+  test('a node keeps its persisted commit index when it fails with RAFT_INVARIANT, so that no leader overwrites its committed entries after a restart', async () => {
     const { server, logStore } = await written()
     await server.node.stop()
     const observe = (_: unknown, event: unknown): void => {
@@ -92,7 +92,7 @@ describe('a node that restarts without its peers', () => {
 })
 
 describe('a node that rejoins a cluster that has lost committed entries', () => {
-  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its history-conflict marker is deleted', async () => {
+  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its stored record of the conflict is deleted', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }

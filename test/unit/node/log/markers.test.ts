@@ -1,5 +1,5 @@
-// Tests the markers that a node keeps across restarts after a disk rollback has made its cluster lose an acknowledged
-// write.
+// Tests the small records (markers) that a node persists after a disk rollback has made its cluster lose an
+// acknowledged write.
 import { memoryStorage, type RaftStorage, recoverCluster } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
@@ -47,7 +47,7 @@ async function lostWrite({ isKnownToC }: { isKnownToC: boolean }) {
 }
 
 describe('a commit index that blocks an election', () => {
-  test("a voter persists a commit index that it lacks the entries for before it reports a blocked election, so that a kill doesn't lose it", async () => {
+  test('a voter that knows of committed entries that it lacks persists their commit index before it reports a blocked election, so that the index survives a kill', async () => {
     const { cluster, knownCommit } = await lostWrite({ isKnownToC: true })
     await cluster.clock.run(300)
     expect(cluster.node('c').status().standstill).toBeNull()
@@ -72,7 +72,7 @@ describe('a commit index that blocks an election', () => {
     },
   )
 
-  test('a voter with a full disk keeps a commit index that it lacks the entries for in memory, and persists it once there is space', async () => {
+  test('a voter with a full disk that knows of committed entries that it lacks keeps their commit index in memory, and persists it once there is space', async () => {
     const { cluster, disks, knownCommit } = await lostWrite({ isKnownToC: true })
     const markers = disks.c.logStore.markers!
     const write = markers.write.bind(markers)
@@ -85,7 +85,7 @@ describe('a commit index that blocks an election', () => {
     expect(JSON.parse((await knownCommit())!)).toMatchObject({ toldBy: 'a' })
   })
 
-  test('a cluster whose election is blocked by lost committed entries continues without them once the known-commit marker is deleted', async () => {
+  test('a cluster whose election is blocked by lost committed entries continues without them once their stored commit index (the known-commit marker) is deleted', async () => {
     const { cluster, disks, start, stop } = await lostWrite({ isKnownToC: true })
     await stop('c')
     await disks.c.logStore.markers!.write('known-commit', null)
@@ -94,7 +94,7 @@ describe('a commit index that blocks an election', () => {
     expect(cluster.machine('c').total).toBe(0)
   })
 
-  test('recoverCluster deletes the known-commit marker, so that a node whose election was blocked can lead', async () => {
+  test('recoverCluster deletes the stored commit index of lost entries (the known-commit marker), so that a node whose election was blocked can lead', async () => {
     const { cluster, disks, start, stop } = await lostWrite({ isKnownToC: true })
     await Promise.all([stop('b'), stop('c')])
     await recoverCluster({ ...disks.c, member: { id: 'c', address: 'c:1' } })
@@ -103,7 +103,7 @@ describe('a commit index that blocks an election', () => {
     await cluster.runUntil(() => cluster.node('c').isLeader)
   })
 
-  test('a node becomes the leader after recoverCluster even if the known-commit marker was left behind', async () => {
+  test('a node becomes the leader after recoverCluster even if the stored commit index of lost entries (the known-commit marker) was not deleted', async () => {
     const { cluster, disks, start, stop, knownCommit } = await lostWrite({ isKnownToC: true })
     await Promise.all([stop('b'), stop('c')])
     await recoverCluster({ ...disks.c, member: { id: 'c', address: 'c:1' } })
@@ -130,7 +130,7 @@ describe('the last copy of an acknowledged write', () => {
     return { ...setup, fail }
   }
 
-  test('a node whose committed entries were contradicted refuses every restart, even when the leader would send it a snapshot', async () => {
+  test("a node whose committed entries conflicted with a leader's log refuses every restart, even when the leader would send it a snapshot", async () => {
     const { cluster, disks, start } = await contradicted()
     await cluster.settled(cluster.leader.takeSnapshot())
     for (let count = 0; count < 3; count++) {

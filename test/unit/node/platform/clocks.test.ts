@@ -79,7 +79,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([200, 300])
   })
 
-  test("TickTimer doesn't wake a follower while heartbeats keep postponing its deadline, and isn't rescheduled for small changes", async () => {
+  test("TickTimer doesn't fire while heartbeats keep postponing a follower's deadline, and isn't rescheduled when the deadline moves only slightly", async () => {
     const { clock, timer } = make()
     let wakeUps = 0
     const schedule = clock.schedule.bind(clock)
@@ -108,7 +108,7 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([1_000])
   })
 
-  test('TickTimer lets pending input run before the tick after a second process pause too, if its deadline moved after the first (H105)', async () => {
+  test('after a second process pause, TickTimer again lets pending input run before the tick, if its deadline moved between the pauses (H105)', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
     clock.jump(1_000)

@@ -46,7 +46,7 @@ describe('the window of forwarded proposals', () => {
     { last: 400, sent: [600, 400] },
     { last: 401, sent: [600] },
   ])(
-    'a follower with a forwarding window of 1,000 bytes and 600 in flight forwards $sent when $last more bytes are proposed',
+    'a follower with a forwarding window of 1,000 bytes and 600 in flight has forwarded the sizes $sent after $last more bytes are proposed',
     async ({ last, sent }) => {
       const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 600 })
       stall()
@@ -84,7 +84,7 @@ describe('the window of forwarded proposals', () => {
     expect(forwards()).toHaveLength(8)
   })
 
-  it('a forwarded proposal that timed out still occupies the forwarding window, and one that timed out unsent is rejected', async () => {
+  it('a proposal that times out after being forwarded still occupies the forwarding window, and a proposal that times out before being forwarded is rejected', async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     const deliver = stall()
     const errors = await cluster.settled(Promise.all(burst([1_000, 1_000], { timeoutMs: 20 }).map(errorOf)))

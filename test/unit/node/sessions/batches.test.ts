@@ -128,7 +128,7 @@ describe('a batch', () => {
     expect(batchSizes()).toEqual([1, 1, 1])
   })
 
-  it("each batched call counts toward a session's limit of waiting calls, and is released when it is aborted", async () => {
+  it("each batched call counts toward a session's limit of waiting calls, and stops counting when it is aborted", async () => {
     await openOnFollower()
     const controller = new AbortController()
     const waiting = Array.from({ length: 65_536 }, () => call(1, { signal: controller.signal }))

@@ -27,7 +27,7 @@ export interface BlockingClusterOptions {
   readonly policy: SnapshotPolicy
   /** How long each snapshot blocks its node, in ms. */
   readonly blockMs: number
-  /** Each wall clock is ahead by up to this much, in ms. @defaultValue 0 */
+  /** The most by which a node's wall clock is ahead of the shared clock, in ms. @defaultValue 0 */
   readonly skewMs?: number
 }
 
@@ -45,7 +45,10 @@ export interface RecordedSnapshot {
   readonly isFirstSinceStart: boolean
 }
 
-/** The clock of one process. While the process is blocked, its time runs ahead and its timers wait. */
+/**
+ * The clock of one process. While the process is blocked, this clock is ahead of the shared clock, and its timers don't
+ * fire.
+ */
 class ProcessClock implements Clock {
   blockedUntil = 0
   readonly #shared: TestClock
@@ -106,7 +109,10 @@ export class BlockingCluster {
     return [...this.nodes.values()].find((node) => node.isLeader)!
   }
 
-  /** The longest time for which blocked voters left no majority, in ms. A voter that is stopped now counts as always down. */
+  /**
+   * The longest time, in ms, during which snapshots blocked so many voters that the rest were not a majority. A voter
+   * that is currently stopped counts as down for the whole run.
+   */
   get longestOverlapMs(): number {
     const runningCount = this.voters.filter((id) => this.nodes.has(id)).length
     const toleratedCount = runningCount - (Math.floor(this.voters.length / 2) + 1)
@@ -124,7 +130,7 @@ export class BlockingCluster {
     return this
   }
 
-  /** Starts a node, on the stores of its previous incarnation if there was one. */
+  /** Starts a node. A node that has run before reuses its stores. */
   async startNode(id: string): Promise<void> {
     const machine = this.#machines.get(id) ?? {
       clock: new ProcessClock(this.clock, this.#random.below(this.#options.skewMs ?? 0)),

@@ -1,5 +1,6 @@
-// Under write load, snapshots that block the event loop for four election timeouts never block a majority of the voters
-// at once, from the first snapshot on, and a leader that knows that its snapshots block hands over before the next one.
+// Tests snapshots that block the event loop for four election timeouts, under write load. They must never block a
+// majority of the voters at the same time, not even the first snapshots. A leader that has learned that its snapshots
+// block must transfer leadership before its next snapshot.
 import { afterEach, expect, test } from 'vitest'
 import { BlockingCluster, type BlockingClusterOptions, type Load } from './blocking-cluster.js'
 
@@ -12,7 +13,7 @@ interface Case extends Partial<BlockingClusterOptions> {
   readonly run?: (cluster: BlockingCluster, load: Load) => Promise<void>
 }
 
-/** Each of these reaches its threshold about every ten seconds. */
+/** Each pair of snapshot policy and load triggers a snapshot about every ten seconds. */
 const BY_ENTRIES = { policy: { everyEntries: 1_000 }, load: { perSecond: 100, forMs: 35_000 } }
 const BY_BYTES = { policy: { everyBytes: 200_000 }, load: { perSecond: 100, commandBytes: 200, forMs: 35_000 } }
 const BY_TIME = { policy: { everyMs: 10_000 }, load: { perSecond: 10, forMs: 35_000 } }
@@ -38,7 +39,7 @@ let cluster: BlockingCluster
 afterEach(() => cluster.stop())
 
 test.each(CASES.flatMap((each) => SEEDS.map((seed) => [each.name, seed, each] as const)))(
-  'with %s, blocking snapshots never stop a majority, and a leader blocks only in its first snapshot (seed %i)',
+  "with %s, snapshots that block the event loop always leave a majority running, and only a node's first snapshot after a start may block it as leader (seed %i)",
   { timeout: 60_000 },
   async (_, seed, { load, run, ...options }) => {
     cluster = await new BlockingCluster({ voterCount: 3, policy: {}, blockMs: BLOCK_MS, seed, ...options }).start()

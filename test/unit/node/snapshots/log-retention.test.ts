@@ -94,7 +94,7 @@ describe('LogRetention', () => {
   )
 })
 
-test('LogRetention keeps all entries for peers while a full snapshot is written, and afterwards limits them by the snapshot size', () => {
+test("LogRetention keeps all entries that peers need while a full snapshot is written, and afterwards limits the kept entries by the snapshot's size", () => {
   const MIB = 1024 * 1024
   const runtime = { settings: { snapshot: resolveSnapshotPolicy({}) }, rules: NODE_RULES }
   const retention = new LogRetention(runtime, { snapshotIndex: 0, logBytes: 0 })

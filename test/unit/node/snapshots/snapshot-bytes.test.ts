@@ -1,4 +1,5 @@
-// A state machine whose `snapshot` returns bytes, on a node: alone, as a part, and with a disk.
+// Tests a node whose state machine returns its snapshot as one byte array: on its own, inside `combine()`, and with its
+// state on disk.
 import { buffer } from 'node:stream/consumers'
 import { combine, createStateMachine, memoryStorage, RaftNode, restoreBackup } from 'helios-raft'
 import type { RaftStorage, StateDisk } from 'helios-raft'

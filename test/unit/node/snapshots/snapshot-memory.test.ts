@@ -1,5 +1,5 @@
-// A node releases the chunks of a snapshot while it is still writing it (H61). The long test of the same name follows a
-// snapshot through files and sockets.
+// Tests that a node releases the chunks of a snapshot while it is still writing the snapshot (H61). The long test of
+// the same name checks this with real files and sockets.
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { LiveBuffers } from '../../../support/live-buffers.js'

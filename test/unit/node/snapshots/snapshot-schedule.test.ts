@@ -7,8 +7,8 @@ const OFF = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIV
 const RUN_MS = 6_000
 
 /**
- * Restarts a node with states on disk every `RUN_MS`. Each run writes 60 commands of 1,000 bytes. Returns the numbers of
- * the runs that took a snapshot, from 1.
+ * Restarts a node with states on disk every `RUN_MS`. Each run writes 60 commands of 1,000 bytes. Returns which runs
+ * took a snapshot, numbered from 1.
  */
 async function runsWithSnapshot(snapshot: SnapshotPolicy, runCount: number): Promise<number[]> {
   const cluster = new DiskCluster(['a'], { snapshot })
@@ -25,13 +25,14 @@ async function runsWithSnapshot(snapshot: SnapshotPolicy, runCount: number): Pro
 }
 
 test.each<SnapshotPolicy>([{ everyEntries: 150 }, { everyBytes: 150_000 }])(
-  'with %j, entries from before a restart count towards the threshold',
+  'with the snapshot policy %j, entries applied before a restart count towards the next snapshot',
   async (policy) => {
     expect(await runsWithSnapshot({ ...OFF, ...policy }, 5)).toEqual([3, 5])
   },
 )
 
 test('a node that restarts more often than everyMs takes a snapshot once the entries that it replays are old enough', async () => {
-  // The first entry is 0.75 intervals old when the third run starts, and a slot follows within half an interval.
+  // When the third run starts, the first entry is at least 0.75 × `everyMs` old, and the node's next time slot for a
+  // snapshot comes within 0.5 × `everyMs`.
   expect(await runsWithSnapshot({ ...OFF, everyMs: 2 * RUN_MS }, 6)).toEqual([3, 6])
 })

@@ -48,7 +48,7 @@ const takenBy = (node: { readonly id: string }): Taken[] => taken.filter(({ id }
 const gapsOf = (values: readonly number[]): number[] => values.slice(1).map((value, at) => value - values[at]!)
 
 describe('staggered thresholds', () => {
-  test('each member snapshots after half to all of everyEntries, at indexes that stay a sixth of everyEntries apart', async () => {
+  test("a member's snapshots are 0.5 to 1 times everyEntries apart, and those of different members at least a sixth of everyEntries apart", async () => {
     const { leader, nodes } = await begin({ everyEntries: 120 })
     await write(leader, 1_200)
     for (const node of nodes.values()) {
@@ -70,7 +70,7 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(3)
   })
 
-  test('each member snapshots within everyBytes, and the members do so at different indexes', async () => {
+  test('each member takes a snapshot at least once per everyBytes of log, and no two members do so at the same index', async () => {
     const { leader, nodes } = await begin({ everyBytes: 200_000 })
     await write(leader, 600, { sizeBytes: 1_000 })
     for (const node of nodes.values())
@@ -79,7 +79,7 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(taken.length)
   })
 
-  test('if a few large entries fill half of everyBytes and small ones follow, the members still snapshot far apart', async () => {
+  test('if a few large entries fill half of everyBytes and small entries follow, the members still take their snapshots at well separated indexes', async () => {
     const { leader } = await begin({ everyBytes: 200_000 })
     await write(leader, 3, { batch: 1, sizeBytes: 36_000 })
     await write(leader, 470, { sizeBytes: 200 })
@@ -88,7 +88,7 @@ describe('staggered thresholds', () => {
     expect(Math.min(...gapsOf(indexes))).toBeGreaterThanOrEqual(10)
   })
 
-  test('with everyMs, each voter snapshots after 0.75 to 1.25 intervals, a sixth of an interval after another', async () => {
+  test('each voter takes its first snapshot after 0.75 to 1.25 times everyMs, and the voters do so a sixth of everyMs apart', async () => {
     const { clock } = await begin({ everyMs: 6_000 })
     await clock.run(7_500)
     const sinceStart = taken.map(({ at }) => at - STARTS_AT)
@@ -97,7 +97,7 @@ describe('staggered thresholds', () => {
     expect(gapsOf(sinceStart)).toEqual([1_000, 1_000])
   })
 
-  test('voters with states on disk snapshot at different indexes before their receipts reach the size limit', () => {
+  test('voters with states on disk take snapshots at different indexes, before their records of disk commits (receipts) reach their size limit', () => {
     const limitIndex = 1_000
     const dueAt = ['a', 'b', 'c'].map((id) => {
       const log = { appliedIndex: 0, appliedTimestamp: 0, appliedBytes: 0, appliedWeight: 0 }
@@ -142,7 +142,7 @@ describe('staggered thresholds', () => {
 })
 
 describe('snapshots that block the event loop', () => {
-  test('a leader whose last snapshot blocked transfers leadership before its next one, and no call fails', async () => {
+  test('a leader whose last snapshot blocked the event loop transfers leadership before its next snapshot, and no call fails', async () => {
     const { leader } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     await write(leader, 60)
@@ -150,7 +150,7 @@ describe('snapshots that block the event loop', () => {
   })
 
   test.each([{ everyMs: 2_000 }, { everyEntries: 1 }])(
-    'with %j, leadership stops changing in an idle cluster whose snapshots block',
+    'with the snapshot policy %j, leadership stops changing in an idle cluster whose snapshots block the event loop',
     async (policy) => {
       const { leader, nodes, clock } = await begin(policy, 0.8 * TIMEOUT_MS)
       for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
@@ -163,7 +163,7 @@ describe('snapshots that block the event loop', () => {
     },
   )
 
-  test('a leader whose snapshots block keeps its leadership for a snapshot if the other voters cannot form a quorum', async () => {
+  test('a leader whose snapshots block the event loop takes a snapshot without transferring leadership if the other voters cannot form a quorum', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     await followers[0]!.stop()
@@ -172,7 +172,7 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, true])
   })
 
-  test('a leader whose snapshots block delays its snapshot until a follower that has just gone silent responds', async () => {
+  test('a leader whose snapshots block the event loop delays its snapshot until a follower that just became unreachable responds again', async () => {
     const { leader, followers, network, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     network.isolate(followers[0]!.id)
@@ -183,7 +183,7 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
-  test('a leader whose snapshots block still takes a snapshot if every voter declines leadership', async () => {
+  test('a leader whose snapshots block the event loop still takes a snapshot if every voter declines leadership', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 500 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     for (const { id } of followers) cluster.machine(id).onApply = () => new Promise(() => undefined)

@@ -26,7 +26,7 @@ export class Reached {
 const SHORT_SEEDS = [5, 4, 2, 11, 13]
 
 interface Search {
-  /** Seeds to try first. */
+  /** Random seeds that are likely to trigger the bug, and are tried first. */
   readonly likely?: readonly number[] | undefined
   readonly profile?: SeedOptions['profile']
 }

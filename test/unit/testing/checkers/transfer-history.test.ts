@@ -13,7 +13,7 @@ function historyOf(...transfers: [leader: string, id: number, isAccepted: boolea
 }
 
 describe('TransferHistory', () => {
-  it('TransferHistory counts a leader that requests several leadership transfers only once, so that repeated leader changes are still flagged', () => {
+  it("TransferHistory counts each leader that requests leadership transfers only once, so that repeated transfers can't excuse repeated leader changes", () => {
     expect(historyOf(['n1', 1, true], ['n2', 1, true], ['n1', 2, true]).requestersFrom(1)).toBe(2)
   })
 
@@ -21,7 +21,7 @@ describe('TransferHistory', () => {
     expect(historyOf(['n1', 0, true], ['n2', 1, false]).requestersFrom(1)).toBe(0)
   })
 
-  it('TransferHistory does not count a requested leadership transfer whose election was before the given term', () => {
+  it('TransferHistory.requestersFrom(term) does not count a leadership transfer whose election was before that term', () => {
     const history = historyOf(['n1', 1, true])
     expect([history.requestersFrom(2), history.requestersFrom(3)]).toEqual([1, 0])
   })

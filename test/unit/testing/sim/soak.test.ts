@@ -89,7 +89,7 @@ describe('a part of the soak run', () => {
     expect(resumed).toEqual(part)
   })
 
-  it('the soak test continues a shard in the directory where it was saved, and saves a new shard in the first of its directories', () => {
+  it('the soak test continues a saved shard in the directory that holds it, and saves a new shard in the first configured directory', () => {
     const directories = [join(directory, 'missing'), directory] as const
     savePart(fileOf(directory, fresh(5)), fresh(5))
     expect(findFile(directories, fresh(5))).toBe(join(directory, 'part-5.ndjson'))
@@ -137,7 +137,7 @@ describe('soak.md', () => {
     expect(() => withParts('', [])).toThrow(/no lines/)
   })
 
-  it('the soak test keeps and counts the rows of a results page that has the markers of npm run years', () => {
+  it('the soak test keeps and counts the rows of an older results page, whose marker comments name `npm run years`', () => {
     const page = withParts(EMPTY, [after(1, fresh(1))])
     const older = page
       .replaceAll('run soak', 'run years')
@@ -161,7 +161,7 @@ it.each([
   expect(parseSoakArguments(['--part', '1', ...argv])).toMatchObject({ forMs, threadCount })
 })
 
-it('npm run years is an alias of npm run soak that saves its shards in data/years, where npm run soak also finds them', () => {
+it('`npm run years` is an alias of `npm run soak` that saves its shards in data/years, where `npm run soak` also finds them', () => {
   const { scripts } = JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'))
   const [before, added] = scripts.years.split(`${scripts.soak} `)
   const directoriesOf = (...argv: string[]) => parseSoakArguments([...argv, '--sum']).directories

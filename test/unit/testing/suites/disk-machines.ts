@@ -1,5 +1,5 @@
-// A correct state machine with a `disk`, on a fake in-memory database that is keyed by folder, with mistakes that a
-// test can switch on. Also has state machines that write to such a database without a `disk`.
+// State machines on a fake in-memory database, of which there is one per folder. One implements the `disk` property
+// correctly, unless a test switches on a mistake. The others write to the database but have no `disk` property.
 import { statSync } from 'node:fs'
 import fc from 'fast-check'
 import type { ApplyContext, StateCommit, StateDisk, StateMachine } from 'helios-raft'
@@ -170,8 +170,8 @@ export class Bank implements StateMachine<Payment, number> {
 }
 
 /**
- * A state machine without a `disk` that writes each command straight to its database. It is correct only without a
- * folder.
+ * A state machine that has no `disk` property and writes each command straight to its database. It is correct only if
+ * it is given no folder, because its database then doesn't survive a restart.
  */
 export class DirectBank implements StateMachine<Payment, number | null> {
   protected readonly database: Database
@@ -203,7 +203,7 @@ export class DirectBank implements StateMachine<Payment, number | null> {
   }
 }
 
-/** A state machine without a `disk` that stores its applied index, and skips the entries that it already holds. */
+/** A state machine that has no `disk` property. It stores its applied index, and skips the entries up to that index. */
 export class SkippingBank extends DirectBank {
   override apply(command: Payment, context: ApplyContext): number | null {
     if (context.index <= this.database.appliedIndex) return null
@@ -212,7 +212,9 @@ export class SkippingBank extends DirectBank {
   }
 }
 
-/** A state machine that is correct without a `disk`, because it empties its database at each start. */
+/**
+ * A state machine that is correct although it has no `disk` property, because it empties its database at each start.
+ */
 export class RebuiltBank extends DirectBank {
   constructor(folder: string) {
     super(folder)

@@ -1,5 +1,5 @@
-// Checks that testStateMachine accepts a correct state machine with a `disk`, and that each mistake fails the case that
-// describes it, with a message that names the fix.
+// Checks that testStateMachine accepts a correct state machine with a `disk` property, and that each mistake fails the
+// case that describes it, with a message that names the fix.
 import fc from 'fast-check'
 import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -25,12 +25,12 @@ const mixedCommand = fc.oneof(
 )
 
 describe('testStateMachine on correct state machines with a disk', { timeout: 360_000 }, () => {
-  it('testStateMachine accepts a state machine with a disk, compared by snapshots or by a query', async () => {
+  it('testStateMachine accepts a state machine with its state on disk, whether it compares instances by their snapshots or by the digest option', async () => {
     await testStateMachine(() => new Bank(), { command: payment, numRuns })
     await testStateMachine(async () => new Bank(), { command: payment, digest: (bank) => bank.balances(), numRuns })
   })
 
-  it('testStateMachine accepts nested parts on disk and in memory, inside a wrapper that exposes their `disk`', async () => {
+  it('testStateMachine accepts nested combined state machines, on disk and in memory, inside a wrapper that exposes their `disk` property', async () => {
     const wrapped = () => {
       const inner = mixed()
       const [snapshot, restore] = [inner.snapshot.bind(inner), inner.restore.bind(inner)]
@@ -39,7 +39,7 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
     await testStateMachine(wrapped, { command: mixedCommand, numRuns })
   })
 
-  it('testStateMachine restores the initial state of a combined state machine over used parts on disk', async () => {
+  it("testStateMachine can restore a new combined state machine's snapshot into an instance whose states on disk already hold data", async () => {
     expect(await outcomeOf('the snapshot of a new', () => mixed(), { command: mixedCommand, numRuns: 5 })).toBe(
       'passed',
     )
@@ -102,7 +102,7 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
     },
   )
 
-  it('testStateMachine names the part of a combined state machine whose disk is faulty', async () => {
+  it('testStateMachine names which of several combined state machines has a faulty `disk` property', async () => {
     const text = await outcomeOf(REOPEN, () => mixed('stores no receipt'), { command: mixedCommand })
     expect(text).toMatch(/^disk\.open of the part 'nested\/last' did not return the receipt/)
   })
@@ -121,14 +121,14 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
 const REPLAY = 'replaying the log after a restart'
 
 describe('testStateMachine on databases without a disk', { timeout: 360_000 }, () => {
-  it('testStateMachine recommends a `disk` if replaying the log after a restart applies a payment twice', async () => {
+  it('testStateMachine recommends adding a `disk` property if replaying the log after a restart applies a payment twice', async () => {
     const tested = testStateMachine(({ folder }) => new DirectBank(folder), { command: payment, seed: 7 })
     await expect(tested).rejects.toThrow(
       /the state was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`.+keep-the-state-on-disk\.md/,
     )
   })
 
-  it('testStateMachine recommends a `disk` if a state machine skips replayed entries and so loses their results', async () => {
+  it('testStateMachine recommends adding a `disk` property if a state machine skips replayed entries and so loses their results', async () => {
     const tested = testStateMachine(({ folder }) => new SkippingBank(folder), { command: payment, seed: 7 })
     await expect(tested).rejects.toThrow(
       /the result of command 1 was 0, and is null .+ a session that retries it.+ needs a `disk`.+keep-the-state-on-disk\.md/,
@@ -136,7 +136,7 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
   })
 
   it.each([DirectBank, SkippingBank])(
-    'testStateMachine catches a part that writes to a database without a `disk` (%o), even if another part has a `disk`',
+    'testStateMachine catches a state machine in combine() that writes to a database but has no `disk` property (%o), even if another one has that property',
     async (Wrong) => {
       const command = fc.oneof(partOf('good', payment), partOf('bad', payment))
       const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), {
@@ -146,14 +146,14 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
     },
   )
 
-  it('testStateMachine accepts a state machine without a `disk` that empties its database at each start', async () => {
+  it('testStateMachine accepts a state machine without a `disk` property if it empties its database at each start', async () => {
     const options = { command: fc.oneof(partOf('disk', payment), partOf('other', payment)), numRuns: 5 }
     const both = ({ folder }: { folder: string }) => combine({ disk: new Bank(), other: new RebuiltBank(folder) })
     expect(await outcomeOf(REPLAY, ({ folder }) => new RebuiltBank(folder), { numRuns: 5 })).toBe('passed')
     expect(await outcomeOf(REPLAY, both, options)).toBe('passed')
   })
 
-  it('testStateMachine does not blame a missing disk for results that are random', async () => {
+  it('testStateMachine does not blame a missing `disk` property for results that are random', async () => {
     const random = ({ folder }: { folder: string }) => Object.assign(new RebuiltBank(folder), { apply: Math.random })
     expect(await outcomeOf(REPLAY, random, { numRuns: 5 })).toBe('passed')
   })
@@ -162,26 +162,29 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
 describe('testStateMachine on an incomplete disk', () => {
   const METHODS = 'it has the methods'
   /**
-   * Returns a state machine whose `disk` lacks `method`. The disk is a class instance, which a node ignores if it is
-   * incomplete.
+   * Returns a state machine whose `disk` property lacks `method`. That property is a class instance, because a node
+   * ignores an incomplete instance instead of rejecting it.
    */
   const without = (method: keyof StateDisk, bank: object = new Bank()) => {
     const disk = Object.assign(new (class {})(), new Bank().disk, { [method]: undefined })
     return Object.assign(bank, { disk }) as unknown as Bank
   }
 
-  it.each(['open', 'close'] as const)('testStateMachine fails a disk without %s', async (method) => {
-    expect(await outcomeOf(METHODS, () => without(method))).toContain(`the state machine has no method \`${method}\``)
-    const nested = () => combine({ shop: combine({ bank: without(method) }) })
-    expect(await outcomeOf(METHODS, nested)).toContain(`the part 'shop/bank' has no method \`${method}\``)
-  })
+  it.each(['open', 'close'] as const)(
+    'testStateMachine rejects a `disk` property without the method %s',
+    async (method) => {
+      expect(await outcomeOf(METHODS, () => without(method))).toContain(`the state machine has no method \`${method}\``)
+      const nested = () => combine({ shop: combine({ bank: without(method) }) })
+      expect(await outcomeOf(METHODS, nested)).toContain(`the part 'shop/bank' has no method \`${method}\``)
+    },
+  )
 
-  it('testStateMachine fails a disk that is an object literal without commit, as a node does', async () => {
+  it('testStateMachine, like a node, rejects a `disk` property that is an object literal without a commit method', async () => {
     const literal = () => Object.assign(new DirectBank(), { disk: { open: () => [], close() {} } })
     expect(await outcomeOf(METHODS, literal)).toMatch(/has no method 'commit'/)
   })
 
-  it('testStateMachine only warns about a `disk` with just open and close, which may be a database, and mentions that member in failures', async () => {
+  it('testStateMachine only warns about a `disk` property that has just open and close, as a database handle might, and names it as a possible cause of failures', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     expect(await outcomeOf(METHODS, () => without('commit', new DirectBank()))).toBe('passed')
     expect(warn.mock.calls).toEqual([[expect.stringContaining('has no method `commit`'), 'HeliosRaftWarning']])

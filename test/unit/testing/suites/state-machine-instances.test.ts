@@ -121,7 +121,7 @@ describe('cleanup in testStateMachine', () => {
     tally.expectReleased()
   })
 
-  it('testStateMachine calls the option cleanup after disk.close, while the folder exists, and never disposes twice', async () => {
+  it('testStateMachine calls the cleanup option after disk.close and before removing the folder, and never calls Symbol.dispose on a state machine with a `disk` property', async () => {
     const events: string[] = []
     const create = ({ folder }: { folder: string }) => {
       const bank = Object.assign(new Bank(), { folder, [Symbol.dispose]: () => events.push('dispose') })

@@ -14,7 +14,10 @@ async function* snapshotOf(db: Level): AsyncGenerator<Uint8Array> {
     if (balance !== '0') yield Buffer.from(`${account} ${balance}\n`)
 }
 
-/** A state machine with a `disk` on LevelDB. Its state is so small that a restore fits into the write buffer. */
+/**
+ * A state machine whose `disk` property is backed by LevelDB. Its state is so small that a restore fits into the write
+ * buffer.
+ */
 class LevelBank implements StateMachine<Payment, number> {
   db: Level | undefined
   #changes = new Map<string, number>()
@@ -65,8 +68,8 @@ class LevelBank implements StateMachine<Payment, number> {
 }
 
 /**
- * Opens a state machine on LevelDB without a `disk`. With `skips`, it stores its applied index and skips the entries up
- * to that index.
+ * Opens a state machine that writes to LevelDB but has no `disk` property. With `skips`, it stores its applied index
+ * and skips the entries up to that index.
  */
 async function openDirect(folder: string, { skips = false } = {}) {
   const db = new Level(folder)
@@ -87,7 +90,7 @@ async function openDirect(folder: string, { skips = false } = {}) {
 describe('testStateMachine on LevelDB', { timeout: 600_000 }, () => {
   const cleanup = ({ db }: { db: Level }) => db.close()
 
-  it('testStateMachine accepts a state machine with a disk on LevelDB, and leaves no database behind', async () => {
+  it('testStateMachine accepts a state machine whose `disk` property is backed by LevelDB, and leaves no database behind', async () => {
     const banks: LevelBank[] = []
     const create = () => banks[banks.push(new LevelBank()) - 1]!
     await testStateMachine(create, { command: payment, numRuns: 3 })
@@ -101,18 +104,18 @@ describe('testStateMachine on LevelDB', { timeout: 600_000 }, () => {
     expect(text).toMatch(/`apply` may change only a write buffer/)
   })
 
-  it('testStateMachine recommends a `disk` if replaying the log after a restart applies a payment to LevelDB twice', async () => {
+  it('testStateMachine recommends adding a `disk` property if replaying the log after a restart applies a payment to LevelDB twice', async () => {
     const tested = testStateMachine(({ folder }) => openDirect(folder), { command: payment, seed: 7, cleanup })
     await expect(tested).rejects.toThrow(/was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`/)
   })
 
-  it('testStateMachine recommends a `disk` if a state machine skips the entries that LevelDB holds and so loses their results', async () => {
+  it('testStateMachine recommends adding a `disk` property if a state machine skips the entries that LevelDB holds and so loses their results', async () => {
     const options = { command: payment, seed: 7, cleanup }
     const tested = testStateMachine(({ folder }) => openDirect(folder, { skips: true }), options)
     await expect(tested).rejects.toThrow(/and is null .+ a session that retries it.+ needs a `disk`/)
   })
 
-  it('testStateMachine asks for a cleanup if an earlier instance still locks the folder', async () => {
+  it('testStateMachine suggests the cleanup option if an earlier instance still locks the folder', async () => {
     const opened: { db: Level }[] = []
     const create = async ({ folder }: { folder: string }) => {
       const machine = await openDirect(folder)

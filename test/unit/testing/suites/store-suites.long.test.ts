@@ -225,15 +225,18 @@ describe('testLogStore', () => {
     ['are not created', (root, name) => join(root, name), /doesn't exist: create it first/],
     ['are shared', (root) => root, /the new folder of 'shop\/orders', which must be its own/],
     ['change with each call', (root) => mkdtempSync(join(root, 'state-')), /after a restart/],
-  ])('testLogStore catches stateFolders that %s', async (_, folderOf, expected) => {
-    const root = mkdtempSync(join(tmpdir(), 'helios-folders-'))
-    onTestFinished(() => rmSync(root, { recursive: true }))
-    const stateFolders = { folderOf: async (name: string) => folderOf(root, name) }
-    const bodies: (() => Promise<void>)[] = []
-    const factory = freshLogs(() => Object.assign(new Changed(), { stateFolders }))
-    await testLogStore(factory, (name, body) => name.includes('stateFolders') && bodies.push(body))
-    expect(await message(bodies[0]!())).toMatch(expected)
-  })
+  ])(
+    'testLogStore catches a log store whose folders for states on disk (stateFolders) %s',
+    async (_, folderOf, expected) => {
+      const root = mkdtempSync(join(tmpdir(), 'helios-folders-'))
+      onTestFinished(() => rmSync(root, { recursive: true }))
+      const stateFolders = { folderOf: async (name: string) => folderOf(root, name) }
+      const bodies: (() => Promise<void>)[] = []
+      const factory = freshLogs(() => Object.assign(new Changed(), { stateFolders }))
+      await testLogStore(factory, (name, body) => name.includes('stateFolders') && bodies.push(body))
+      expect(await message(bodies[0]!())).toMatch(expected)
+    },
+  )
 
   test("when the log store conformance suite's randomized test fails, it prints a seed that reproduces the same failure", async () => {
     const failures: string[] = []

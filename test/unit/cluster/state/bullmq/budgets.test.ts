@@ -64,7 +64,7 @@ describe('failed jobs', () => {
     expect(details()).toEqual([expect.stringContaining('error was not stored in full')])
   })
 
-  it('state version 3 reports the failed BullMQ jobs that it evicts, and version 4 keeps the remaining failed jobs even above its limits', async () => {
+  it('evictions of failed BullMQ jobs are reported under state version 3, and after an upgrade to version 4 the remaining failed jobs are kept even above the job limit', async () => {
     q.version = 3
     withLimits(BULL_LIMITS, { endedSize: 1_000 }, () => {
       for (const id of 'abc') [q.begin(id), q.fail(id)]
@@ -119,7 +119,7 @@ describe('sharing', () => {
     [{ jobBytes: 41_000 }, 'jobBytes', 40],
     [{ memoryBytes: 200_000 }, 'memory', 93],
   ])(
-    'with the limits %j, one BullMQ queue can fill the whole limit, and two more queues can still add jobs',
+    'with the limits %j, one BullMQ queue can use the whole budget, and two other queues can still add jobs',
     (limits, limit, count) => {
       q.limits = limits
       expect(fill('q', KB)).toEqual([count, limit])
@@ -168,7 +168,7 @@ describe('running jobs', () => {
     expect(q.do('data', { id: 'a', value: KB })).toEqual(refused('jobBytes'))
   })
 
-  it("dropped rows of a BullMQ job's log are reported if the built-in limit drops them, but not if keepLogs does", () => {
+  it("rows dropped from a BullMQ job's log are reported if they exceeded the built-in row limit, but not if they exceeded the job's keepLogs option", () => {
     q.put('a')
     withLimits(BULL_LIMITS, { logRows: 2 }, () => {
       for (const keep of [2, 2, 2, 9]) q.do('log', { id: 'a', row: 'r', keep })
@@ -205,7 +205,7 @@ describe('schedulers', () => {
     expect(q.ids('active')).toBe(q.table.schedulers.get('s')!.jobId)
   })
 
-  it("a BullMQ scheduler that stops because its next job's id is in use is reported", () => {
+  it('a BullMQ scheduler stops, and reports that it has stopped, if the id of its next job is already in use', () => {
     q.do('schedule', SCHEDULE)
     q.put(`repeat:s:${q.now + 100}`)
     expect([repeat(), details()]).toEqual([null, [expect.stringContaining('scheduler has stopped')]])

@@ -104,7 +104,7 @@ describe('declaring a scheduler again while its job is overdue', () => {
   })
 })
 
-it('a BullMQ deduplication key that is extended with keepLastIfActive ends with its job under state version 4, but keeps its TTL under version 3', () => {
+it('a BullMQ deduplication key whose TTL is extended by a job with keepLastIfActive is deleted when its job ends under state version 4, but keeps its TTL under version 3', () => {
   const keys = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const rule = { id: 'k', ttlMs: 99, extends: true, replaces: false, reschedules: false }
@@ -116,7 +116,7 @@ it('a BullMQ deduplication key that is extended with keepLastIfActive ends with 
   expect(keys).toEqual([1, 0])
 })
 
-it("a BullMQ scheduler's last job can be cleaned after it has failed under state version 4, but not under version 3", () => {
+it("a BullMQ scheduler's failed last job can be cleaned under state version 4, but not under version 3", () => {
   const kept = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const texts = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}' }
@@ -128,7 +128,7 @@ it("a BullMQ scheduler's last job can be cleaned after it has failed under state
   expect(kept).toEqual([[0], []])
 })
 
-it("adding a BullMQ duplicate that keepLastIfActive had deferred increments the queue's id counter under state version 4, as on Redis", () => {
+it("under state version 4, as on Redis, a BullMQ queue's job id counter increments when a duplicate job deferred by keepLastIfActive is finally added", () => {
   const ids = [3, 4].map((version) => {
     const q = new BullReplica(version)
     const deduplication = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: true }

@@ -31,8 +31,8 @@ export function bullmqCommand(draw: Draw, process: Incarnation): BullCommand {
 }
 
 /**
- * Returns a command that uploads a flow as one part, or adds the flow that was already uploaded. The flow never
- * replaces a job, because the checker for lost jobs can't see inside uploaded parts.
+ * Returns a command that either uploads a BullMQ flow (a tree of jobs) in one piece, or adds the jobs of the flow
+ * uploaded earlier. The flow never replaces a job, because the checker for lost jobs can't inspect uploaded data.
  */
 export function stagedFlowCommand(draw: Draw, process: Incarnation): ClusterCommand {
   const [queue, key, now] = ['p', 'flow', Math.floor(draw.time)]

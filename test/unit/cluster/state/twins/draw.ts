@@ -1,5 +1,5 @@
-// The seeded random source for the commands that `twins.test.ts` applies, with access to the state that those commands
-// refer to.
+// The seeded random source from which `twins.test.ts` generates commands. It also exposes the replica's state, so that
+// commands can refer to things that exist.
 import type { ClusterState } from '../../../../../src/cluster/state/cluster-state.js'
 import { SimulationRandom } from '../../../../../src/testing/base/prng.js'
 

@@ -18,7 +18,10 @@ import { Draw } from './draw.js'
 const SEEDS = sized({ quick: 6, long: 100 })
 const ENTRIES = sized({ quick: 600, long: 1_500 })
 
-/** The state versions that each run goes through, each for an equal share of the run's entries. */
+/**
+ * Sequences of state versions. A run goes through one sequence, and applies an equal share of its entries under each
+ * element.
+ */
 // biome-ignore format: a table
 const VERSIONS = [[3, 4], [4], [1, 2, 3, 3, 4, 4], [2, 4, 4], [3], [1, 4, 4, 4]]
 
