@@ -104,7 +104,7 @@ export function withArticle(noun: string): string {
   return /^(?:[aeio]|u(?!int|ni|rl|ser))/i.test(noun) ? `an ${noun}` : `a ${noun}`
 }
 
-/** Returns the hint for the refused peer from an error thrown by `TransportLocal.accept`; null if it has none. */
+/** Returns the hint that an error from `TransportLocal.accept` carries for the refused peer, or null if it has none. */
 export function refusalHintOf(error: unknown): string | null {
   const hint = (error as { readonly hint?: unknown } | null | undefined)?.hint
   return typeof hint === 'string' ? hint : null

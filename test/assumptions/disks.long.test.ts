@@ -105,7 +105,7 @@ describe('old-disk', () => {
     expect(cluster.warnings).toContainEqual(expect.stringMatching(/Log truncated by a snapshot/))
   })
 
-  it('a node warns if so many elections have passed that it can no longer compare a snapshot with its log', async () => {
+  it("a node logs a warning if it has missed so many elections that it cannot check the leader's snapshot against its own log", async () => {
     const cluster = await failTwice({ isPutBack: false })
     for (let count = 0; count <= MAX_TERM_HISTORY; count++) {
       await cluster.read('b')

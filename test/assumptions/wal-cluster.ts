@@ -155,7 +155,10 @@ export class WalCluster {
     return this.copyDisk(address)
   }
 
-  /** Restarts a member that may have recorded a history conflict, and lets the cluster overwrite its entries. */
+  /**
+   * Deletes a member's history conflict marker, if any, and restarts the member, so that the cluster overwrites its
+   * entries.
+   */
   async restartOverwriting(id: string): Promise<void> {
     const disk = await this.powerOff(id)
     await rm(join(disk, 'history-conflict'), { force: true })

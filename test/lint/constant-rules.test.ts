@@ -1,5 +1,5 @@
-// A rule that always returns the same boolean exists only so that a seeded bug can override it. The tables of rules may
-// lose such rules, but gain none.
+// Rules are the decision functions that tests override to seed bugs. A rule that always returns the same boolean (a
+// constant rule) serves no other purpose. Constant rules may be removed, but none may be added.
 import { expect, it } from 'vitest'
 import { clusterRules } from '../../src/cluster/rules.js'
 import { RULES } from '../../src/core/rules.js'
@@ -29,7 +29,7 @@ function constantRulesOf(table: object): readonly string[] {
   return Object.entries(table).flatMap(([name, rule]) => (CONSTANT.test(String(rule)) ? [name] : []))
 }
 
-it('the rules of the core, the node, the cluster layer and the TCP transport include no new constant rule', () => {
+it('the rule tables of the core, the node, the cluster layer and the TCP transport have no new rule that always returns the same boolean', () => {
   const constant = [RULES, NODE_RULES, clusterRules, TCP_RULES].flatMap(constantRulesOf)
   expect(
     constant.filter((name) => !TOLERATED.includes(name)),

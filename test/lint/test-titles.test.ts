@@ -1,4 +1,5 @@
-// A failing test is reported by its title, so a title must name its subject instead of continuing its `describe`.
+// A failing test is reported by its title alone, so a title must name its subject, and not rely on the text of its
+// `describe`.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -24,7 +24,7 @@ describe('the churn profile', () => {
     },
   )
 
-  it('an initial member with an empty disk, which the cluster has removed, rejoins through the other initial members after they have rejoined (simulation seed 509)', async () => {
+  it('an initial member that lost its disk and was removed rejoins through the other initial members, once they have rejoined themselves (simulation seed 509)', async () => {
     const { violation, coverage } = await runSeed(509n, { profile })
     expect(violation).toBeNull()
     expect(Object.keys(coverage)).toContain('deployments.emptyFounders.rejoined')

@@ -1,4 +1,4 @@
-// Simulates whole nodes whose histories conflict after a disk rollback and a second failure (H131).
+// Simulates complete RaftNodes whose log histories conflict after a disk rollback and a second failure (H131).
 import { describe, expect, it } from 'vitest'
 import { requiredBuckets } from '../tools/src/sim/required-coverage.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'

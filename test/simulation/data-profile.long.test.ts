@@ -17,12 +17,15 @@ describe('the data profile', () => {
     ['failed-jobs-not-counted', 'budget-held', 38n],
     ['sessions-fill-the-maps', 'no-starvation', 7n],
     ['queue-without-reserve', 'no-starvation', 56n],
-  ] as const)('the simulation of queues and budgets detects the injected bug %s as %s', async (bug, due, firstSeed) => {
-    let found: string | null = null
-    for (let seed: bigint = firstSeed; seed <= firstSeed + 100n && found === null; seed++) {
-      const { check } = await runSeed(seed, { profile: 'data', bug })
-      found = check
-    }
-    expect(found).toBe(due)
-  })
+  ] as const)(
+    'the simulation of queues and budgets detects the injected bug %s with the check %s',
+    async (bug, due, firstSeed) => {
+      let found: string | null = null
+      for (let seed: bigint = firstSeed; seed <= firstSeed + 100n && found === null; seed++) {
+        const { check } = await runSeed(seed, { profile: 'data', bug })
+        found = check
+      }
+      expect(found).toBe(due)
+    },
+  )
 })

@@ -16,7 +16,7 @@ describe('the checks of leader changes', () => {
     60_000,
   )
 
-  it('the simulator allows a leader that was paused during its last snapshot to transfer leadership before the next snapshot', async () => {
+  it('the simulator allows a leader to transfer leadership before a snapshot if a process pause made its previous snapshot appear to block', async () => {
     expect((await runSeed(1000030079n, { profile: 'snapshots', like: 1000029856n })).violation).toBeNull()
   }, 60_000)
 })

@@ -1,5 +1,5 @@
-// LevelState and ReplicatedLevel on simulated nodes. The tests search seeds instead of naming them, because any change
-// to the client's timing changes what a seed reaches.
+// LevelState and ReplicatedLevel on simulated nodes. The tests search for seeds instead of hard-coding them, because
+// any change to the client's timing changes which situations a seed produces.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 

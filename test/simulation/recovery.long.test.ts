@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('recovery after the faults', () => {
-  it('the liveness check starts its time limit only after the last delayed response reaches a leader that can no longer receive', async () => {
+  it('the liveness check starts its time limit only after the last delayed response has reached a leader that is cut off from new messages', async () => {
     expect((await runSeed(1000043332n, { profile: 'divergence' })).violation).toBeNull()
   })
 
@@ -11,7 +11,7 @@ describe('recovery after the faults', () => {
     expect((await runSeed(1000015612n, { profile: 'divergence' })).violation).toBeNull()
   })
 
-  it('a simulated cluster recovers by electing a node whose log was truncated after it had caught up from a disk rollback', async () => {
+  it('a simulated cluster recovers by electing a node that had a disk rollback, caught up, and then had its log truncated', async () => {
     expect((await runSeed(1000001671n, { profile: 'tcp', like: 1000001598n })).violation).toBeNull()
   })
 

@@ -13,7 +13,7 @@ describe('the sessions profile', () => {
     },
   )
 
-  it('the session checker allows a command to be applied after one attempt was rejected, if a retry was already in flight', async () => {
+  it('the session checker allows a command to be applied although one attempt to send it was rejected, if a retry was already in flight', async () => {
     expect(await runSeed(1000010206n, { profile: 'sessions' })).toMatchObject({ violation: null })
   })
 

@@ -56,7 +56,7 @@ describe('a snapshot given as bytes', () => {
   })
 })
 
-it('testStateMachine names a value that createStateMachine cannot keep in a snapshot', async () => {
+it("testStateMachine's error names the value in the state that createStateMachine cannot store in a snapshot", async () => {
   const create = () =>
     createStateMachine({
       initialState: { patterns: [] as RegExp[] },

@@ -14,7 +14,7 @@ describe('states on disk in the simulator', () => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
   })
 
-  it('a simulation with states on disk is deterministic, and replaying its fault script also uses states on disk', async () => {
+  it('a simulation with states on disk is deterministic, and a replay of its recorded fault script keeps the states on disk too', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(1n, { profile: 'disk', recorder })
     expect(await runSeed(1n, { profile: 'disk' })).toMatchObject({ violation: null, traceHash })

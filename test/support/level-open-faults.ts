@@ -1,4 +1,5 @@
-// Faults that strike after a database's files were verified, while LevelDB opens them. Restore the mocks after each test.
+// Injects faults between the verification of a database's files and LevelDB's opening of them. Restore the mocks after
+// each test.
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { Level } from 'level'
 import { vi } from 'vitest'

@@ -10,14 +10,17 @@ const gc = runInNewContext('gc') as () => void
 /** Waits for V8's optimizing compiler, which keeps a closure's variables alive while it compiles in the background. */
 const finishOptimizing = runInNewContext('() => %FinalizeOptimization()') as () => void
 
-/** Collects everything that is unreachable, except the targets of weak references that were used in this turn. */
+/**
+ * Garbage-collects everything that is unreachable, except the targets of weak references that were used in this event
+ * loop turn.
+ */
 export function collectGarbageNow(): void {
   finishOptimizing()
   gc()
 }
 
 export async function collectGarbage(): Promise<void> {
-  // A weak reference keeps its target alive until the end of the turn in which it was created or read.
+  // A weak reference keeps its target alive until the end of the event loop turn in which it was created or read.
   await nextTurn()
   collectGarbageNow()
 }

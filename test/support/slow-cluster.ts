@@ -8,7 +8,10 @@ import { bytes, memberOptions, TestClock, TestNetwork } from './test-cluster.js'
 type Options = Partial<RaftNodeOptions<Uint8Array, void>>
 
 const IDS = ['a', 'b', 'c']
-/** Time that each snapshot chunk takes in a slow step, in ms. A whole snapshot then takes over 25 election timeouts. */
+/**
+ * Time per chunk when a test slows down a snapshot or a restore, in ms. A whole snapshot then takes over 25 election
+ * timeouts.
+ */
 export const SLOW_CHUNK_MS = 200
 
 export async function startSlowCluster(options: Options = {}): Promise<SlowCluster> {
@@ -35,7 +38,7 @@ class SlowCluster {
     this.#options = options
   }
 
-  /** Creates a new incarnation of a node on its stores. */
+  /** Creates a new RaftNode for this id. It reuses the stores of the previous one, as after a restart. */
   make(id: string): RaftNode<Uint8Array, void> {
     const storage = this.#storages.get(id) ?? memoryStorage()
     this.#storages.set(id, storage)
@@ -91,7 +94,10 @@ class SlowCluster {
     await this.#untilHalfway('c', 'restoring')
   }
 
-  /** Stops `c` in the middle of a restore, and runs until its next `start` has restored about half of the snapshot. */
+  /**
+   * Stops node `c` in the middle of a restore, restarts it, and runs until it has restored about half of the snapshot
+   * again.
+   */
   async restartHalfway(): Promise<void> {
     await this.restoreHalfway()
     this.state('c').takesMs.restore = 0

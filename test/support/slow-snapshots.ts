@@ -6,7 +6,7 @@ export const CHUNK_COUNT = 20
 export const CHUNK_BYTES = 10_000
 
 export class SlowState implements StateMachine<unknown, void> {
-  /** Duration of each chunk of a snapshot, of each chunk of a restore, and of a commit. */
+  /** The time that it takes to produce one snapshot chunk, to restore one chunk, and to commit. */
   readonly takesMs = { snapshot: 0, restore: 0, commit: 0 }
   snapshotCount = 0
   restoreCount = 0

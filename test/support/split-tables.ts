@@ -22,5 +22,5 @@ export const flush = (level: SmallLevel): Promise<void> => level.compactRange('\
 
 export const compactAll = (level: SmallLevel): Promise<void> => level.compactRange('\x00', '\x7f')
 
-/** Flushes, and then compacts from each level only the tables that begin with the key `\x00`. */
+/** Flushes the memtable, and then compacts only those tables of each level that begin with the key `\x00`. */
 export const compactFirstTable = (level: SmallLevel): Promise<void> => level.compactRange('\x00', '\x00')

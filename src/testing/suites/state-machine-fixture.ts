@@ -25,13 +25,13 @@ const DEFAULT_RUNS = 100
 const DEFAULT_RUNS_WITH_FILES = 20
 
 /**
- * The log index before the first command of a replica with a disk. A lagging replica starts at 0 instead, because a
- * node restores only a snapshot that is ahead of its state. Logs then cross index 100, which exposes code that compares
- * indexes as text.
+ * The log index before the first command of a replica that keeps its state on disk. It is just below 100, so that the
+ * indexes gain a digit, which exposes code that compares them as text. A lagging replica starts at 0 instead, because a
+ * node restores only a snapshot that is ahead of its state.
  */
 const DISK_BASE_INDEX = 96
 
-/** Unless a case decides otherwise, a state on disk is committed after this many commands. */
+/** The default number of commands between two commits of a state on disk. */
 const COMMIT_EVERY = 5
 
 /**
@@ -56,7 +56,7 @@ export interface FixtureOptions extends InstanceOptions {
   readonly numRuns: number | null
 }
 
-/** Options for creating a replica. They affect only a state machine with a disk. */
+/** Options for creating a replica. They affect only a state machine that keeps its state on disk. */
 interface CreateOptions {
   /**
    * Whether the replica's log indexes stay below those of the other replicas, so that it can restore their snapshots.
@@ -123,7 +123,7 @@ export class StateMachineFixture {
     return replica
   }
 
-  /** Returns a new replica whose disks aren't open yet. It is released at the end of the run. */
+  /** Returns a new replica whose on-disk states aren't open yet. It is released at the end of the run. */
   async createClosed({ isLagging = false, commitEvery = COMMIT_EVERY }: CreateOptions = {}): Promise<Replica> {
     const { hasDisk, readsFolder } = await this.traits()
     const replica = new Replica(new Instance(this.#options, readsFolder), {
@@ -144,7 +144,7 @@ export class StateMachineFixture {
     return replica
   }
 
-  /** Returns a snapshot of the state after `log`. */
+  /** Applies the commands in `log` to a new replica, and returns its snapshot. */
   async snapshotOf(log: readonly unknown[]): Promise<{ readonly chunks: Uint8Array[]; readonly index: LogIndex }> {
     const source = await this.applied(log)
     const chunks = await source.snapshot()

@@ -21,7 +21,7 @@ export interface InstanceOptions {
 /** The properties of the state machine under test, found by creating a first instance. */
 export interface Traits {
   readonly hasDisk: boolean
-  /** Whether the state machine combines parts of which some are on disk. Its other parts may be in memory. */
+  /** Whether the state machine is a combination of several state machines (parts), at least one of which is on disk. */
   readonly hasDiskParts: boolean
   /** Whether the factory reads the folder that it is given. */
   readonly readsFolder: boolean
@@ -53,7 +53,7 @@ export class Instance {
   readonly #options: InstanceOptions
   readonly #passesFolder: boolean
   #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
-  /** The state machine object that still needs cleanup. It is set even if the object's `disk` is refused. */
+  /** The state machine object that still needs cleanup. It is set even if the object's `disk` property is invalid. */
   #unreleased: Machine | null = null
 
   constructor(options: InstanceOptions, passesFolder: boolean) {
@@ -88,7 +88,8 @@ export class Instance {
   async construct(): Promise<void> {
     const { create } = this.#options
     const folder = this.#folder
-    // `folder` is not enumerable, so that a factory whose parameter is its own options object sees no options.
+    // Make `folder` non-enumerable. A factory may treat its argument as an options object of its own, and must then
+    // find no options in it.
     const context = Object.defineProperty({}, 'folder', { get: () => folder.path }) as { readonly folder: string }
     const given: unknown = await (this.#passesFolder ? create(context) : create())
     if (typeof (given as Partial<Machine> | null | undefined)?.apply !== 'function')
@@ -116,7 +117,7 @@ export class Instance {
     const dispose: (() => unknown) | undefined = given[Symbol.asyncDispose] ?? given[Symbol.dispose]
     try {
       if (cleanup !== null) await cleanup(given)
-      // A state machine with a disk has been closed already, and may not tolerate a second `close`.
+      // An on-disk state machine was already closed with `disk.close`, and may not tolerate being closed again.
       else if (!this.hasDisk) await dispose?.call(given)
     } catch (error) {
       const what = cleanup === null ? 'disposing of the state machine' : 'the option `cleanup`'
@@ -131,8 +132,8 @@ export class Instance {
 }
 
 /**
- * Creates and releases one instance to find the state machine's traits. A factory may have an optional parameter of its
- * own, so later calls pass the folder only if this first call reads it.
+ * Creates and releases one instance to find the state machine's traits. Later calls pass `{ folder }` to the factory
+ * only if this first call reads the folder, because the factory's parameter may be meant for something else.
  */
 export async function findTraits(options: InstanceOptions): Promise<Traits> {
   const first = new Instance(options, true)

@@ -12,7 +12,10 @@ import type { Instance, Machine } from './state-machine-instances.js'
 /** Timestamp of the first entry of each log, in ms since the Unix epoch. */
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
-/** Each commit allows a state to delete the receipts that are at least this many entries old. */
+/**
+ * At each commit, a state on disk may delete its records of earlier commits (receipts) that are this many entries old,
+ * or older.
+ */
 const KEPT_ENTRIES = 4
 
 export interface ReplicaOptions {
@@ -40,11 +43,16 @@ export class Replica {
   #lastApplied: LogIndex
   /** The log index at which the states on disk were last committed. */
   #committedIndex: LogIndex
-  /** The snapshot from which a restart rebuilds the parts in memory. Only a machine with parts on disk keeps one. */
+  /**
+   * The snapshot from which a restart rebuilds the in-memory parts of a combined state machine. It is kept only if the
+   * combination also has parts on disk.
+   */
   #base: { readonly index: LogIndex; readonly chunks: readonly Uint8Array[] }
   /** The commands applied since the snapshot in `#base`, which a restart replays. */
   #log: unknown[] = []
-  /** The iterator of the last snapshot that hasn't been read to its end. Tracked only if the instance uses files. */
+  /**
+   * The iterator of the latest snapshot, until it has been read to its end. Tracked only if the instance uses files.
+   */
   #unfinished: AsyncIterator<Uint8Array> | null = null
 
   constructor(instance: Instance, options: ReplicaOptions) {
@@ -59,7 +67,7 @@ export class Replica {
     return this.#lastApplied
   }
 
-  /** Opens the disks of a new instance. */
+  /** Opens the on-disk states of a new instance. */
   async open(): Promise<void> {
     if (!this.instance.hasDisk) return
     await this.instance.disks.open()
@@ -97,8 +105,8 @@ export class Replica {
   }
 
   /**
-   * Starts a snapshot as a node does: after a commit, and the first chunk is requested in the same turn in which the
-   * iterable is obtained.
+   * Starts a snapshot as a node does: commits first, and requests the first chunk in the same event loop turn in which
+   * it obtains the iterable.
    * @param signal - notifies the state machine that the snapshot was aborted
    */
   async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
@@ -155,16 +163,17 @@ export class Replica {
     this.#lastApplied = lastIncludedIndex
   }
 
-  /** Closes and opens the disks, and leaves everything in memory as it is. */
+  /** Closes and reopens the on-disk states, without changing anything in memory. */
   async reopen(): Promise<void> {
     await this.instance.disks.close()
     await this.instance.disks.open()
   }
 
   /**
-   * Restarts the replica at its last commit. The states on disk are at that index already, and the log is replayed for
-   * the parts in memory.
-   * @returns the results of the replayed commands by index, except for commands that a state on disk already held
+   * Restarts the replica at its last commit. The states on disk are at that index already, and the in-memory parts of a
+   * combined state machine catch up by replaying the log.
+   * @returns the results of the replayed commands by index, except for commands that a state on disk had already
+   * applied
    */
   async restart({ isSameObject }: { readonly isSameObject: boolean }): Promise<ReadonlyMap<LogIndex, unknown>> {
     const { instance } = this
@@ -176,7 +185,8 @@ export class Replica {
     await instance.disks.open()
     const { index, chunks } = this.#base
     const committedIndex = this.#committedIndex
-    // A node without a snapshot calls no `restore`. Only a reused state machine object needs its parts in memory reset.
+    // Like a node, call `restore` if there is a snapshot. Also call it if the state machine object is reused, to reset
+    // its in-memory parts.
     if (instance.hasDiskParts && (isSameObject || index > this.#options.baseIndex)) {
       await this.restoreUncommitted(streamOf(chunks), index)
       await this.commit()
@@ -208,8 +218,8 @@ export class Replica {
   }
 
   /**
-   * Returns this replica as a state machine without fields, for `findFault`. The fields of a state on disk hold buffers
-   * and handles, which may differ between correct replicas.
+   * Returns this replica as a state machine without fields, because `findFault` compares fields. Those of a state on
+   * disk hold buffers and handles, which may differ between correct replicas.
    */
   withoutFields(): Machine {
     return {

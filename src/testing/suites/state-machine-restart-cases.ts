@@ -1,5 +1,5 @@
-// Conformance cases for a state machine that uses a database, but has no `disk` that a node accepts. A node replays its
-// log into such a state machine after each restart, whatever the database already holds.
+// Conformance cases for a state machine that uses a database, but has no valid `disk` property. After each restart, a
+// node replays its log into such a state machine, even if the database already holds those commands.
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
 import { warnOnce } from '../states/warn-once.js'

@@ -261,8 +261,8 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
 }
 
 /**
- * Returns whether `restore` rejects a broken stream. The disks are committed first, because a node closes them after a
- * failed restore.
+ * Returns whether `restore` rejects a broken stream. The on-disk states are committed first, because a node closes them
+ * after a failed restore.
  */
 async function rejectsRestore(replica: Replica, stream: BrokenStream, index: LogIndex): Promise<boolean> {
   await replica.commit()

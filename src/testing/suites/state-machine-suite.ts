@@ -15,20 +15,24 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   /** Generates the commands. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /**
-   * Returns a value that must be structurally equal on all replicas. Like a query, it must see uncommitted changes.
-   * @defaultValue the fields of a state machine without `disk`, and the bytes of a snapshot
+   * Returns a value that must be structurally equal on all replicas. Like a query, it must reflect changes that aren't
+   * committed to disk yet.
+   * @defaultValue the bytes of a snapshot; for a state machine without a `disk` property, also its fields
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
   /** Codec used to copy commands, as the log does. @defaultValue structuredClone */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
-  /** Number of inputs for each case. @defaultValue 100; 20 if the state machine has a `disk` or uses the folder */
+  /**
+   * Number of inputs for each case.
+   * @defaultValue 100; 20 if the state machine has a `disk` property or its factory reads the temporary `folder`
+   */
   numRuns?: number | undefined
   /**
-   * Releases what the factory acquired. Called once for each instance, also if a case fails: after `disk.close`, and
-   * before its folder is removed.
-   * @defaultValue `Symbol.asyncDispose` or `Symbol.dispose` of a state machine without `disk`
+   * Releases what the factory acquired. Called once for each instance, even if a case fails. It runs after
+   * `disk.close`, and before the instance's folder is removed.
+   * @defaultValue the state machine's `Symbol.asyncDispose` or `Symbol.dispose` method, unless it has a `disk` property
    */
   cleanup?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
 }
@@ -41,8 +45,8 @@ const MAX_SEED = 0x7fff_ffff
  * the rule, the observed behaviour, the smallest log that reproduces it, and the seed.
  *
  * @param factory - creates a new state machine, and may be asynchronous; instances must share nothing. It may read a
- * temporary `folder` from its argument during the call. That is empty, or holds what an earlier instance left, as after
- * a restart
+ * temporary `folder` from its argument during the call. The folder is either empty or, to simulate a restart, holds the
+ * files of an earlier instance
  * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
  * promise rejects on the first failure, naming the case
  * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed

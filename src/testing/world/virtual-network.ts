@@ -171,8 +171,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * The time by which all delayed messages have arrived, including those that hold up an order-preserving link. Until
-   * then, delays from before `heal` still affect the nodes.
+   * The time by which all delayed messages will have arrived, including those that block later messages on an ordered
+   * link. Until that time, delays injected before `heal` was called still affect the nodes.
    */
   get clearAtMs(): number {
     return Math.max(this.#options.timeline.nowMs, this.#lastStragglerAtMs, ...this.#lastArrivalMs.values())

@@ -129,7 +129,8 @@ export class SocketWorld {
 
   /**
    * @internal Returns the arrival time of a connection's next segment. The connections on a slow link share its
-   * bandwidth by taking turns, chunk by chunk. Anything smaller, such as a heartbeat, doesn't wait for a turn.
+   * bandwidth by taking turns, chunk by chunk. A segment smaller than a chunk, such as a heartbeat, doesn't wait for
+   * its turn.
    */
   takeTurn(from: NodeId, to: NodeId, { dueMs, sizeBytes }: Segment): number {
     const { lines } = this.options.network

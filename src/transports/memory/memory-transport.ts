@@ -128,7 +128,10 @@ export class MemoryTransport implements Transport {
     return link
   }
 
-  /** Reports a reset asynchronously, never from within the node's own call. */
+  /**
+   * Reports a connection reset to the node asynchronously, so that the node is never re-entered while it calls the
+   * transport.
+   */
   #reportResetLater(id: NodeId): void {
     this.#pendingResets.add(id)
     this.#exchange.mailbox.post('control', { dueAtMs: 0, deliver: () => this.#flushReset(id) })

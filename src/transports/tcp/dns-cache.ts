@@ -89,8 +89,9 @@ export class DnsCache {
 }
 
 /**
- * A lookup that uses `dns.resolve` reports a DNS server that is down as ECONNREFUSED. A probe would take that code for a
- * closed port, and so for proof that no cluster exists (H49).
+ * Returns an EAI_AGAIN error for a DNS server that is down, which `dns.resolve` reports as ECONNREFUSED. A node that
+ * checks an address for an existing cluster would mistake ECONNREFUSED for a closed port, and conclude that no cluster
+ * exists (H49).
  */
 function serverDownError(cause: Error): NodeJS.ErrnoException {
   return Object.assign(new Error(`the DNS server is down: ${cause.message}`, { cause }), { code: 'EAI_AGAIN' })

@@ -18,8 +18,8 @@ export const MAX_ACCEPTED: number = 256
  */
 export const MAX_CONTROL_QUEUED_BYTES: number = 1024 * 1024
 /**
- * Extra queue space for messages that are never retransmitted, in bytes. Their senders stay below it, because of the
- * frame size limit and the flow control of forwards and channels.
+ * Extra queue space for messages that are never retransmitted, in bytes. It is not normally used up, because frames
+ * have a size limit, and forwarded requests and channel messages are flow-controlled.
  */
 export const SENT_ONCE_RESERVE_BYTES: number = 32 * 1024 * 1024
 /** Queue size at which pongs are deferred, so that they don't pile up for a peer that isn't reading. */

@@ -43,7 +43,7 @@ export function probe(socket: TcpSocket, target: DialTarget, owner: ConnectionOw
 /** The only failures that prove that no node is at an address: the name doesn't exist, or nothing listens there. */
 const ABSENT: ReadonlySet<string> = new Set(['ENOTFOUND', 'ECONNREFUSED'])
 
-/** Returns the error with which `Transport.whoIsAt` reports a failed probe. */
+/** Returns the error that `Transport.whoIsAt` rejects with when it can't identify a node at the address. */
 export function probeError({ reason, counter = null }: Extract<ProbeResult, { readonly id: null }>): Error {
   if (ABSENT.has(reason)) return new Error(reason)
   const isSilent = counter === null || counter === 'failedDials' || counter === 'lateHellos'

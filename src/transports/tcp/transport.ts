@@ -32,7 +32,7 @@ import { Keyring } from './security/keyring.js'
 export class TcpTransport implements Transport {
   /** Maximum message size in bytes: `maxFrameBytes` minus the frame header. */
   readonly maxMessageBytes: number
-  /** Whether `listen` has port 0, for which the system chooses a free one. */
+  /** Whether the `listen` option has port 0, which lets the system choose a free port. */
   readonly hasEphemeralPort: boolean
   #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform

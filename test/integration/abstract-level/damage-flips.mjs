@@ -1,5 +1,6 @@
-// Flips one bit of a table at a time, with the startup verification at its lowest, and reads everything in every way.
-// Prints one word for each trial. A crash of LevelDB ends the process, and the caller continues with the next trial.
+// Each trial flips one bit of a LevelDB table, opens the LevelState with `verifiedBytes: 0`, and reads all data with
+// gets and iterators. Prints each trial's outcome as one word. If LevelDB crashes the process, the caller starts a new
+// one for the next trial.
 //   node damage-flips.mjs DIRECTORY FIRST_TRIAL END_TRIAL
 import { createHash } from 'node:crypto'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs'

@@ -69,7 +69,7 @@ describe('a LevelState', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    'without free file descriptors, a LevelState waits in commits, commands and gets, and fails a range read instead of skipping a table',
+    'when file descriptors run out, a LevelState makes commits, commands and gets wait, and fails a range read instead of skipping a LevelDB table',
     async () => {
       const limited = [
         '-c',

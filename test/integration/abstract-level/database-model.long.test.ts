@@ -1,5 +1,5 @@
-// Compares ReplicatedLevel with a sorted list as its model, across write buffers, running commits, restarts and
-// restores.
+// Compares ReplicatedLevel with a sorted list as its model, with buffered writes, with commits in progress, and after
+// restarts and restores.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Driver } from '../../support/level-driver.js'
@@ -38,7 +38,8 @@ describe('ReplicatedLevel', () => {
     const property = fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       const driver = await Driver.open()
       const db = driver.level<Buffer, Buffer>('b', BINARY)
-      // Write to databases whose names sort just before and after, whose keys must never be visible.
+      // Write to other databases whose names sort just before and after this one. Their keys must never appear in this
+      // database.
       for (const name of ['a', 'b\x01', 'c']) await driver.level(name).put('', name)
       const model = new Map<string, Buffer>()
       let pinned: { snapshot: ReturnType<typeof db.snapshot> | undefined; model: Model }[] = []

@@ -1,5 +1,5 @@
-// Runs a LevelState out of file descriptors during commits and while it opens tables for reads, and prints the results.
-// The descriptors are freed once the state starts waiting to retry.
+// Exhausts the process's file descriptors while a LevelState commits, and while it opens tables for reads, and prints
+// the results. The descriptors are freed once the LevelState starts waiting to retry.
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -109,7 +109,8 @@ describe('the database of a LevelState', () => {
     async (lost) => {
       const folder = tempDirectory()
       const { commit, close } = await open(folder)
-      // Each commit deletes the previous receipt, so only the LevelState itself can detect the lost commit.
+      // Each commit deletes the record (receipt) of the previous one, so the node can't notice a lost commit: the
+      // LevelState itself must.
       for (const index of [1, 2, 3, 4, 5, 6])
         await commit(index, { values: { [`key ${index}`]: `value ${index}`.padEnd(40_000) }, keepAfter: index - 1 })
       await close()
@@ -137,7 +138,7 @@ describe('the database of a LevelState', () => {
     await expectRefusal(folder, 'RAFT_CORRUPTION', 'db-0')
   })
 
-  it('a LevelState commit deletes the receipts up to keepAfter, including those from before a restart', async () => {
+  it('a LevelState commit deletes the records of earlier commits (receipts) up to the index `keepAfter`, including those from before a restart', async () => {
     const folder = tempDirectory()
     const first = await open(folder)
     for (const index of [1, 2, 3]) await first.commit(index)
@@ -162,7 +163,8 @@ describe('the database of a LevelState', () => {
     const stored = '\x05texts\0key'
     await db.put(stored, `${(await db.get(stored)).slice(0, -2)}31`)
     await db.close()
-    // Reopen LevelDB to move the write into a table, because the startup check doesn't expect it in the journal.
+    // Reopen LevelDB to move the altered value from the journal into a table. In the journal, the startup check would
+    // already reject it.
     await db.open()
     await db.close()
     const { state, get, reportCorruption } = await open(folder)
@@ -183,7 +185,10 @@ describe('a folder that does not belong to the LevelState', () => {
       states: { texts: new Texts() },
     })
 
-  /** Runs a cluster of one up to a checkpoint, and returns its directory and the state's folder. */
+  /**
+   * Runs a single-member cluster until it has compacted its log, and stops it. Returns its directory and the
+   * LevelState's folder.
+   */
   async function stoppedCluster() {
     const directory = tempDirectory()
     const cluster = await start(directory)
@@ -199,7 +204,7 @@ describe('a folder that does not belong to the LevelState', () => {
   }
 
   it.each(['0', '1'])(
-    'a LevelState refuses to open database %s written by the earlier state-on-disk example, and changes nothing',
+    'a LevelState refuses to open a folder in which the earlier state-on-disk example wrote a database named %s, and changes nothing',
     async (name) => {
       const folder = tempDirectory()
       await writeExampleStore(folder, name)

@@ -1,6 +1,6 @@
 // Runs abstract-level's own test suite, unchanged, on ReplicatedLevel over real TCP, log files and LevelDB. Prints TAP.
 //   node suite.mjs DIRECTORY CONSISTENCY ADDRESS...
-// Each database of the suite gets a new name. With several nodes, it reads on one and writes through the next.
+// Each database of the suite gets a new name. With several nodes, a database reads on one node and writes on another.
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { consoleLogger, RaftNode } from 'helios-raft'

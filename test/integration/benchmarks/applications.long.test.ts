@@ -33,7 +33,7 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
   // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node('node_modules/typescript-native/bin/tsc', '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 
-  it('the queue benchmark reports cold and warm results, and their ratio to those of another checkout', async () => {
+  it('the queue benchmark reports results before and after warm-up, as ratios to the results of another checkout', async () => {
     const other = join(tempDirectory('helios-checkout-'), 'other')
     symlinkSync(ROOT, other)
     const [, ratios] = await bench('queue', '--systems queue1 --rows jobs --lone 10 --jobs 100 --checkouts', other)
@@ -46,13 +46,13 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
     ])
   })
 
-  it('the web benchmark reports session requests when cold, when warm, without saves and with three clients', async () => {
+  it('the web benchmark measures session requests before warm-up, after warm-up, with read-only sessions and with three clients', async () => {
     const [figures] = await bench('web', '--systems helios --rows sessions --requests 200')
     const rows = ['cold session', 'warm session', 'warm session without saves', 'warm session, 3 clients']
     expect(measuredRows(figures)).toEqual(expect.arrayContaining(rows.map((row) => `${row}: processor µs a request`)))
   })
 
-  it("the benchmark of non-voters reports the leader's processor time with and without them", async () => {
+  it("the learner benchmark reports the leader's CPU time with and without learners", async () => {
     const flags = '--learners 0,1 --proposers 64 --rounds 3 --seconds 0.1 --warm-up 0 --lone 5'
     const [, ratios] = await bench('learners', flags)
     expect(ratios?.rows.map((row) => row.slice(0, 3))).toEqual([

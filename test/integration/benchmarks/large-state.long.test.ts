@@ -31,7 +31,7 @@ describe.runIf(process.platform === 'linux')('the large-state benchmark', { time
   // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node(COMPILER, '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 
-  it('the large-state benchmark restarts a node and adds a follower, with and without a disk, and removes its data', async () => {
+  it('the large-state benchmark measures a restart and a new follower, for both on-disk and in-memory state, and deletes its data afterwards', async () => {
     const directory = tempDirectory('helios-large-state-')
     await bench(directory, '--mib', '1,3', '--restarts', '1', '--rate', '0.1')
 

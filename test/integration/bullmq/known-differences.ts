@@ -27,8 +27,8 @@ function isOwnAncestor(view: View, job: string): boolean {
 }
 
 /**
- * Returns the position of the deduplication key that the call extends with `keepLastIfActive` after the key's job
- * ended; otherwise -1.
+ * If the call uses `extend` and `keepLastIfActive` on a deduplication key whose job has already ended, returns that
+ * key's index in `KEYS`. Otherwise returns -1.
  */
 function keyExtendedLate({ call: { queue, args }, before }: Pick<Difference, 'call' | 'before'>): number {
   const { id, ttl, extend, keepLastIfActive } = args?.deduplication ?? {}

@@ -20,8 +20,9 @@ export const LONG_MS = 360_000_000
 
 export type QueueName = (typeof QUEUES)[number]
 /**
- * The observable state of the queues, by path: `p.waiting` holds the ids in a state, `p:a.priority` a field of a job,
- * `p.events` the events since the last view, and `answer` the result of the last call.
+ * The observable state of the queues, by path. For queue `p`, `p.waiting` holds the ids of its waiting jobs,
+ * `p:a.priority` a field of its job `a`, and `p.events` its events since the previous view. `answer` holds the result
+ * of the last call.
  */
 export type View = Readonly<Record<string, any>>
 
@@ -54,8 +55,8 @@ export class Side {
   }
 
   /**
-   * Promotes all delayed jobs. Redis leaves their `delay` set, a known difference, so this clears it to keep both sides
-   * comparable.
+   * Promotes all delayed jobs. Unlike the cluster, Redis leaves their `delay` field set, so this method clears the
+   * field on Redis to keep both sides comparable.
    */
   async promoteJobs(name: QueueName): Promise<void> {
     const queue = this.queues[name]

@@ -79,7 +79,7 @@ test('the process that bootstrapped a cluster rejoins it after restarting with a
   expect([failures, logged.filter((line) => line.includes('the whole cluster'))]).toEqual([[], []])
 })
 
-test('a process that created a second cluster while the original was down stops when the original returns, and rejoins it only after its data folder is renamed', async () => {
+test('a process that bootstrapped a second cluster while its original cluster was down stops when that cluster returns, and can rejoin only after its data folder is renamed', async () => {
   await growFromOne()
   await kill('a', 'b', 'c')
   await wipe('a')
@@ -126,7 +126,7 @@ test('a RaftNode that bootstrapped a cluster and restarts with an empty disk ack
     transport: new TcpTransport({ listen: at.a, secret: SECRET }),
   })
   onTestFinished(() => node.stop())
-  // Without a majority, the cluster can't add the empty node again.
+  // Take away the cluster's majority, so that it can't add the empty node again.
   await kill('c')
   await node.start()
   await expect(node.propose('lost', { timeoutMs: 500 })).rejects.toMatchObject({ outcome: 'rejected' })
@@ -182,7 +182,7 @@ test('a member that restarts with an empty disk at a new address rejoins even if
 })
 
 test.each(['with join', 'without join'])(
-  'the first process, restarted with an empty disk and %s, does not serve an empty cluster while the other two members have corrupt logs',
+  'the process that bootstrapped a cluster, restarted with an empty disk and %s, does not serve an empty cluster while the other two members have corrupt logs',
   async (how) => {
     await growFromOne()
     await kill('a', 'b', 'c')

@@ -129,9 +129,10 @@ describe('socketIoAdapter', () => {
   it("the Socket.IO adapter emits a 'missed' event when a broadcast from another process is lost in a network partition", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
-    // The adapters announce themselves when a configuration commits, and such a message must not be lost along with the
-    // packet. The last change of a startup records the newest state version; `status()` shows it before it commits. The
-    // round trip flushes the replies.
+    // Wait until no other message is in flight, so that the partition drops only the test's packet. The adapters
+    // announce themselves whenever a configuration commits. The last configuration of a startup sets the newest state
+    // version, and `status()` shows it before it commits, so also wait until the log is applied. `fetchSockets` then
+    // waits for the replies to the announcements.
     for (const { cluster } of [a, b])
       await cluster.node.waitFor(
         ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 5 && lastApplied === lastIndex,

@@ -15,7 +15,7 @@ import { Counter } from '../../unit/node/disks/disk-cluster.js'
 
 const PATIENT = { timeoutMs: 60_000 }
 
-/** A counter state machine that stores its total and its receipts in one file. */
+/** A counter state machine that stores its total and the node's records of its commits (receipts) in one file. */
 class FileCounter extends Counter {
   folder = ''
   reportCorruption = (_error: unknown): void => undefined

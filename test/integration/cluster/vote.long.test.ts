@@ -83,7 +83,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and then prints how to exclude it', async () => {
+  it('a `helios-raft vote` tiebreaker node keeps voting during a rolling upgrade that adds a custom state machine, and then prints how to exclude the tiebreaker from the cluster', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
     machines.vote.start(BOOTSTRAP)
     await startServers(members)

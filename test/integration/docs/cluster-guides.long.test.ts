@@ -100,7 +100,7 @@ describe('cluster guides', () => {
     expect(await trial.end()).toBe(0)
   }, 270_000)
 
-  it('the example limited.mjs lowers the limit of jobs', async () => {
+  it('the example limited.mjs lowers the maximum number of jobs to 50,000', async () => {
     const { code, printed } = await run(copyOfExamples('maps'), ['limited.mjs'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^50000$/m)])
   })

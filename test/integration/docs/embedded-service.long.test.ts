@@ -45,7 +45,7 @@ async function service() {
   return { call, start, stop, printed }
 }
 
-it('the typed service replicates, admits a fourth process, recovers from disk, and reports a lost quorum', async () => {
+it('the TypeScript service of the embedding guide replicates writes, admits a fourth process, recovers from disk, and reports a lost quorum', async () => {
   const { call, start, stop, printed } = await service()
   await start('a', 'b', 'c')
   expect(await call('a', 'POST', '/ann/5')).toEqual({ ok: true, balance: 5 })

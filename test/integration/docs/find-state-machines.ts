@@ -6,9 +6,9 @@ import { read } from '../../unit/docs/references.js'
 export interface FoundMachine {
   readonly page: string
   readonly line: number
-  /** Whether the block is an excerpt of a source file, whose own tests have to cover it. */
+  /** Whether the code block quotes a source file. Such a state machine must be covered by that file's own tests. */
   readonly isQuote: boolean
-  /** Whether its `snapshot` has an empty body, as in samples that are about something else. */
+  /** Whether the state machine's `snapshot` has an empty body, as in samples that illustrate something else. */
   readonly isPlaceholder: boolean
   /** The source of the module, as JavaScript. */
   readonly module: string
@@ -53,7 +53,8 @@ function descendantsOf(node: ts.Node): ts.Node[] {
 }
 
 function isStateMachine(node: ts.Node): boolean {
-  // The signature in the API reference parses as a call too, but has no closing brace.
+  // Require a closing brace, to skip the signature of `createStateMachine` in the API reference, which also parses as a
+  // call.
   if (ts.isCallExpression(node)) return /^createStateMachine\b[^]*\}/.test(node.getText())
   if (!ts.isClassLike(node) && !ts.isObjectLiteralExpression(node)) return false
   const members: readonly ts.NamedDeclaration[] = ts.isClassLike(node) ? node.members : node.properties

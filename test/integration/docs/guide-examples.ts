@@ -8,8 +8,8 @@ import { root } from './samples.js'
 const GUIDES = join(root, 'examples/guides')
 
 /**
- * Copies a folder of examples to a directory where a test may add and change files. That is inside the package, so
- * importing its name resolves to the built package.
+ * Copies a folder of examples to a directory where a test may add and change files. The directory is inside the
+ * package, so `helios-raft` resolves to the built package.
  */
 export function copyOfExamples(folder: string, { into }: { readonly into?: string } = {}): string {
   const directory = into ?? tempDirectory('docs-', { parent: join(root, 'data') })

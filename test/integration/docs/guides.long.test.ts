@@ -19,7 +19,7 @@ describe('documentation samples', () => {
     expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
   })
 
-  it('the combine example counts each part separately, and the expiry example removes an offer without a write', async () => {
+  it('the combine example keeps a separate count in each of its state machines, and the expiry example removes an expired offer without a write', async () => {
     expect(await run(copyOfExamples('combine'), ['combined.mjs'])).toEqual({ code: 0, printed: '5 3\n' })
     expect(await run(copyOfExamples('expiry'), ['offers.mjs'])).toEqual({ code: 0, printed: "[ 'bolts' ]\n[]\n" })
   })
@@ -94,7 +94,7 @@ describe('documentation samples', () => {
     expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
   })
 
-  it('the example tests of an application on a cluster in memory pass', async () => {
+  it('the example tests, which run an application on an in-memory cluster, pass', async () => {
     const { code, printed } = await run(copyOfExamples('application-test'), ['--test'])
     expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
   })

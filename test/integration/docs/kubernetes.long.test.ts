@@ -237,7 +237,7 @@ it.each([set, deployment])(
 )
 
 it.runIf(hasMachines)(
-  'no write is lost and no request fails while the Deployment and StatefulSet are rolled and the StatefulSet is scaled, and an outage fails no liveness probe',
+  'rolling updates of the Deployment and StatefulSet, and scaling the StatefulSet, lose no write and fail no request; liveness probes pass even without a quorum',
   async () => {
     const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>
       Array.from({ length }, (_, at) => new Pod(manifest, `${manifest.metadata.name}-${first + at}`))

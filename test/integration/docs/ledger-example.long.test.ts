@@ -15,7 +15,9 @@ import { root } from './samples.js'
 
 const TIMEOUT_MS = 270_000
 
-/** Masks what differs between runs: ports, the leader, the number of repeats, and the order of the payments. */
+/**
+ * Masks what differs between runs: ports, the leader, the number of unanswered requests, and the order of the payments.
+ */
 function storyOf(printed: string): string {
   return printed
     .replaceAll(/:\d+$/gm, ':PORT')
@@ -24,7 +26,10 @@ function storyOf(printed: string): string {
     .replaceAll(/payment-\d+ +-?[\d.]+ +[\d.]+$/gm, 'PAYMENT')
 }
 
-/** One node, on which `bank` may pay `ann` up to 100 cents. Its feed holds only the last change. */
+/**
+ * Opens a single-node ledger in which the account `bank` may pay `ann` up to 100 cents. The change feed retains only
+ * the last change.
+ */
 async function openLedger() {
   const state = new Ledger({ feedBytes: 0 })
   const cluster = await openCluster({
@@ -60,7 +65,7 @@ describe('the ledger example', () => {
     TIMEOUT_MS,
   )
 
-  it('the ledger books a repeated transfer once, and nothing for a refused one', async () => {
+  it('the ledger records a repeated transfer only once, and does not record a refused transfer', async () => {
     const { pay, books } = await openLedger()
     const results = [await pay('one', 60), await pay('one', 60), await pay('two', 41), await pay('three', 1, 'bob')]
     expect(results).toEqual(['done', 'done', 'insufficient funds', 'no such account'])

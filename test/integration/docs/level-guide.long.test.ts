@@ -106,11 +106,12 @@ describe('the guide to the replicated Level database', () => {
     expect([attempts.mock.calls.length, await db.get('stock/bolts')]).toEqual([2, 2])
   })
 
-  it('mirror.mjs follows puts and deletions, and reloads after a gap', async () => {
+  it('mirror.mjs copies puts and deletions, and reloads all data after a gap in the change feed', async () => {
     const state = new LevelState({ feedBytes: 0 })
     const [{ mirror }, { db }] = [await sample('mirror.mjs'), await openShop(state)]
     await db.put('old', 1)
-    // Two writes between the first snapshot and its feed, of which the node keeps only the second.
+    // Cause a gap: write twice after the mirror's first snapshot and before it subscribes to the change feed, which
+    // retains only the second write.
     const changes = db.changes.bind(db)
     vi.spyOn(db, 'changes').mockImplementationOnce(async function* (options) {
       await db.del('old')
@@ -138,7 +139,7 @@ describe('the guide to the replicated Level database', () => {
     expect([...copy.keys()]).toEqual(['old'])
   })
 
-  it('the commands of stock.mjs lower the stock that a ReplicatedLevel reads, and refuse an excessive or invalid count', async () => {
+  it('the commands of stock.mjs reduce a stock count that is readable through a ReplicatedLevel, and refuse an excessive or invalid amount', async () => {
     const { Stock, take } = await sample('stock.mjs')
     const { cluster, db } = await openShop(new Stock())
     await db.put('stock/bolts', 3)
@@ -150,7 +151,7 @@ describe('the guide to the replicated Level database', () => {
     expect(await db.get('stock/bolts')).toBe(1)
   })
 
-  it("one-process.mjs closes the package's database when the role ends, and the next holder finds its data", async () => {
+  it("one-process.mjs closes its database when the process gives up its leader role, and the role's next holder finds the data", async () => {
     const [{ inOneProcess }, { cluster }] = [await sample('one-process.mjs'), await openShop()]
     const opened: Shop[] = []
     const open = (RoleLevel: LevelClass): void => void opened.push(new RoleLevel('index', { valueEncoding: 'json' }))
@@ -181,7 +182,7 @@ describe('the guide to the replicated Level database', () => {
     expect(await db.sublevel('users', { valueEncoding: 'json' }).get('ann')).toEqual({ age: 30 })
   })
 
-  it('import.mjs fails its verification if the target held another key before', async () => {
+  it('import.mjs fails its verification if the target database already held a key that the source lacks', async () => {
     const [{ importLevel }, { folder }, { db }] = [await sample('import.mjs'), await oldDatabase(), await openShop()]
     await db.put('stray', 1)
     await expect(importLevel(folder, db, () => {})).rejects.toThrow('entry 1 differs')

@@ -1,4 +1,5 @@
-// Three NestJS applications with the recipes of the guide, and the real Better Auth. Prints what it saw as JSON.
+// Runs three NestJS applications with the recipes of the NestJS guide and the real Better Auth package. Prints the
+// results as JSON.
 import 'reflect-metadata'
 import { BullModule, getQueueToken, Processor, WorkerHost } from '@nestjs/bullmq'
 import { Controller, Get, UseGuards } from '@nestjs/common'

@@ -40,7 +40,7 @@ it('the NestJS throttler storage counts across processes, and blocks for blockDu
   expect(records[2].timeToBlockExpire).toBeGreaterThan(3_000)
 })
 
-it("Better Auth's storage gives a one-time token to one caller, and counts exactly", async () => {
+it('the Better Auth storage recipe gives a one-time token to only one caller, and counts increments from all processes exactly', async () => {
   const { authStorage }: any = await importExample('nest-js/auth-storage.mjs')
   const stores = members.map((cluster) => authStorage(cluster))
   await stores[0].set('token', 'once', 600)
@@ -53,7 +53,7 @@ it("Better Auth's storage gives a one-time token to one caller, and counts exact
 })
 
 it.runIf(process.env['WITH_NEST'] === '1')(
-  'the recipes work in NestJS and Better Auth',
+  'the recipes of the NestJS guide work with the real NestJS and Better Auth packages',
   async () => {
     const directory = copyOfExamples('nest-js')
     writeFileSync(join(directory, 'package.json'), '{ "private": true }')

@@ -20,7 +20,7 @@ const PICTURES = new URL('../../../docs/images/', import.meta.url)
 const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
 const DESK = { width: 1280, height: 800 }
 const PHONE = { width: 360, height: 740 }
-/** The address of each scene with each cluster size that it allows. */
+/** The URL fragment for each combination of a playground scene and a cluster size that the scene allows. */
 const LAYOUTS = SCENES.flatMap(({ name, nodes, isFixed }) =>
   (isFixed === true ? [nodes] : [3, 4, 5, 6, 7]).map((count) => `#scene=${name}&nodes=${count}`),
 )
@@ -221,22 +221,26 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
   })
 
-  it.each(LAYOUTS)('the playground at %s shows its logs in 1280 × 800, and no link crosses a label', async (hash) => {
-    const { page } = await playground(hash)
-    await press(page, 'n1: ')
-    for (let step = 0; step < LAYOUT_STEPS; step++) {
-      expect(await page.evaluate(hiddenParts), `out of view at step ${step}`).toEqual([])
-      expect(await page.evaluate(obscuredLabels), `at step ${step}`).toEqual([])
-      // A click from the test would scroll the button into view.
-      await page.getByRole('button', { name: 'Step' }).dispatchEvent('click')
-      await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(resolve)))
-    }
-    expect(await page.locator('.logs tbody .cell').count()).toBeGreaterThan(0)
-    // Labels are larger on a phone. Give each the widest text, whatever the node's role is now.
-    await page.setViewportSize(PHONE)
-    await page.locator('.role').evaluateAll((labels) => labels.map((label) => (label.textContent = 'voted for n7')))
-    expect(await page.evaluate(obscuredLabels), 'on a phone').toEqual([])
-  })
+  it.each(LAYOUTS)(
+    "the playground at %s shows the nodes' logs without scrolling in a 1280 × 800 window, and no line between nodes crosses a label",
+    async (hash) => {
+      const { page } = await playground(hash)
+      await press(page, 'n1: ')
+      for (let step = 0; step < LAYOUT_STEPS; step++) {
+        expect(await page.evaluate(hiddenParts), `out of view at step ${step}`).toEqual([])
+        expect(await page.evaluate(obscuredLabels), `at step ${step}`).toEqual([])
+        // Dispatch the event directly, because a real click would scroll the button into view.
+        await page.getByRole('button', { name: 'Step' }).dispatchEvent('click')
+        await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(resolve)))
+      }
+      expect(await page.locator('.logs tbody .cell').count()).toBeGreaterThan(0)
+      // Check a phone screen too, where labels are larger. Give every label the widest possible text, regardless of its
+      // node's role.
+      await page.setViewportSize(PHONE)
+      await page.locator('.role').evaluateAll((labels) => labels.map((label) => (label.textContent = 'voted for n7')))
+      expect(await page.evaluate(obscuredLabels), 'on a phone').toEqual([])
+    },
+  )
 
   it.runIf(TAKES_PICTURES)(
     'the browser playground is captured in light and dark mode to update the screenshots in the documentation',

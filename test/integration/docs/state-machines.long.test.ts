@@ -20,7 +20,10 @@ const small = fc.integer({ min: 1, max: 5 })
 const stock = record({ item: name, by: amount })
 const order = record({ cents: fc.nat(20_000) })
 
-/** Command generators for the state machines of each page, in order of appearance. Placeholders aren't listed. */
+/**
+ * Command generators for the state machines of each page, in order of appearance. State machines with an empty
+ * `snapshot` aren't listed.
+ */
 const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],
@@ -59,7 +62,7 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
 const found = [...pages, ...filesIn('examples/guides', /\.mjs$/)].flatMap(findStateMachines)
 const samples = found.filter(({ isQuote }) => !isQuote)
 
-it('the search for state machines finds the one in the README, and the docs quote only state machines whose source files are tested', () => {
+it("the scan of the docs finds the README's state machine, and every state machine quoted from a source file has its own tests", () => {
   expect(samples.map(({ page }) => page)).toContain('README.md')
   const quoted = found
     .filter(({ isQuote }) => isQuote)

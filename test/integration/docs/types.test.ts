@@ -49,7 +49,7 @@ export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Pro
 }
 
 it('the TypeScript samples in the guides, the `restore` methods shown in the docs, and the type tests all compile', async () => {
-  // A quote is compiled in the project that it comes from.
+  // Skip code blocks that quote a source file, because that file is compiled in its own project.
   const samples = partsOf(['docs/how-to'], /(?<!<!-- quote: .+\n)^```ts\n(?<code>[^]*?)^```/gm)
   const restores = partsOf(
     ['docs', 'examples/guides'],

@@ -74,7 +74,10 @@ export class Cluster {
     )
   }
 
-  /** Reads all key groups from `first` on through every process, so that the history shows what each replica holds. */
+  /**
+   * Reads the key groups from number `first` onwards on every process, so that the history shows what each replica
+   * holds.
+   */
   async scanFrom(first) {
     const scans = this.operations.scansFrom(first)
     const scan = async (process) => {

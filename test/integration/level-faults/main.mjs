@@ -10,8 +10,8 @@ import { model } from './model.mjs'
 import { Rounds } from './rounds.mjs'
 
 /**
- * Checker timeouts, tried in order. Short ones come first, because the checker spends any remaining time shrinking a
- * violation.
+ * Timeouts for the linearizability checker, tried in order. Short ones come first, because a checker that finds a
+ * violation spends all its remaining time shrinking the history.
  */
 const CHECK_TIMEOUTS_MS = [1_000, 5_000, 25_000, 300_000]
 

@@ -1,5 +1,6 @@
 // One node of `npm run crash -- --level-faults`, in a child process that is controlled over IPC. Its clients share one
-// ReplicatedLevel, and so its log entries and read barriers. It exits with 1 if the node logs an error.
+// ReplicatedLevel, so their calls may share log entries and read barriers. The process exits with 1 if the node logs an
+// error.
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { openCluster } from 'helios-raft/cluster'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -39,8 +40,8 @@ const logger = {
     if (message === 'Snapshot installed') installedCount += 1
   },
   warn() {},
-  // Fail on any logged error: no injected fault should cause one, and clients wouldn't notice one such as a damaged
-  // folder.
+  // Fail on any logged error, because no injected fault should cause one. Some errors, such as a damaged folder, would
+  // be invisible to the clients.
   error: (fields, message) => fail(`${message}: ${JSON.stringify(fields)}`),
 }
 

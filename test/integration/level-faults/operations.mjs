@@ -1,11 +1,15 @@
-// Draws the clients' operations. Every written value is unique, so that a read identifies the write that it saw.
+// Generates the clients' random operations. Every written value is unique, so that a read identifies the write that it
+// saw.
 import { KEYS } from './model.mjs'
 
 /**
  * Clients move to a new group of keys after this many operations, which bounds the linearizability checker's search.
  */
 const OPERATIONS_PER_GROUP = 120
-/** The operation types, repeated by weight. Each `snapshot` is followed by a `conditional` write. */
+/**
+ * The operation types to pick from; a repeated type is more likely. Each `snapshot` is followed by a `conditional`
+ * write.
+ */
 const MIX = ['get', 'get', 'put', 'put', 'del', 'batch', 'snapshot', 'snapshot', 'update', 'range', 'reverseRange']
 
 export class Operations {

@@ -2,7 +2,8 @@
 // a number of writes, not for a time, so a slow machine covers as much as a fast one.
 
 /**
- * The faults, in this order at first and shuffled later. A fault with `isLong` lasts until the victim needs a snapshot.
+ * The faults, injected in this order the first time and in random order afterwards. A fault with `isLong` lasts until
+ * the affected node needs a snapshot.
  */
 const FAULTS = [
   { name: 'partition', isLong: false },

@@ -1,5 +1,6 @@
-// Follows a snapshot through real stores and sockets, with fast producers and slow consumers (H61). Whenever a producer
-// reaches its last byte, the test measures how far it is ahead of its consumer, and how many chunks are still alive.
+// Tracks a snapshot's memory use through real stores and sockets, with fast producers and slow consumers (H61).
+// Whenever a producer reaches its last byte, the test measures its lead over its consumer, and how many chunks are
+// still in memory.
 import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -33,13 +34,13 @@ const PATIENT = { timeoutMs: 80_000 }
 class Probe {
   readonly #live = new LiveBuffers()
   /**
-   * Bytes held at the end of each stream: the live chunks or the producer's lead over its consumer, whichever is
-   * larger.
+   * The bytes held at the end of each stream: the size of the chunks still in memory, or the producer's lead over its
+   * consumer, whichever is larger.
    */
   readonly #heldBytes: number[] = []
   producedBytes = 0
   consumedBytes = 0
-  /** The probes that consume this probe's chunks, against which its lead is measured. */
+  /** The observers (`Probe`) on the consuming side of this stream. The producer's lead is measured against them. */
   consumers: readonly Probe[] = [this]
 
   /** Passes a stream through unchanged, and measures the memory held just before its last chunk. */
@@ -105,7 +106,9 @@ function* zeros(sizeBytes: number): Generator<Uint8Array> {
   for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES) yield new Uint8Array(CHUNK_BYTES)
 }
 
-/** Wraps a snapshot store, so that the probes `reads` and `writes` observe its chunks. */
+/**
+ * Wraps a snapshot store, so that the observers `reads` and `writes` track the chunks read from it and written to it.
+ */
 function probed(store: SnapshotStore, { reads, writes }: { reads: Probe; writes: Probe }): SnapshotStore {
   const watched = (stored: StoredSnapshot): StoredSnapshot => {
     const { meta, sizeBytes, digest } = stored
@@ -134,7 +137,10 @@ interface Variant {
   readonly isWrapped: boolean
 }
 
-/** One member's stores and probes. `machine` sees the state machine, `reads` and `writes` the snapshot store. */
+/**
+ * One member's stores and chunk observers: `machine` for the state machine, `reads` and `writes` for the snapshot
+ * store.
+ */
 class Member {
   readonly machine = new Probe()
   readonly reads = new Probe()

@@ -84,19 +84,22 @@ const COVERED: readonly (readonly [string, Make, (directory: string) => void])[]
 ]
 
 describe('damage at startup', () => {
-  test.each(COVERED)('a node starts and logs the repair if its snapshot covers %s', async (_, make, damage) => {
-    const directory = await written(make)
-    damage(directory)
-    const before = digestsIn(directory)
-    await recoverCluster({ ...make(directory), member, dryRun: true })
-    expect(digestsIn(directory)).toEqual(before)
+  test.each(COVERED)(
+    'a node that finds %s starts and logs the repair, if its snapshot covers the damaged entries',
+    async (_, make, damage) => {
+      const directory = await written(make)
+      damage(directory)
+      const before = digestsIn(directory)
+      await recoverCluster({ ...make(directory), member, dryRun: true })
+      expect(digestsIn(directory)).toEqual(before)
 
-    const { node, state } = await start(make(directory))
-    expect(state.count).toBe(COMMANDS.length)
-    expect(state.warnings).toContainEqual(expect.stringMatching(/^Damaged log entries discarded/))
-    await node.stop()
-    expect((await start(make(directory))).state.warnings.join()).not.toContain('Damaged')
-  })
+      const { node, state } = await start(make(directory))
+      expect(state.count).toBe(COMMANDS.length)
+      expect(state.warnings).toContainEqual(expect.stringMatching(/^Damaged log entries discarded/))
+      await node.stop()
+      expect((await start(make(directory))).state.warnings.join()).not.toContain('Damaged')
+    },
+  )
 
   test.each(COVERED)(
     'a node refuses to start, and changes nothing, if it finds %s and its snapshot is damaged too',

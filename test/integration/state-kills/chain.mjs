@@ -2,7 +2,10 @@
 // so a lost, repeated or reordered command changes the state permanently.
 import { createHash } from 'node:crypto'
 
-/** The in-memory part is between the two on-disk parts, so that a snapshot has both kinds in both orders. */
+/**
+ * The parts of the combined state machine. The in-memory part is between the two on-disk parts, so that in a snapshot
+ * each kind follows the other.
+ */
 export const PARTS = ['first', 'memory', 'second']
 export const DISK_PARTS = ['first', 'second']
 /** Number of recent hashes that a state keeps: enough that its snapshot needs more than one message. */
@@ -61,7 +64,7 @@ export class MemoryStore {
   }
 }
 
-/** The expected state of one part, derived from the answers that the clients received. */
+/** The expected state of one part of the combined state machine, derived from the answers that the clients received. */
 export class ExpectedChain {
   /** The highest chain position that any client received as an answer. */
   highest = 0
@@ -78,8 +81,8 @@ export class ExpectedChain {
   /**
    * Records a command's answer.
    * @param {string} command
-   * @param {number} position - its result
-   * @throws if that is no position, or another command's
+   * @param {number} position - the command's result: its position in the hash chain
+   * @throws if the position is invalid, or belongs to another command
    */
   record(command, position) {
     if (!Number.isInteger(position) || position <= lengthOf(this.#store) || this.#commands.has(position))
@@ -89,9 +92,9 @@ export class ExpectedChain {
   }
 
   /**
-   * Returns the hash of the state after `length` commands. Lengths must not decrease from call to call.
+   * Returns the hash of the state after `length` commands. `length` must not decrease from call to call.
    * @param {number} length
-   * @throws if no client was given one of those positions
+   * @throws if a position up to `length` was never returned to any client
    */
   hashAt(length) {
     for (let position = lengthOf(this.#store) + 1; position <= length; position++) {

@@ -53,8 +53,9 @@ export class Client {
   }
 
   /**
-   * Sends an answered command again. Resolves with `failed` if it got no answer this time, `forgotten` if the client has
-   * meanwhile let the cluster drop the answer, `skipped` if the node had it from a receipt, and otherwise `answered`.
+   * Resends a command that was already answered. Resolves with `failed` if it got no answer this time, `forgotten` if
+   * the client has meanwhile let the cluster drop the answer, `skipped` if the node read the answer from disk instead
+   * of replaying the command, and otherwise `answered`.
    * @param {import('../support/node-process.mjs').NodeProcess} process
    * @param {Call} call
    * @throws if the answer differs from the first
@@ -74,8 +75,8 @@ export class Client {
   }
 
   async #send(process, { number, part, command }) {
-    // Use only even sequence numbers. The gaps keep the session from acknowledging answers itself, so the answers stay
-    // cached.
+    // Use only even sequence numbers. Because of the gaps, the session doesn't acknowledge answers automatically, so
+    // the cluster keeps them cached.
     const sequences = { sequence: 2 * number, acknowledged: 2 * Math.max(0, this.answered - KEPT_ANSWERS) }
     const session = { id: this.#id, openedAt: this.#openedAt, ...sequences }
     try {

@@ -14,7 +14,9 @@ const RETRIES = 12
 export const PATIENCE_MS = 60_000
 
 export class Cluster {
-  /** Number of retries that got their original answer, and how many of those answers came from a commit receipt. */
+  /**
+   * Number of retries that got their original answer, and how many of those answers were read from disk, not replayed.
+   */
   retries = 0
   skipped = 0
   #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`))
@@ -53,10 +55,10 @@ export class Cluster {
   }
 
   /**
-   * Restarts a process from its directory. If a kill point is armed, the process may be dead again by the time this
-   * resolves.
+   * Restarts a process from its directory. If `armed` makes the process kill itself, it may be dead again by the time
+   * this resolves.
    * @param {NodeProcess} process
-   * @param {object} [armed] - for `Trap.arm`
+   * @param {object} [armed] - the kill point, for `Trap.arm`
    */
   async start(process, armed) {
     await this.#listen(process)

@@ -1,5 +1,6 @@
-// One node of `npm run crash -- --state-kills`, in a child process that is controlled over IPC. Two of its parts are a
-// LevelState, and one is in memory. It exits with 1 if the node fails or finds that replicas differ.
+// One node of `npm run crash -- --state-kills`, in a child process that is controlled over IPC. It combines three state
+// machines: two LevelStates and one in memory. The process exits with 1 if the node fails or finds that replicas
+// differ.
 import { combine, RaftNode } from 'helios-raft'
 import { LevelState } from 'helios-raft/abstract-level'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -30,7 +31,10 @@ const stores = new Map(PARTS.map((part) => [part, DISK_PARTS.includes(part) ? ne
 const sessions = new Map()
 let transport
 let node
-/** The node's status right after startup; null once an installed snapshot has replaced the replayed sessions. */
+/**
+ * The node's status right after startup. It is set to null when a snapshot is installed, because cached command results
+ * then come from that snapshot, not from the log replay at startup.
+ */
 let atStart = null
 
 /** @param {LevelChain | MemoryStore} store */
@@ -45,12 +49,15 @@ function machineOn(store) {
     },
   }
   if (store instanceof MemoryStore) return machine
-  // Combine the state's digest of its writes with a hash of the values that are read back.
+  // Combine the LevelState's own digest, which covers what was written, with a hash of the values read back from it.
   const digest = () => `${store.digest()} ${summarize(store).hash}`
   return trap.aroundState({ ...machine, apply: store.apply, digest, disk: store.disk })
 }
 
-/** Whether the state already contained this entry during the replay, so that its result came from a commit receipt. */
+/**
+ * Whether the replay at startup skipped this entry because the state on disk already had it. The entry's result was
+ * then read from the stored record of its commit (receipt).
+ */
 function wasSkipped(part, index) {
   const state = atStart?.statesOnDisk.find(({ name }) => name === part)
   return state !== undefined && atStart.snapshotIndex < index && index <= state.committedIndex

@@ -4,12 +4,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { PATIENCE_MS } from './cluster.mjs'
 import { KILL_POINTS } from './kill-points.mjs'
 
-/** Probabilities that all nodes are killed, and that a node is killed again while its start repeats the restore. */
+/**
+ * The probability that a round kills all nodes, and the probability that it kills a node again while that node repeats
+ * a restore at startup.
+ */
 const ALL_CHANCE = 0.3
 const AGAIN_CHANCE = 0.5
-/** Maximum random delay before a kill is armed or made, so that kills fall anywhere between two checkpoints. */
+/**
+ * Maximum random delay before a node is killed or its kill point is enabled, so that kills fall anywhere between two
+ * checkpoints.
+ */
 const LONGEST_WAIT_MS = 400
-/** How often a node is made to lag again if it catches up without reaching the kill point. */
+/** The maximum number of new attempts if a lagging node catches up without reaching the kill point. */
 const MAX_MISSES = 5
 /**
  * An upper bound on how far a killed node's log can extend beyond the others': one command per client, plus a few

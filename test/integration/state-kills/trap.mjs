@@ -4,11 +4,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
 import { watchLevelWrites } from './level-writes.mjs'
 
-/** The first bytes of a checkpoint, which distinguish it from a full snapshot. */
+/**
+ * The first bytes of a checkpoint (a snapshot that omits the states on disk), which distinguish it from a full
+ * snapshot.
+ */
 const CHECKPOINT_MAGIC = Buffer.from('HRSTSESS\x02')
 /**
- * Delay added to state commits when testing checkpoints, so that a checkpoint that fails to wait for them finishes
- * first.
+ * Delay added to state commits when testing checkpoints. A checkpoint that wrongly doesn't wait for the commits then
+ * finishes before them.
  */
 const SLOW_WRITE_MS = 80
 /** Maximum delay from the start of a commit to the kill. It is halved whenever the commit finishes first. */
@@ -109,7 +112,10 @@ export class Trap {
     this.#withinMs /= 2
   }
 
-  /** Kills the process during this state's restore. The first state to restore may leave the kill to the next one. */
+  /**
+   * Kills the process during this state's restore. The first state to be restored is skipped at random, so that the
+   * kill can also hit the second.
+   */
   async *#dyingWithin(chunks) {
     if (!this.#states.some(({ isRestored }) => isRestored) && this.#random.chance(0.5)) return yield* chunks
     for await (const chunk of chunks) {
@@ -123,7 +129,7 @@ export class Trap {
 
   /**
    * Wraps a snapshot sink with the kill points for writing a snapshot.
-   * @param source - undefined for a snapshot of this node
+   * @param source - undefined if this node takes the snapshot itself, instead of receiving it
    */
   #aroundSink(sink, source) {
     let isCheckpoint

@@ -42,7 +42,7 @@ if (isBuiltin('node:sqlite')) {
     return { bank, context, select, database: exec.mock.contexts[0] as Database }
   }
 
-  it('after a failed query has rolled back its transaction, the SQLite bank refuses all calls and stores no receipt for the lost commands', async () => {
+  it('after a failed query has rolled back its transaction, the SQLite bank refuses all calls and does not record the lost commands as committed', async () => {
     const { bank, context, select, database } = await bankWithUncommittedDeposit()
     // Like a full disk, this statement fails and ends the transaction.
     vi.spyOn(select, 'all').mockImplementationOnce(() =>

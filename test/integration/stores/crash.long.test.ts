@@ -53,7 +53,7 @@ test.each([
 )
 
 // Fifteen rounds are enough to reach every kill point.
-test('nodes with states on disk that are killed around commits and restores apply each command once, and answer each retry as before', async () => {
+test('when nodes with on-disk states are killed around commits and restores, each command is applied once, and each retry gets the original answer', async () => {
   const { code, stdout, stderr } = await crash('--state-kills', '15')
   expect(stdout, stderr).toMatch(
     /\nstore=wal stateKills=15 acknowledged=[1-9]\d* retries=[1-9]\d* skipped=[1-9]\d* violations=0\n$/,

@@ -73,7 +73,10 @@ export function bulk(number: number, sizeBytes: number): Message {
   }
 }
 
-/** Returns a large AppendEntries. Raft retransmits it, so a full queue drops it first, unlike a `bulk` message. */
+/**
+ * Returns a large AppendEntries. Raft retransmits it, so a full queue drops it. A `bulk` message would get extra queue
+ * space instead.
+ */
 export function entries(sizeBytes: number): Message {
   const entry = { index: 1, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(sizeBytes) } as const
   return append({ term: 1, entries: [entry] })

@@ -1,5 +1,5 @@
 // A state machine that counts how often each key was proposed. One implementation is in memory and uses only the
-// earliest release's API; the other has a `disk`. Their snapshots have the same format.
+// earliest release's API; the other keeps its state on disk. Their snapshots have the same format.
 
 /** @typedef {import('helios-raft').StateMachine<string, number> & { counts(): Map<string, number> }} Counters */
 

@@ -1,10 +1,12 @@
-// `npm run upgrade-test -- [--from REVISION] [--seconds S]`: builds an earlier release from git and, under load,
-// upgrades a cluster node by node to the working tree, rolls it back, and upgrades it again in the opposite order.
-// Before that, a current leader repairs a rolled-back disk of that release. If the release has `openCluster`, an
-// application on it is upgraded too, in both orders and with `maxVersion`, then one that uses queues, and one that
-// moves to the newest state version by itself. From a release with queues but without states on disk, two more programs
-// give their state machines a `disk`. Exits with 0 only if no acknowledged write or job was lost, duplicated or given a
-// wrong result, and none of the application's writes was rejected.
+// `npm run upgrade-test -- [--from REVISION] [--seconds S]` builds an earlier release from git, and tests upgrades from
+// it to the working tree under load:
+// - A leader on the working tree repairs the rolled-back disk of a node on the earlier release.
+// - A cluster is upgraded node by node, rolled back, and upgraded again in the opposite order.
+// - If the release has `openCluster`: an application that sets `maxVersion` is upgraded, leader first and leader last.
+// - If it has queues: one application uses queues, and another moves to the newest state version automatically.
+// - If it has queues but no states on disk: two programs move their state machines to disk.
+// Exits with 0 only if no acknowledged write or job was lost, duplicated or given a wrong result, and none of the
+// `openCluster` application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

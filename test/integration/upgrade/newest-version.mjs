@@ -1,5 +1,6 @@
-// Upgrades an application that uses only maps and sets no `maxVersion`. Until its last process is upgraded, a member can
-// be rolled back, and a process of the earlier release can restart without a disk. Then the version rises by itself.
+// Upgrades an application that uses only maps and sets no `maxVersion`. Until its last process is upgraded, a member
+// can be rolled back, and a process of the earlier release can restart with an empty disk. Once all are upgraded, the
+// cluster's state version rises automatically.
 import { setTimeout as pause } from 'node:timers/promises'
 import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from '../cluster/deployments/fleet.mjs'

@@ -1,5 +1,6 @@
 // One node in a child process, controlled over IPC. Its first argument is the directory of the release to use. It uses
-// only the earliest release's API, so it also tests backward compatibility; only `diskRelease` needs a later one.
+// only the earliest release's API, so it also tests backward compatibility. Only the option `diskRelease` needs a later
+// release.
 import { createReadStream, createWriteStream } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -25,7 +26,10 @@ const handlers = {
     transport = new TcpTransport({ listen })
     return await transport.listen()
   },
-  /** Starts the node. @param diskRelease - the state machine has a `disk` if this process runs that release */
+  /**
+   * Starts the node.
+   * @param diskRelease - the directory of a release; the state machine is on disk if this process runs that release
+   */
   async start({ id, directory, store = 'wal', diskRelease, ...options }) {
     stateMachine = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
     const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })

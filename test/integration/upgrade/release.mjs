@@ -10,11 +10,11 @@ export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 export const FIRST_RELEASE = 'dc1e10d'
 /** A release whose `openCluster` makes every process a voter and never removes one. */
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
-/** The commit of a release from before state machines could have a `disk`. */
+/** The git commit of a release that doesn't support on-disk state machines yet. */
 export const MEMORY_STATES_RELEASE = 'bf12cc6a'
 /**
- * The node's combined state version once the cluster's own state is at its newest: the sum of its state machines'
- * versions, plus one.
+ * The node's state version once the built-in state machine of `openCluster` is at its newest version. A node's state
+ * version is the sum of its state machines' versions, plus one.
  */
 export const NEWEST_VERSION = 5
 /** Below node_modules, so that a release finds its dependencies there. */

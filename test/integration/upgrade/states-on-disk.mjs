@@ -1,5 +1,6 @@
-// Upgrades a cluster under load to a program whose state machine has a `disk`, and rolls it back. The earlier release
-// can't read a checkpoint, so each node is rolled back by wiping its folder and joining again.
+// Upgrades a cluster under load to a program whose state machine is on disk, and rolls it back. The earlier release
+// can't read a checkpoint (a snapshot that omits the states on disk), so each node is rolled back by wiping its folder
+// and joining again.
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,8 +12,8 @@ import { changesBy } from './folder-contents.mjs'
 import { ROOT } from './release.mjs'
 
 /**
- * Only processes of the current release give their state machine a `disk`. The log is kept short, so that a lagging
- * node needs a snapshot.
+ * Only processes of the current release keep their state on disk. The log is kept short, so that a lagging node needs a
+ * snapshot.
  */
 const SETTINGS = { diskRelease: ROOT, snapshot: { everyEntries: 200, trailingEntries: 100 } }
 const PATIENCE_MS = 60_000
@@ -69,8 +70,8 @@ export async function upgradeToDisk({ directory, earlier, onStep = () => {} }) {
  * @param {{ directory: string, earlier: string, onStep?: (step: string) => void }} options
  */
 export async function upgradeStatesToDisk({ directory, earlier, onStep = () => {} }) {
-  // Set `maxVersion` to keep both state machines at version 1, because the test rolls back after all members are
-  // upgraded.
+  // Set `maxVersion` to keep the built-in and the application's state machine at version 1, because the test rolls back
+  // after all members are upgraded.
   const fleet = new AppProcesses(directory, { ...SETTINGS, aliveMs: ALIVE_MS, maxVersion: 3 })
   const problems = []
   let lost = 0
@@ -168,8 +169,8 @@ async function restoreBackup(cluster, { directory, earlier }) {
 }
 
 /**
- * Checks that the earlier release refuses to start on a folder with a checkpoint, and then restarts the current release
- * on it.
+ * Checks that the earlier release refuses to start on a folder with a checkpoint, and then starts the current release
+ * on that folder again.
  */
 async function startOnCheckpoint(cluster, process, earlier) {
   // Move leadership away first, because a leader might be sending a full snapshot, which the earlier release could

@@ -50,11 +50,11 @@ describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
 )
 
 describe.skipIf(!hasRevision(MEMORY_STATES_RELEASE))('a release without states on disk', { timeout: 360_000 }, () => {
-  test('a rolling upgrade to a state machine with a disk, followed by a rollback of wiped nodes, loses and duplicates no write', async () => {
+  test('a rolling upgrade to an on-disk state machine, and a rollback that wipes each node, neither lose nor duplicate a write', async () => {
     expect(await upgradeToDisk(await release(MEMORY_STATES_RELEASE))).toMatchObject({ ...NOTHING_WRONG, problems: [] })
   })
 
-  test('a rolling upgrade that gives a state of openCluster a disk, followed by a rollback of wiped nodes, applies each write once', async () => {
+  test('with openCluster, each write is applied once during a rolling upgrade to an on-disk state machine and a rollback that wipes each node', async () => {
     expect(await upgradeStatesToDisk(await release(MEMORY_STATES_RELEASE))).toMatchObject({ lost: 0, problems: [] })
   })
 })

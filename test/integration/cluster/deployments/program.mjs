@@ -35,7 +35,8 @@ answerCalls({
   },
   /**
    * Opens the cluster.
-   * @param diskRelease - makes the application write to `counters`, which is on disk if this process runs that release
+   * @param diskRelease - the directory of a release. If given, the application writes to the state machine `counters`,
+   * which is on disk if this process runs that release, and otherwise in memory
    */
   async start({ log, hasDisk, directory, diskRelease, snapshot, maxVersion, ...options }) {
     if (diskRelease !== undefined)

@@ -16,7 +16,7 @@ const BATCH = 250
 const connection = {}
 const mailOf = (at) => ({ to: `user-${at}@example.com`, subject: 'Your order has been shipped', body: 'x'.repeat(120) })
 const batchAt = (first) => Array.from({ length: BATCH }, (_, at) => first + at)
-/** Resolves once the function that `start` receives has been called `count` times. */
+/** Passes a callback to `start`, and resolves once that callback has been called `count` times. */
 const calls = (count, start) => new Promise((resolve) => start(async () => void (--count === 0 && resolve())))
 
 const KINDS = {

@@ -1,6 +1,6 @@
-// The last step of a `cluster` run on an older release: one process is upgraded and killed, then the others are upgraded
-// and add the first job. The job must be accepted unless the killed process was rolled back, in which case the version
-// must not rise.
+// The last step of a `cluster` run that began on an older release. One process is upgraded, in some runs rolled back,
+// and then killed. The others are upgraded and add the first job, which needs a higher state version. If the killed
+// process was rolled back, the state version must not rise. Otherwise the job must be accepted.
 import { QUEUES_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { NodeId } from '../../../../dist/core/types.js'
@@ -15,7 +15,10 @@ const FIRST_JOB_TIMEOUTS = 30
 
 /** The release that simulated processes run when they start. */
 export interface Program {
-  /** The newest state version of an older release, which announces nothing; undefined for this release. */
+  /**
+   * To simulate an older release, the newest state version that it supports. Such a release doesn't announce its
+   * versions. Undefined for the current release.
+   */
   version: number | undefined
 }
 
@@ -26,7 +29,7 @@ interface FirstUseOptions {
   readonly aliveMs: number
   readonly electionTimeoutMs: number
   readonly program: Program
-  /** The API of each process's latest incarnation. */
+  /** The `Cluster` object of each process, from its most recent start. */
   readonly apis: ReadonlyMap<NodeId, Cluster>
 }
 
@@ -56,7 +59,10 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   healAll(cluster)
 }
 
-/** Makes the processes take snapshots, so that a restart doesn't replay the killed process's announcements. */
+/**
+ * Makes the processes take snapshots, so that a restart doesn't replay the entries in which the killed process
+ * announced its supported versions.
+ */
 async function takeSnapshots({ cluster, apis, aliveMs }: FirstUseOptions, ids: readonly NodeId[]): Promise<void> {
   for (const id of ids)
     void apis
@@ -66,7 +72,7 @@ async function takeSnapshots({ cluster, apis, aliveMs }: FirstUseOptions, ids: r
   await cluster.run(cluster.nowMs + aliveMs, () => false)
 }
 
-/** Restarts the processes `ids`, and waits until those in `running` serve. */
+/** Restarts the processes in `ids`, and waits until all processes in `running` serve requests. */
 async function restart(
   { cluster, application }: FirstUseOptions,
   ids: readonly NodeId[],

@@ -12,7 +12,7 @@ export interface AppliedEntry {
   readonly command: ClusterCommand
   readonly answer: ClusterAnswer
   readonly state: ClusterState
-  /** The evictions and refusals that the entry reported. */
+  /** The evictions and refused writes that the state machine reported while it applied the entry. */
   readonly pressure: readonly BudgetPressure[]
 }
 

@@ -1,5 +1,6 @@
-// Checks that the calls of one process take effect in call order. Each incarnation writes rising numbers to keys of its
-// own without awaiting them, so a key's value must never fall, whichever calls fail or are retried.
+// Checks that the calls of one process take effect in call order. After each start, a process writes rising numbers to
+// new keys of its own, without awaiting the writes. A key's value must therefore never fall, whichever calls fail or
+// are retried.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import type { ReplicatedMap } from '../../../../dist/cluster/types.js'
 import { ignore } from '../../../../dist/node/platform/promises.js'
@@ -37,8 +38,8 @@ interface StepWriterParts {
 }
 
 /**
- * Writes rising numbers periodically during the fault phase. Also writes a number whenever the process's registration
- * may have ended, as after the final heal, because the calls in flight are then retried.
+ * Writes rising numbers periodically during the fault phase. Also writes one whenever the cluster may have declared
+ * this process dead, which can happen even after the faults end, because the calls in flight are then retried.
  */
 export function writeSteps({ engine, map, key, random, isOver }: StepWriterParts): void {
   const { clock, state, aliveMs } = engine

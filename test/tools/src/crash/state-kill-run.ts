@@ -17,7 +17,10 @@ interface StateKillTotals {
   readonly acknowledged: number
   /** The number of retried commands that returned the result of their first attempt. */
   readonly retries: number
-  /** The number of retried commands whose result came from a receipt, because the replay had skipped them. */
+  /**
+   * The number of retried commands whose result was read from disk, because the replay after a restart had skipped
+   * them.
+   */
   readonly skipped: number
   /** 1 if the run ended early or missed a kill point, and otherwise 0. The reason was reported to `onProgress`. */
   readonly violations: number

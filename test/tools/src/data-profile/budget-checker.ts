@@ -1,5 +1,6 @@
-// Checks the budgets from state version 4. A limit may be lowered below what is stored, so the rules are about growth:
-// an accepted write stays within its budget, and a budget that evicts is back within its limit as soon as it can be.
+// Checks the storage budgets, which apply from state version 4 onwards. A limit may be lowered below what is already
+// stored, so the checks are about growth: an accepted write must not exceed its budget, and a budget that evicts data
+// must return to its limit as soon as possible.
 import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
 import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
@@ -8,8 +9,8 @@ import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 /** The documented reserve for small queues, as a fraction of the limits on jobs. */
 const QUEUE_RESERVE = 0.25
 /**
- * The fraction by which an accepted write may exceed the memory limit: small parts have a guaranteed share, and running
- * jobs use memory too.
+ * The fraction by which an accepted write may exceed the memory limit. Kinds of data that use little memory have a
+ * guaranteed share, and running jobs use memory too.
  */
 const MEMORY_EXCESS = 0.125
 
@@ -46,7 +47,8 @@ export class BudgetChecker {
       if (isFirstOfEntry && EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0)
         this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
       if (!written.includes(name) || bytes <= before.bytes) continue
-      // Above their limit, these budgets still keep a reserve for the queues, limiters and parts that hold little.
+      // Even above their limit, these budgets accept writes for the queues, rate limiters and kinds of data that use
+      // little space.
       const hasReserve = name === 'memory' || name === 'rateLimits' || name === 'jobs' || name === 'bullmqJobs'
       if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasReserve))
         this.#fail(entry, `a write takes ${name} to ${bytes} of ${maxBytes} bytes`)
@@ -57,7 +59,8 @@ export class BudgetChecker {
   #expectJobsWithin(entry: AppliedEntry, name: 'jobs' | 'bullmqJobs'): void {
     const { jobs } = entry.state.limits
     const counts = [...heldJobsOf(entry.state, name).values()]
-    // Jobs that the largest queue holds beyond a lowered limit don't count against the reserve for small queues.
+    // If a lowered limit leaves the largest queue with excess jobs, don't count those: they must not use up the reserve
+    // for small queues.
     const counted = counts.reduce((sum, count) => sum + count, 0) - Math.max(0, Math.max(...counts) - jobs)
     const own = queuesWrittenBy(entry).map((queue) => heldJobsOf(entry.state, name).get(queue) ?? 0)
     if (counted > ceilingOf(name, jobs) || Math.min(...own) > jobs)
@@ -75,8 +78,8 @@ function ceilingOf(name: BudgetName, limit: number): number {
 }
 
 /**
- * Returns the budgets whose limits apply to the entry's command. Other commands may exceed a limit, so that jobs can
- * finish.
+ * Returns the budgets whose limits apply to the entry's command. Some commands have none: they may exceed a limit, so
+ * that jobs can finish.
  */
 function budgetsWrittenBy({ command, answer }: AppliedEntry): readonly BudgetName[] {
   if (answer.type === 'written') return ['maps', 'jobs', 'memory']

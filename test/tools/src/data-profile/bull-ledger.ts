@@ -103,7 +103,8 @@ function isNamed(job: JobName, { queue, id }: JobName): boolean {
 function requestThatRemoved(job: BullJob, change: Change): string | null {
   if (isRemovedOnRequest(job, change)) return change.asked.type === 'finish' ? 'trimmed' : change.asked.type
   if (job.stage !== 'waiting-children') return null
-  // As on Redis, `clean` and `drain` also remove a parent with its last child. Below state version 4, so does trimming.
+  // As on Redis, when `clean` or `drain` removes a job's last child, the job is removed too. Below state version 4, the
+  // same holds for `removeOnComplete` and `removeOnFail`.
   const { asked, before, after, entry } = change
   const cascades =
     asked.type === 'finish' ? entry.state.versionInForce < FEATURES.bullmqFixes.version : asked.type !== 'remove'
@@ -150,7 +151,7 @@ function isTrimmed(job: BullJob, finish: Finish & BullCommand, { after, entry }:
   if (keepCount === undefined) return false
   if (keepCount === 0) return job.id === id
   const kept = [...after.values()].filter((other) => other.queue === job.queue && other.stage === stage)
-  // Count evicted jobs as kept, because the same entry may have evicted jobs that the trimming kept.
+  // Count evicted jobs as kept, because the same entry may have evicted jobs that `removeOnComplete` kept.
   return kept.length + (stage === 'completed' ? evictionsOf(entry) : 0) >= keepCount
 }
 
