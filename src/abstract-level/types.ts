@@ -6,7 +6,10 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 
 /** Options of `new LevelState`. Each node may use different values. */
 export interface LevelStateOptions {
-  /** Size of LevelDB's cache of uncompressed blocks. The system caches the files as well. @defaultValue 16 MiB */
+  /**
+   * Size of LevelDB's cache of uncompressed blocks. The operating system caches the files as well.
+   * @defaultValue 16 MiB
+   */
   readonly cacheBytes?: number | undefined
   /**
    * Memory for the most recent changes, from which change feeds read. Each log entry counts as its size plus 256 bytes.
@@ -14,13 +17,14 @@ export interface LevelStateOptions {
    */
   readonly feedBytes?: number | undefined
   /**
-   * How much of LevelDB's tables each start verifies, chosen at random; `Infinity` for all. Reads are always verified.
+   * How many bytes of LevelDB's table files are verified at each start, chosen at random; `Infinity` for all. Reads are
+   * always verified.
    * @defaultValue 64 MiB
    */
   readonly verifiedBytes?: number | undefined
 }
 
-/** What `LevelState.stats` returns. The counts are of this process, since the state was constructed. */
+/** What `LevelState.stats` returns. The counts cover only this process, since the `LevelState` was constructed. */
 export interface LevelStateStats {
   /** Number of open iterators and snapshots. At 10,000, new ones are refused. */
   readonly openViews: number
@@ -81,13 +85,19 @@ export interface EntriesOptions<K> {
 
 /** Where a `ReplicatedLevel` finds its state: `cluster.state(name)`, or `{ node, machine }` for a `RaftNode`. */
 export interface LevelSource {
-  /** The node whose state machine is `machine`, or has it as a part. Required. */
+  /** The node that runs `machine`, either as its state machine or within a combined state machine. Required. */
   readonly node?: AnyRaftNode | undefined
   /** The node's `LevelState`. */
   readonly machine: object
-  /** The name of `machine` in the node's combined state machine. @defaultValue none: it is the node's state machine */
+  /**
+   * The name of `machine` in the node's combined state machine.
+   * @defaultValue none, for a `machine` that is the node's whole state machine
+   */
   readonly part?: string | undefined
-  /** Applies a command exactly once. @defaultValue through a session of `node` */
+  /**
+   * Proposes a command so that it is applied exactly once.
+   * @defaultValue proposes through a client session of `node`
+   */
   propose?(command: never, options?: CallOptions): Promise<unknown>
 }
 
@@ -96,8 +106,8 @@ export interface ReplicatedLevelOptions<K, V> extends AbstractDatabaseOptions<K,
   /** The consistency of all reads. Only `local` supports `getSync`. @defaultValue 'linearizable' */
   readonly consistency?: ReadConsistency | undefined
   /**
-   * How long a read or write waits for the cluster, and how long `update` and `transact` retry, in ms. It is long because
-   * packages built on Level don't retry.
+   * How long a read or write waits for the cluster, and how long `update` and `transact` retry, in ms. The default is
+   * long because packages built on Level don't retry.
    * @defaultValue 30,000
    */
   readonly timeoutMs?: number | undefined
@@ -125,7 +135,7 @@ export interface WriteCondition {
   readonly ifUnchanged?: AbstractSnapshot | undefined
 }
 
-/** Selects a sublevel, or other encodings than those of the database. */
+/** Selects a sublevel, or encodings that differ from the database's. */
 export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
   /** A sublevel of this database, whose keys and encodings are used. @defaultValue the database itself */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- for sublevels of any parent, as in abstract-level
@@ -135,7 +145,7 @@ export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
 /** Options of `ReplicatedLevel.changes`. */
 export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
   /**
-   * The feed starts after this `cursor`, taken from a change or a snapshot.
+   * The feed starts after this position: the `cursor` of a change or a snapshot.
    * @defaultValue the last change that this node has applied
    */
   readonly after?: string | undefined

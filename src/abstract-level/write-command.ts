@@ -19,8 +19,8 @@ export interface Batch {
 }
 
 /**
- * The command for a ReplicatedLevel's writes. Its field is a byte array, so no command parsed from JSON can be mistaken
- * for it.
+ * The command for a ReplicatedLevel's writes. `$level` is a byte array, so no command parsed from JSON can be mistaken
+ * for a write command.
  */
 export interface WriteCommand {
   readonly $level: Uint8Array
@@ -65,7 +65,7 @@ export function writeCommand(encodedBatches: readonly Buffer[]): WriteCommand {
 }
 
 /**
- * Decodes a write command. The values share its memory.
+ * Decodes a write command. The decoded values share memory with the input.
  * @throws RaftError RAFT_VERSION; RangeError if the command is malformed
  */
 export function decodeBatches({ $level }: WriteCommand): readonly Batch[] {
@@ -90,7 +90,8 @@ export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
     const pairs: Pair[] = []
     while (pairs.length < count) {
       const key = bytes.toString('latin1', skip(bytes.readUInt32BE(skip(4))), at)
-      // Require a database prefix, because a key without one could be mistaken for the summary record.
+      // Require a database prefix, because a key without one could be mistaken for the record that summarizes the whole
+      // state.
       if (!key.includes('\0')) throw new RangeError('a write to a LevelState is malformed: a key has no database')
       const length = bytes.readInt32BE(skip(4))
       pairs.push([key, length === NONE ? null : bytes.subarray(skip(length), at)])

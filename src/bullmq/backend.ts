@@ -280,8 +280,8 @@ class Backend extends Runs implements IQueueBackend {
   async drain(withDelayed: boolean): Promise<void> {
     await this.link.sync()
     const { wait, prioritized, delayed } = this.table.stages
-    // Remove the jobs in the same order as Redis, because that decides the order in which their parents in other queues
-    // start.
+    // Remove the jobs in the same order as Redis, because the order of removal decides the order in which parent jobs
+    // in other queues start.
     const others = (withDelayed ? [delayed, prioritized] : [prioritized]).flatMap((jobs) => jobs.slice(0, jobs.size))
     await this.#drop([...wait.slice(0, wait.size).reverse(), ...others])
   }

@@ -23,7 +23,8 @@ const MAX_FAILURES_PER_QUEUE = 3
 export function applicationStatusOf(engine: Engine): ApplicationStatus {
   const { state, clock } = engine
   const { roles, locks, queues, bullmq } = state.parts
-  // Also use the wall clock, because the replicated clock pauses between entries and while there is no leader.
+  // Take the later of the replicated clock and the wall clock, because the replicated clock pauses between entries and
+  // while there is no leader.
   const now = Math.max(state.logTime, clock.wallTime())
   const oldestWaitingMs = new Map<string, number>()
   for (const { name, waiting } of queues.tables())
@@ -65,7 +66,8 @@ function holdersOf({ processes }: ClusterState, locks: Locks, now: number): Exce
 
 function bullmqStatusOf({ name, stages, clients, isPaused }: BullTable, now: number): QueueStatus {
   const { wait, prioritized, delayed, active, completed, failed } = stages
-  // Check only the first and last waiting jobs. This misses the oldest job only if it has a middle priority.
+  // Check only the first and last job of each waiting list. The oldest job is missed only if its priority is neither
+  // the highest nor the lowest.
   const ends = [wait.first, wait.last, prioritized.first, prioritized.last].filter((job) => job !== undefined)
   const waitedMs = ends.map(({ timestamp, delay, processedOn }) => now - Math.max(timestamp + delay, processedOn ?? 0))
   const counts = {

@@ -35,10 +35,11 @@ export interface ClusterOptions {
   /** Custom transport to use instead of TCP, such as `new MemoryNetwork().transport(id)` in a test. */
   transport?: Transport | undefined
   /**
-   * `host:port` to listen on. Given a host name, it listens on all interfaces, and the others reach it by that name.
-   * @defaultValue this process's address in `members`; otherwise a free port. With `join`, the port is on the address
-   * from which this machine reaches that member. It is on 127.0.0.1 without `join`, or if none of `tls`, `secret` and
-   * `insecure` is set. If that member is on this machine, the process starts on 127.0.0.1; with `tls` or `secret`, it
+   * `host:port` to listen on. Given a host name, the process listens on all interfaces, and the others reach it by that
+   * name.
+   * @defaultValue this process's address in `members`; otherwise a free port on 127.0.0.1. With `join` and one of
+   * `tls`, `secret` and `insecure`, the free port is instead on the local address from which this machine reaches the
+   * `join` member. If the `join` member is on this machine, the process starts on 127.0.0.1; with `tls` or `secret`, it
    * also listens on its network address once it learns of a member on another machine
    */
   listen?: string | undefined
@@ -53,18 +54,17 @@ export interface ClusterOptions {
   /** Accepts connections from anyone who can reach the port. Only for trusted networks. @defaultValue false */
   insecure?: boolean | undefined
   /**
-   * How many processes should vote: an odd number from 1 to 9, the same on every process. If the values
-   * differ, the largest counts.
-   * Once the cluster has this many voters, it keeps them while they are down.
+   * How many processes should vote: an odd number from 1 to 9, the same on every process. If the values differ, the
+   * largest counts. Once the cluster has this many voters, they keep their votes even while they are down.
    * @defaultValue 5, or the size of `members` or the current number of voters, if that is larger
    */
   voters?: number | undefined
   /** If false, this process never gets a vote. @defaultValue whether it has a `directory` or `storage` */
   votes?: boolean | undefined
   /**
-   * Treats closing this process as scaling down, so that it may give up its vote even if no non-voter replaces it. Set
-   * it on every process. Any restart may then leave confirmed writes on a single disk, and a cluster that was stopped
-   * can't restart without the process that closed last. A process that crashes keeps its vote.
+   * Treats closing this process as scaling down, so that the process may give up its vote even if no non-voter replaces
+   * it. Set this option on every process. With it, any restart may leave confirmed writes on a single disk, and a
+   * cluster that was stopped can't restart without the process that closed last. A process that crashes keeps its vote.
    * @defaultValue false
    */
   shrinkOnClose?: boolean | undefined

@@ -16,8 +16,8 @@ export interface ClusterRules {
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
   /**
    * Returns whether a stalled process should stop sending heartbeats, so that the cluster reassigns its locks, roles
-   * and jobs. `idleChecks` counts the consecutive checks (six per `aliveMs`) at which the process had a leader, but had
-   * applied nothing or was still missing entries committed before the first such check.
+   * and jobs. `idleChecks` counts the consecutive checks (six per `aliveMs`) that found a leader but no progress.
+   * Progress means applying at least one entry, and all entries that were committed when the count began.
    */
   isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
   /** Returns the voters that the closing voter `id` demotes so that the others keep a majority. */

@@ -1,6 +1,7 @@
-// Keeps the values that commits have replaced, for as long as an open view needs them. They are in a scratch database,
-// so memory stays bounded. Each replaced key has a list of undo entries, stored like a value with its witness record.
-// An entry names a commit, and is the witness of a separate record that holds the key's value before that commit.
+// Keeps the values that commits have replaced, for as long as an open view (iterator or snapshot) needs them. They are
+// in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
+// verified like an ordinary value. An undo entry holds a commit's version, and the checksum and size (the witness) of
+// the key's value before that commit. The old value itself is a separate record.
 import { ALL_KEYS, isEmpty, lowerBound, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation } from './database.js'
@@ -27,7 +28,7 @@ export interface UndoCommit {
   /** The version that the commit has produced. */
   readonly version: number
   readonly keys: readonly string[]
-  /** Reads the values before the commit, like `readBounded`. */
+  /** Reads the values that these keys had before the commit, in pages of bounded size like `readBounded`. */
   readonly readReplaced: (keys: readonly string[]) => AsyncIterable<readonly Lookup[]>
 }
 
@@ -39,7 +40,10 @@ interface UndoEntry {
 
 const VERSION_BYTES = 8
 const ENTRY_BYTES = VERSION_BYTES + WITNESS_BYTES
-/** The witness of a key that didn't exist. No value has size 0, because each includes its checksum. */
+/**
+ * The witness (checksum and size) for a key that didn't exist. No stored value has size 0, because each includes its
+ * checksum.
+ */
 const ABSENT = Buffer.alloc(WITNESS_BYTES)
 
 export class UndoStore {
@@ -56,7 +60,8 @@ export class UndoStore {
 
   getSync(key: string, version: number): Replaced {
     return this.#database.readSync('latest', (reader) => {
-      // Use a snapshot, because a `save` in progress could change the list between its two records.
+      // Use a snapshot, because a concurrent `save` could change the undo list between the reads of the list and its
+      // checksum.
       const snapshot = reader.snapshot()
       try {
         const entry = entryFor(readSync(reader, key, snapshot), version)
@@ -75,7 +80,10 @@ export class UndoStore {
     return await this.#valuesOf(keys.map((key, at) => [key, entryFor(lists[at], version)]))
   }
 
-  /** Reads up to `count` keys from the start of a range, and returns the part of the range that they cover. */
+  /**
+   * Reads the replaced values of up to `count` keys from the start of a range. Also returns the subrange that was
+   * covered.
+   */
   async page(wanted: Range, count: number, version: number): Promise<{ values: Map<string, Replaced>; range: Range }> {
     const lists = await this.#database.read('latest', (reader) => readPage(reader, undefined, wanted, count))
     let { range } = lists
@@ -95,7 +103,7 @@ export class UndoStore {
   }
 
   /**
-   * Saves the values that a commit has replaced, unless no view can see them. Calls never overlap.
+   * Saves the values that a commit has replaced, unless no open view needs them. Calls never overlap.
    * @param views - the versions that open views read, in ascending order
    */
   async save({ version, keys, readReplaced }: UndoCommit, views: readonly number[]): Promise<void> {
@@ -117,7 +125,7 @@ export class UndoStore {
         await this.#database.write(operations)
       }
     }
-    // Sweep more keys than a commit can add, so that the store stays bounded while there is always some view open.
+    // Sweep more keys than a commit can add, so that the store stays bounded even if views are open at all times.
     await this.#sweep(2 * keys.length)
   }
 
@@ -131,7 +139,7 @@ export class UndoStore {
     })
   }
 
-  /** Prunes the lists of the next `count` keys. */
+  /** Removes the undo entries that no view needs from the next `count` keys. */
   async #sweep(count: number): Promise<void> {
     if (isEmpty(this.#unswept) && this.#hasGarbage) [this.#unswept, this.#hasGarbage] = [ALL_KEYS, false]
     for (let left = count; left > 0 && !isEmpty(this.#unswept); ) {
@@ -149,7 +157,9 @@ export class UndoStore {
     }
   }
 
-  /** Returns the entries that a view can see, and appends the operations that delete the values of the others. */
+  /**
+   * Returns the undo entries that an open view needs. Appends deletions of the other entries' values to `operations`.
+   */
   #prune(operations: Operation[], key: string, entries: readonly UndoEntry[]): UndoEntry[] {
     return entries.filter((entry, at) => {
       if (hasViewIn(this.#views, { gte: entries[at - 1]?.version ?? 0, lt: entry.version })) return true
@@ -159,7 +169,7 @@ export class UndoStore {
   }
 }
 
-/** Returns the entry of the first commit after `version`, which has replaced the value of that version. */
+/** Returns the undo entry that holds the key's value as of `version`: the entry of the first later commit. */
 function entryFor(list: Sealed | undefined, version: number): UndoEntry | undefined {
   return decodeList(list).find((entry) => entry.version > version)
 }
@@ -168,7 +178,10 @@ function hasValue({ witness }: UndoEntry): boolean {
   return sizeIn(witness) > 0
 }
 
-/** Newer versions sort first, so that a new table doesn't overlap the older values, and LevelDB needn't rewrite them. */
+/**
+ * Returns the LevelDB key of a replaced value. Newer versions sort first, so that a new table file doesn't overlap the
+ * older values, and compaction needn't rewrite those.
+ */
 function recordKey(key: string, { version }: UndoEntry): string {
   return `${REPLACED_VALUES}${Number.MAX_SAFE_INTEGER - version}${key}`
 }
@@ -191,7 +204,7 @@ function decodeList(list: Sealed | undefined): UndoEntry[] {
   return entries
 }
 
-/** Appends the operations that store a key's list, or delete an empty one. */
+/** Appends the operations that store a key's undo list, or that delete the list if it is empty. */
 function addList(operations: Operation[], key: string, entries: readonly UndoEntry[]): void {
   const bytes = Buffer.allocUnsafe(entries.length * ENTRY_BYTES)
   entries.forEach(({ version, witness }, at) => bytes.set(witness, bytes.writeDoubleBE(version, at * ENTRY_BYTES)))

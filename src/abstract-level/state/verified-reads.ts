@@ -1,5 +1,5 @@
-// Reads committed records, and checks each against its witness record (see `records.ts`). A mismatch throws
-// LEVEL_CORRUPTION; LevelDB's errors are passed on.
+// Reads committed values, and checks each against its witness: a second record with the value's checksum and size (see
+// `records.ts`). A mismatch throws LEVEL_CORRUPTION; LevelDB's errors are passed on.
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { type Range, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -20,7 +20,7 @@ export interface Page {
 
 /** The LevelDB records of a range, in order. */
 export interface Records {
-  /** Returns up to `size` records; none only at the end. */
+  /** Returns up to `size` records. The result is empty only at the end of the range. */
   nextv(size: number): Promise<Entry[]>
   seek(target: string): void
 }
@@ -115,9 +115,9 @@ export function openIterator(reader: Reader, snapshot: AbstractSnapshot, { gte, 
 }
 
 /**
- * Reads up to `count` entries. A LevelDB iterator skips an unreadable table, and classic-level reports the error only
- * at the end of the range. So the witness records determine the page's key range, and the values are read to the end of
- * that range.
+ * Reads up to `count` entries. A LevelDB iterator skips an unreadable table file, and classic-level reports the error
+ * only at the end of the iterator's range. So the page's key range is first determined from the checksum records
+ * (witnesses), and then a second iterator reads the values to the very end of that range.
  */
 export async function readPageFrom(iterate: (records: Range) => Records, wanted: Range, count: number): Promise<Page> {
   const inTable = (table: string, { gte, lt, reverse }: Range): Records =>
@@ -137,7 +137,9 @@ export async function readPageFrom(iterate: (records: Range) => Records, wanted:
   throw corruptionError()
 }
 
-/** Returns a page with changes to keys of its range: null deletes a key, and undefined leaves it. */
+/**
+ * Returns the page with `changes` applied. A change of null deletes its key, and undefined leaves the key unchanged.
+ */
 export function withChanges(page: Page, changes: ReadonlyMap<string, Sealed | null | undefined>): Page {
   if (changes.size === 0) return page
   const merged = new Map(page.entries)
@@ -176,7 +178,8 @@ async function readAll(iterator: Records, limit: number): Promise<Entry[]> {
 }
 
 /**
- * Moves the iterator to its end, where it throws if it has skipped an unreadable table. The cause may be an I/O error.
+ * Moves the iterator to its end, which throws if the iterator has skipped an unreadable table file. This distinguishes
+ * an I/O error from corruption.
  */
 async function throwIfUnreadable(iterator: Records): Promise<void> {
   iterator.seek('\0')

@@ -1,7 +1,8 @@
-// Lets views read a database as it was at an earlier commit, without a long-lived LevelDB snapshot (see
-// `fenced-database.ts`). A view that is one commit old reads the state before the last write, so short views cost
-// nothing. An older one gets a `PinnedScan` if it reads only ranges, and one is free. For the rest, each commit first
-// saves what the previous one has replaced in an `UndoStore`.
+// Lets views (iterators and snapshots) read a database as it was at an earlier commit, without a long-lived LevelDB
+// snapshot (see `fenced-database.ts`). A view that is one commit old reads the state before the last write, so
+// short-lived views cost nothing. An older view that reads only ranges gets a `PinnedScan`, while their number is below
+// the limit. For all other views, each commit first saves in an `UndoStore` the values that the previous commit
+// replaced.
 import { textOf } from '../../errors.js'
 import { ignore } from '../../node/platform/promises.js'
 import { LevelError } from '../errors.js'
@@ -15,13 +16,16 @@ import type { Sealed } from './records.js'
 import { type UndoCommit, UndoStore } from './undo-store.js'
 import { type Page, readBounded, readMany, readPage, readSync, withChanges } from './verified-reads.js'
 
-/** Verified reads of committed keys. A commit in progress may or may not show, so its write buffer must be read first. */
+/**
+ * Verified reads of committed keys. They may or may not include a commit in progress, so callers must check that
+ * commit's write buffer first.
+ */
 export interface Lookups {
   getSync(key: string): Sealed | undefined
   getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]>
 }
 
-/** The committed part of a view. */
+/** The committed data that a view reads, without the write buffers. */
 export interface Version extends Lookups {
   /** Reads up to about `count` entries from the start of a range. */
   page(range: Range, count: number): Promise<Page>
@@ -40,17 +44,19 @@ export class VersionedDatabase implements Lookups {
   readonly #databases: Pick<Databases, 'openScratch'>
   /** The number of open views of each version, in ascending order. A version is the number of `commit` calls so far. */
   readonly #views = new Map<number, number>()
-  /** The scanners that are too young to need a `PinnedScan`. */
+  /** The range-only views (scanners) that were opened too recently to need a `PinnedScan`. */
   readonly #youngScanners = new Set<Scanner>()
   /** The scanners that have a `PinnedScan`. They aren't counted in `#views`. */
   readonly #scans = new Map<Scanner, PinnedScan>()
   #version = 0
-  /** The last commit whose write has begun. Its keys are kept only if an older view was open. */
+  /**
+   * The last commit whose write has begun. `keys` is empty unless a view of an earlier version was open at that time.
+   */
   #written: { readonly version: number; readonly keys: readonly string[] } = { version: 0, keys: [] }
   #undo: { readonly store: UndoStore; readonly scratch: Database } | null = null
   #saving: Promise<void> | null = null
   #deleting: Promise<void> = Promise.resolve()
-  /** Set after a failed save: the views before `version` can't be read any more. */
+  /** Set when saving replaced values has failed: views older than `version` can't be read any more. */
   #loss: { readonly version: number; readonly error: unknown } = { version: 0, error: null }
 
   constructor(database: Database, databases: Pick<Databases, 'openScratch'>) {
@@ -68,8 +74,8 @@ export class VersionedDatabase implements Lookups {
   }
 
   /**
-   * Returns the present version, which later commits don't change.
-   * @param scan - promises that only `page` is called, in this direction and one call at a time
+   * Opens a view of the current version, which later commits don't change.
+   * @param scan - if given, the caller promises to call only `page`, in this direction and one call at a time
    */
   pin(scan?: Direction): Version {
     const version = this.#version
@@ -149,8 +155,8 @@ export class VersionedDatabase implements Lookups {
   }
 
   /**
-   * Returns where a read that starts now finds a version. The undo store may be read later, because further commits
-   * don't change what it holds for an open view, and add only values that are right for that view.
+   * Returns the sources from which a read that starts now gets the data of `version`. The read may consult the undo
+   * store later, because further commits neither change nor invalidate what that store returns for an open view.
    */
   #sourcesOf(version: number): { readonly point: ReadPoint; readonly undo: UndoStore | undefined } {
     if (version < this.#loss.version) throw this.#loss.error
@@ -170,7 +176,10 @@ export class VersionedDatabase implements Lookups {
     return oldest < version
   }
 
-  /** Provides for the views that read the state before the last write. A failure ends them, but not the commit. */
+  /**
+   * Keeps the views from before the last write readable after the next write. If that fails, those views become
+   * unreadable, but the commit continues.
+   */
   async #preserveOldViews(): Promise<void> {
     const { version, keys } = this.#written
     try {
@@ -221,7 +230,10 @@ function failUndo(error: unknown): never {
   throw undoError(error)
 }
 
-/** Has no `cause`, because the node would take damage in the scratch database for damage in the state. */
+/**
+ * The error has no `cause`, because the node would mistake corruption of the scratch database for corruption of the
+ * state.
+ */
 function undoError(error: unknown): LevelError {
   const text = `the earlier values that an open iterator or snapshot needs could not be saved or read (${textOf(error)})`
   return new LevelError('LEVEL_IO_ERROR', `${text}: check the disk, and start the read again`, { retryable: true })

@@ -7,7 +7,7 @@ import { type Entry, type Page, sizeOf, withChanges } from './verified-reads.js'
 import type { Lookups, Version } from './versioned-database.js'
 import type { WriteBuffer } from './write-buffer.js'
 
-/** A write buffer and the version of it to read. Without `epoch`, the newest version is read. */
+/** A write buffer, and the version (`epoch`) of its content to read. Without `epoch`, the newest version is read. */
 export interface Layer {
   readonly buffer: WriteBuffer
   readonly epoch?: number
@@ -27,8 +27,8 @@ export class View {
   readonly #owner: ViewOwner
   #users = 1
   /**
-   * Entry limit for the next page. It shrinks after a page that hit the byte limit, to avoid reading unneeded witness
-   * records.
+   * Maximum number of entries in the next page. It shrinks after a page that hit the byte limit, to avoid reading the
+   * checksum records of values that won't fit.
    */
   #pageEntries = LEVEL_LIMITS.pageEntries
 
@@ -66,7 +66,7 @@ export class View {
     })
   }
 
-  /** Yields all entries of a range, in pages that aren't empty. Stops reading ahead at `limit` entries. */
+  /** Yields all entries of a range, in non-empty pages. Stops after `limit` entries. */
   async *pages(range: Range, limit: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
       const page = await this.page(left, count)

@@ -1,11 +1,12 @@
-// Buffers the writes between two commits. A reader pins the buffer instead of copying it, and later writes then keep
-// the values that they replace.
+// Buffers the writes between two commits. A reader pins the buffer instead of copying it: a write after the pin keeps
+// the value that it replaces, so that the reader can still get the old value.
 import { contains, lowerBound, type Range } from '../keys.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { Sealed } from './records.js'
 
 /**
- * New keys are merged into the sorted list only above this count, so that a range read after each write stays cheap.
+ * New keys are merged into the sorted key list only once there are more than this many, so that alternating writes and
+ * range reads stay cheap.
  */
 const MAX_UNSORTED = 64
 
@@ -39,7 +40,10 @@ export class WriteBuffer {
     return version?.sealed
   }
 
-  /** Preserves the buffer's current content, and returns the epoch with which `get` reads it. */
+  /**
+   * Preserves the buffer's current content, and returns the version number (epoch) to pass to `get` to read that
+   * content.
+   */
   pin(): number {
     return this.#epoch++
   }

@@ -12,7 +12,7 @@ export interface Count {
 
 interface LocalCounter {
   used: number
-  /** Whether the key has reached its limit. */
+  /** Whether the key has reached its rate limit. */
   isBlocked: boolean
   /** End of the window, on this process's clock. */
   readonly endsAt: number
@@ -20,7 +20,9 @@ interface LocalCounter {
 
 /** The fraction of the counters to evict in one go, so that a flood of new keys doesn't cause a sort for every key. */
 const EVICTED_SHARE = 0.1
-/** How long to pause evictions after an attempt found too few counters that aren't blocked, in ms. */
+/**
+ * How long evictions pause after an attempt found too few counters to evict (blocked keys are never evicted), in ms.
+ */
 const CROWDED_MS = 1_000
 /** How long the number of cluster members is cached, in ms. */
 const MEMBERS_MS = 1_000

@@ -8,8 +8,8 @@ import type { ReplicatedMap } from '../types.js'
 /** Marks the end of a key prefix that the store added itself, so that the iterator can strip that prefix again. */
 const ADDED = '\u001f'
 /**
- * The key that records a namespace's `clear`. Unprefixed keys may belong to any namespace, so `clear` hides them
- * instead of deleting them.
+ * The map key that records that a namespace was cleared. Unprefixed keys from older releases may belong to any
+ * namespace, so `clear` hides them instead of deleting them.
  */
 const CLEARED = '\u001e'
 

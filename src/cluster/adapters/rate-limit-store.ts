@@ -17,11 +17,12 @@ import { RateCounter, type Rule } from './rate-counter.js'
 /** The store returned by `rateLimitStore`. Pass it to one middleware as `store`, or call `take`. */
 export interface RateLimitStore {
   /**
-   * Counts a request for `key`. The first one starts a window of `windowMs`, in which `limit` requests are allowed.
-   * With `blockMs`, the first request over the limit makes the window end that long after it. `hits` is the count in this
-   * window, including this request and refused ones; without `blockMs` it also includes what other processes have reserved.
-   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_VERSION
-   *   and RAFT_OVERLOADED (nearly all keys are blocked, and there is no space for another)
+   * Counts a request for `key`. The key's first request starts a window of `windowMs`, in which `limit` requests are
+   * allowed. With `blockMs`, the first request over the limit moves the window's end to `blockMs` after that request.
+   * `hits` is the count in this window, including this request and refused ones; without `blockMs` it also includes the
+   * counts that other processes have reserved for future requests.
+   * @throws RaftError RAFT_INVALID_OPTION, RAFT_STOPPED; with `failOpen: false` also RAFT_TIMEOUT, RAFT_NO_LEADER,
+   * RAFT_VERSION and RAFT_OVERLOADED (nearly all keys are blocked, and there is no space for another)
    */
   take(
     key: string,

@@ -12,13 +12,13 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
   readonly ttlMs?: number | undefined
   /**
    * Maximum number of sessions. Beyond it, or beyond the cluster's `limits.sessionBytes`, sessions are evicted: first
-   * those that were never used again, oldest first.
+   * those that no request has used since their creation, oldest first.
    * @defaultValue 250_000
    */
   readonly maxSessions?: number | undefined
   /**
-   * How long the id of a destroyed session can't be saved again, in ms, so that a request which began before a logout
-   * doesn't undo it. Use 0 if your `genid` gives a new login the id of an earlier one.
+   * How long saves to a destroyed session's id are ignored, in ms, so that a request that began before a logout doesn't
+   * undo the logout. Use 0 if your `genid` reuses session ids for new logins.
    * @defaultValue a day
    */
   readonly logoutMs?: number | undefined
@@ -27,8 +27,8 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
 /** The methods that the middlewares call. Errors go to `done`. The caller specifies the type of its sessions. */
 export interface SessionStore {
   /**
-   * Loads a session. Passes null to `done` if the session doesn't exist or has expired, and an error if this process
-   * can't tell, because it lacks the session and can't reach the cluster.
+   * Loads a session. Passes null to `done` if the session doesn't exist or has expired. Passes an error if this process
+   * has no copy of the session and can't reach the cluster to check.
    */
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
   /** Saves a session as JSON. It expires at its `cookie.expires`. Does nothing if it was destroyed: see `logoutMs`. */

@@ -39,8 +39,8 @@ export class ServerDiscovery {
   readonly #servers = new Map<string, Server>()
   readonly #waiters = new Set<() => void>()
   /**
-   * The number of the last ping. It is seeded from the wall clock, so that a late reply to this process's previous run
-   * is ignored.
+   * The sequence number of the last ping. It starts from the wall clock, so that a late reply to a ping from before
+   * this process restarted is ignored.
    */
   #lastPing = Date.now() * 1_000
 
@@ -75,8 +75,8 @@ export class ServerDiscovery {
   }
 
   /**
-   * Resolves once the adapter knows every server that currently has its namespace. Returns null if there is no need to
-   * wait.
+   * Resolves once the adapter knows every server that currently serves the adapter's namespace. Returns null if there
+   * is no need to wait.
    */
   whenKnown(asker: Asker): Promise<void> | null {
     const [ping, askedAt] = [this.#lastPing + 1, monotonicNow()]
@@ -106,7 +106,8 @@ export class ServerDiscovery {
       answered === null ? now - asker.createdAt < STARTUP_MS : answered < ping
     const servers = [...this.#servers].flatMap(([process, server]) => (isAwaited(server) ? process : []))
     const members = now - this.#startedAt < STARTUP_MS ? this.#options.members() : null
-    // Before this process has joined, its member list is empty, so wait for a placeholder id that never answers.
+    // Until this process has joined the cluster, its member list is empty. Return a placeholder id that never answers,
+    // so that requests still wait.
     const unheard = members?.length === 0 ? [''] : (members ?? []).filter((process) => !this.isPresent(process))
     return [...servers, ...unheard].filter((process) => !asker.knows(process))
   }

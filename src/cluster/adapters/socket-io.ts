@@ -78,8 +78,8 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
       this.#exchange = exchangeOf(namespace.server)
       this.#exchange.add(this)
       this.whenKnown = () => {
-        // Announce this adapter before pinging the other servers, so that their announcements arrive before their
-        // replies to the ping.
+        // Announce this adapter before pinging the other servers. They then announce themselves in response, before
+        // they reply to the ping.
         if (!this.#hasBegun) this.init()
         return this.#exchange.whenKnown(this)
       }
@@ -114,8 +114,8 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
 }
 
 /**
- * Extends the adapter so that requests to other servers first wait for `whenKnown`. Overriding `serverCount` also
- * covers `fetchSockets` and acknowledgements, which call it.
+ * Extends the adapter so that requests to other servers first wait until those servers are known (`whenKnown`).
+ * Overriding `serverCount` also covers `fetchSockets` and acknowledgements, which call it.
  */
 function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promise<void> | null }> {
   return class extends Base {
@@ -146,8 +146,8 @@ function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promis
         if (this.#lastEmit === emitted) this.#lastEmit = null
         return super.serverSideEmit(packet)
       }
-      // Emit even if the previous `serverSideEmit` rejected, for example because its callback threw. That error is for
-      // its own caller.
+      // Emit even if the previous `serverSideEmit` rejected, for example because its callback threw. That error is
+      // reported to the previous call's caller.
       const emitted: Promise<unknown> = turn.then(emit, emit)
       return (this.#lastEmit = emitted)
     }

@@ -7,21 +7,22 @@ import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.
 import type { ClusterLimits } from './types.js'
 
 const MIB = 1024 * 1024
-/** The part of V8's heap limit that is for short-lived objects. */
+/** The part of V8's heap limit that is reserved for the young generation. */
 const YOUNG_BYTES = 48 * MIB
-/** What a process needs besides its heap: code, stacks, the log cache and buffers. */
+/** The memory that a process needs besides its heap: code, stacks, the log cache and buffers. */
 const NATIVE_BYTES = 128 * MIB
 /** Heap reserved for the application's code, and for log entries and calls in flight. */
 const RESERVED_BYTES = 64 * MIB
 /**
- * The fraction of the usable memory for the application's data. Sessions, caches and rate limits bring the total to
- * half, because a process that receives a snapshot briefly holds the state twice.
+ * The fraction of the usable memory that the application's data may take. Together with sessions, caches and rate
+ * limits, the state takes at most half, because a process that receives a snapshot briefly holds the state twice.
  */
 const DATA_SHARE = 0.4
 const MIN_MEMORY_BYTES = 8 * MIB
 /**
- * The default for a heap of 2 GiB, Node's default on most servers: enough for the maximum of a million jobs. Two copies
- * of that state still fit, because a waiting job takes a third less memory than its estimate.
+ * The default `memoryBytes` for a heap of 2 GiB, which is Node's heap limit on most servers. It is enough for the
+ * maximum of a million jobs. Two copies of that state still fit in the heap, because a waiting job takes a third less
+ * memory than estimated.
  */
 const LARGE = { usableBytes: 1_792 * MIB, memoryBytes: 1_280 * MIB }
 /** The limits whose defaults scale down with `memoryBytes`, each as a fraction of `memoryBytes`. */
@@ -50,8 +51,8 @@ export interface Memory {
 /** Validates the option `limits` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveLimits(given: ClusterLimits = {}, memory: Memory = memoryOfProcess()): OwnLimits {
   checkObject('limits', given, 'an object such as { sessionBytes: 32 * 1024 * 1024 }')
-  // Users may put `commandBytes` here, because size errors mention `limits.commandBytes`. That is an option of the
-  // node.
+  // Users may put `commandBytes` in this option by mistake, because size errors mention `limits.commandBytes`. It
+  // belongs in `node.limits`.
   if (Reflect.get(given, 'commandBytes') !== undefined) {
     refuse('commandBytes is a limit of the node: give it to openCluster as node: { limits: { commandBytes } }')
   }
@@ -93,8 +94,8 @@ function memoryOfProcess(): Memory {
 function heapLimit(): number {
   // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
   if ('bun' in process.versions) return Number.POSITIVE_INFINITY
-  // Prefer `--max-old-space-size` to V8's reported limit. Node 24 adds four times `YOUNG_BYTES` to the flag's value,
-  // and long-lived data can't use that space.
+  // Prefer `--max-old-space-size` to V8's reported heap limit. On Node 24, the reported limit exceeds the flag's value
+  // by four times `YOUNG_BYTES`, and long-lived data can't use that space.
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
   const oldMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
   return Math.min(getHeapStatistics().heap_size_limit, (oldMib || Number.POSITIVE_INFINITY) * MIB + YOUNG_BYTES)

@@ -3,16 +3,20 @@ import type { BudgetName } from '../state/budgets.js'
 
 /**
  * Limits on the data that the cluster stores. For each limit, the lowest value among the members with a disk applies to
- * the whole cluster. So lowering a limit takes one restarted process, and raising it takes all of them.
+ * the whole cluster. So to lower a limit, restart one member with the new value; to raise it, restart all of them.
  */
 export interface ClusterLimits {
   /**
    * Estimated memory of the application's own data in each process: maps, jobs, locks and `once` keys. Beyond it,
    * writes that add data are refused with RAFT_OVERLOADED.
-   * @defaultValue two fifths of what the heap limit and the container leave after 64 MiB; at least 1,280 MiB with a heap of 2 GiB
+   * @defaultValue 40% of the usable memory (what the heap and container limits allow, minus 64 MiB); at least 1,280 MiB
+   * with a heap of 2 GiB
    */
   readonly memoryBytes?: number | undefined
-  /** Total size of the keys and values of the application's maps, up to the default. @defaultValue 256 MiB */
+  /**
+   * Maximum total size of the keys and values of the application's maps. It can't be set above the default.
+   * @defaultValue 256 MiB
+   */
   readonly mapBytes?: number | undefined
   /**
    * Maximum memory for all sessions. Beyond it, sessions are evicted.
@@ -25,20 +29,23 @@ export interface ClusterLimits {
    */
   readonly cacheBytes?: number | undefined
   /**
-   * Maximum memory for all rate-limit counters, up to 32 MiB.
+   * Maximum memory for all rate-limit counters. It can't be set above 32 MiB.
    * @defaultValue 32 MiB, or 4% of `memoryBytes` if that is less
    */
   readonly rateLimitBytes?: number | undefined
   /**
-   * Maximum number of unfinished and failed jobs, up to the default. It applies to `cluster.queue` and to BullMQ
-   * separately, as do `jobBytes` and `doneJobBytes`.
+   * Maximum number of unfinished and failed jobs. It can't be set above the default. It applies to `cluster.queue` and
+   * to BullMQ separately, as do `jobBytes` and `doneJobBytes`.
    * @defaultValue 1,000,000
    */
   readonly jobs?: number | undefined
-  /** Total size of unfinished and failed jobs and of schedules, up to the default. @defaultValue 256 MiB */
+  /**
+   * Maximum total size of unfinished and failed jobs and of schedules. It can't be set above the default.
+   * @defaultValue 256 MiB
+   */
   readonly jobBytes?: number | undefined
   /**
-   * Total size of the jobs that succeeded, up to 64 MiB. Beyond it, the oldest are evicted.
+   * Maximum total size of the jobs that succeeded. Beyond it, the oldest are evicted. It can't be set above 64 MiB.
    * @defaultValue 64 MiB, or 10% of `memoryBytes` if that is less
    */
   readonly doneJobBytes?: number | undefined
@@ -47,8 +54,8 @@ export interface ClusterLimits {
 /** The current usage and limits of one budget, such as sessions or jobs. */
 export interface Usage {
   /**
-   * Usage as a fraction of the byte or item limit, whichever is higher. It exceeds 1 if a limit was lowered below what
-   * is stored.
+   * The fraction of the byte limit or of the item limit that is used, whichever fraction is higher. It exceeds 1 if a
+   * limit was lowered below what is stored.
    */
   readonly ratio: number
   readonly bytes: number

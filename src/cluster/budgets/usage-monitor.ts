@@ -11,7 +11,10 @@ export const WARNING_RATIO = 0.8
 const RECOVERED_RATIO = 0.7
 /** Evictions and refusals are logged at most this often for each budget, in ms. */
 const LOG_INTERVAL_MS = 60_000
-/** Check the budgets after this many changes, because a burst of writes can fill a budget between two heartbeats. */
+/**
+ * The budgets are also checked after this many changes to the state, because a burst of writes can fill a budget
+ * between two heartbeats.
+ */
 const CHANGES_PER_CHECK = 256
 /** The budgets that evict in normal operation, so that only their first eviction is logged as a warning. */
 const ROUTINE: readonly BudgetName[] = ['cache', 'doneJobs', 'bullmqDoneJobs', 'memory']
@@ -21,12 +24,15 @@ const TEXTS = {
   refused: 'A budget of the cluster is full, and writes were refused: remove data, or raise its limit',
 } as const
 
-/** A budget's usage. `ratio`, if set, is the usage of an additional limit that the byte and item counts don't show. */
+/**
+ * A budget's usage. `ratio`, if set, is the used fraction of a further limit, such as one store's `maxSessions`, that
+ * the byte and item totals don't show.
+ */
 export type Reading = BudgetUsage & { readonly ratio?: number }
 
 /**
- * An eviction or refusal. If it has `detail` or `isExpired`, its queue logs a specific message instead of the generic
- * warning.
+ * An eviction or refusal. If it has `detail` or `isExpired`, the affected queue logs a specific message instead of the
+ * generic warning.
  */
 type Pressure = BudgetPressure & { readonly detail?: string; readonly isExpired?: true }
 

@@ -24,8 +24,8 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   #unread = new Queue<Unread>()
   #unreadBytes = 0
   /**
-   * Whether messages are arriving before the waiting reader has had a chance to run, as during a loop of sends in its
-   * own process.
+   * Whether a burst is in progress: messages have arrived for a waiting reader, which hasn't had a chance to run yet.
+   * This happens when the reader's own process sends in a loop.
    */
   #isBurst = false
   /** The unread bytes of the last burst, which don't count toward the buffer's usual limit. */

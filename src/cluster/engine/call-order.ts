@@ -1,6 +1,6 @@
-// Keeps a process's calls in order when it has to register again. The client session orders calls only within one
-// registration. When a registration ends, its pending calls are resent in the next, and newer calls must not overtake
-// them.
+// Keeps a process's calls in order when the process has to register with the cluster again, for example after it was
+// declared dead. The client session orders calls only within one registration. When a registration ends, its pending
+// calls are resent in the next registration, and newer calls must not overtake them.
 import type { Registration } from './liveness.js'
 import type { Waiters } from './waiters.js'
 
@@ -10,7 +10,10 @@ export interface Position {
   later: Position | null
   /** The registration in which the call was last sent. */
   sentIn: Registration | null
-  /** Whether the command is for the application's state machine, which applies it even if the registration has ended. */
+  /**
+   * Whether the command is for the application's state machine. Such a command is applied even if the sender's
+   * registration has ended.
+   */
   readonly isForeign: boolean
 }
 
@@ -24,7 +27,10 @@ export class CallOrder {
     this.#lease = lease
   }
 
-  /** Appends a call to the list of unsettled calls. The returned position is also the topic on which the call waits. */
+  /**
+   * Appends a call to the list of unsettled calls. The returned position is also the key (topic) under which the
+   * waiting call is woken.
+   */
   enter(isForeign: boolean): Position {
     const position: Position = { earlier: this.#last, later: null, sentIn: null, isForeign }
     if (this.#last !== null) this.#last.later = position
@@ -36,8 +42,8 @@ export class CallOrder {
   maySend({ earlier, isForeign }: Position, registration: Registration): boolean {
     if (earlier === null) return true
     if (earlier.sentIn !== registration) return false
-    // Without a lease, the registration may have ended. An earlier cluster command would then be refused, while a
-    // command for the application's state machine would still be applied, out of order.
+    // Without a valid lease, this process's registration may have ended. An earlier command for the cluster's state
+    // would then be refused, but this command for the application's state machine would still be applied, out of order.
     return !isForeign || earlier.isForeign || this.#lease.isValid
   }
 

@@ -80,8 +80,8 @@ export class FailureDetector {
     const command = wrap(['processes', { type: 'silent', process, beats }])
     // Ignore a failed proposal: this leader or its successor will try again to declare the process dead.
     const applied = await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => null)
-    // The command has no effect if the process's heartbeat was committed first, which a leader with a stalled state
-    // machine can't know in advance.
+    // The `silent` command has no effect if a heartbeat of the process was committed before it. A leader whose state
+    // machine is stalled can't know that in advance, so check the result.
     if ((applied?.result as ProcessAnswer | undefined)?.type !== 'ended') return
     logger.warn(
       { node: node.id, process: id, aliveMs },

@@ -1,6 +1,7 @@
 // Keeps this process registered with the cluster: sends a `hello` command, then heartbeats, and registers again if the
-// process is declared dead. A process that applies nothing or is excluded sends no heartbeats. Also provides the single
-// session that all commands go through, so that each is applied only once.
+// process is declared dead. A process that has stopped applying entries, or was excluded with `cluster.exclude`, sends
+// no heartbeats. Also provides the single client session that all commands go through, so that each command is applied
+// only once.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -85,7 +86,10 @@ export class Liveness {
     })
   }
 
-  /** Whether this process hears a leader but applies nothing or is far behind, and therefore withholds its heartbeats. */
+  /**
+   * Whether this process is in contact with a leader but applies no entries or is far behind, and therefore withholds
+   * its heartbeats.
+   */
   get isStalled(): boolean {
     return this.#isStalled
   }
@@ -274,15 +278,15 @@ export class Liveness {
   }
 
   /**
-   * Detects that this process can't store or apply entries, or is far behind. Its heartbeats would still reach the others, so it would
-   * keep locks, roles and jobs that it can neither use nor release. Checks are counted instead of time, so that a pause
-   * of the process doesn't look like a stall.
+   * Detects that this process can't store or apply entries, or is far behind. Without this check, its heartbeats would
+   * still reach the others, so it would keep locks, roles and jobs that it can neither use nor release. The stall is
+   * measured in number of checks instead of elapsed time, so that a pause of the process doesn't look like a stall.
    */
   #checkProgress(): void {
     const { node, rules, logger } = this.#options
     const { lastApplied, lastIndex, commitIndex, quorumOk, explanation } = node.status()
-    // A leader that has applied its whole log isn't stalled, even if it applied nothing new: it may be the only source
-    // of entries.
+    // A leader that has applied its whole log isn't stalled, even if it applied nothing new: if no other process
+    // proposes anything, there is nothing to apply.
     if (lastApplied >= this.#dueIndex || (node.isLeader && lastApplied === lastIndex)) {
       this.#idleChecks = 0
       this.#dueIndex = Math.max(lastApplied + 1, commitIndex)

@@ -22,7 +22,10 @@ const RULE = 'a key, name or id of more than 64 bytes that begins with U+FEFF (a
 export class MarkedTextGate {
   readonly #engine: EngineParts
   readonly #warnings = new Set<string>()
-  /** Settles when every command that is waiting at this gate has passed or failed; null if none is waiting. */
+  /**
+   * Settles when every command that is held back because of a leading U+FEFF has been released or has failed; null if
+   * none is held back.
+   */
   #last: Promise<void> | null = null
 
   constructor(engine: EngineParts) {
@@ -30,12 +33,13 @@ export class MarkedTextGate {
     engine.state.events.on('heard', () => engine.liveness.waiters.changed(this))
   }
 
-  /** Returns whether the command has to go through `pass` before it is proposed. */
+  /** Returns whether the command has to wait in `pass` before it is proposed. */
   concerns(command: unknown): boolean {
     const { state, liveness } = this.#engine
     if ((state.versionInForce >= FEATURES.markedText.version && this.#last === null) || !hasMarkedText(command))
       return false
-    // Skip the gate if it is open and empty: `pass` is asynchronous, so later calls could overtake this command.
+    // Skip `pass` if all members can store such strings and no command is waiting: `pass` is asynchronous, so later
+    // calls could overtake this command.
     return this.#last !== null || liveness.registration === null || !this.#isOpen
   }
 
@@ -65,8 +69,8 @@ export class MarkedTextGate {
   async #opened(left: () => CallOptions): Promise<void> {
     const { liveness } = this.#engine
     await liveness.registered(left())
-    // Wake the commands that are already waiting, because the older member may have been removed, which doesn't wake
-    // them.
+    // Wake the commands that are already waiting. The member with the older release may have been removed, and a
+    // removal doesn't wake them by itself.
     liveness.waiters.changed(this)
     if (!this.#isOpen && left().timeoutMs === Number.POSITIVE_INFINITY)
       this.#warnOnce(`A command waits until every member has reported that it can store ${RULE}`)
@@ -82,15 +86,16 @@ export class MarkedTextGate {
   }
 
   /**
-   * Whether every member can store strings with a leading U+FEFF. That needs support for version 4, even if
-   * `maxVersion` keeps that version from taking effect.
+   * Whether every member can store strings with a leading U+FEFF. It is enough that all members support state version
+   * 4, even if `maxVersion` keeps that version from taking effect.
    */
   get #isOpen(): boolean {
     return this.#engine.state.versionInForce >= FEATURES.markedText.version || this.#unreported.length === 0
   }
 
   /**
-   * The other members that haven't announced support for version 4, the first whose snapshots keep a leading U+FEFF.
+   * The other members that haven't announced support for state version 4, the first version whose snapshots keep a
+   * leading U+FEFF.
    */
   get #unreported(): readonly string[] {
     const { node, state } = this.#engine

@@ -72,8 +72,8 @@ export class Pacer {
   }
 
   /**
-   * Rejects all waiting calls after a call in flight has failed. Otherwise, in an outage, each batch would wait for its
-   * own timeout.
+   * Rejects all waiting calls after a call in flight has failed. Otherwise, in an outage, each group of waiting calls
+   * would be sent and time out in turn.
    */
   #rejectWaiting({ code, message }: RaftError): void {
     if (this.#waiting.size === 0) return

@@ -1,5 +1,6 @@
 // Orders calls that may have to wait before they are sent, such as a map `update` or a queue's first job. Each call
-// takes a turn on its subjects, such as map keys, and delays only the later calls on those subjects.
+// names the things that it affects (its subjects, such as map keys), and gets a place in line (a turn) for each. A call
+// delays only the later calls that share one of its subjects.
 import type { CallOptions } from '../../node/options/call-options.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Waiters } from './waiters.js'
@@ -18,8 +19,8 @@ export interface Turn {
 export class Turns {
   readonly #waiters: Waiters
   /**
-   * Each subject's queue of turns, one per pending call, in call order. The first turn in a queue is always still
-   * active.
+   * For each subject (such as a map key), its pending calls' places in line (turns), in call order. Ended turns are
+   * never left at the front of a line.
    */
   readonly #bySubject = new Map<string, Queue<Turn>>()
 

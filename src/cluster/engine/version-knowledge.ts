@@ -1,12 +1,12 @@
-// Tells `combine` what the announcements say about the other processes. The node's version alone can't: it is a sum, and
-// it counts only the current members.
+// Tells the combined state machine (`combine`) which state machines and versions the other processes have announced.
+// The node's version isn't enough for that: it is a sum over all state machines, and covers only the current members.
 import { tagsOf } from '../../node/options/member-tags.js'
 import type { VersionKnowledge } from '../../state-machines/combined-state-machine.js'
 import type { Support } from '../state/announcements.js'
 import { type Parts, shortfall } from './announce-versions.js'
 import { type EngineParts, recentlyHeardIds } from './version-support.js'
 
-/** Create it before the node starts, and call `begin` once the node has started. */
+/** Create this object before the node starts, and call `begin` once the node has started. */
 export class AnnouncedKnowledge implements VersionKnowledge {
   readonly #engine: EngineParts
   readonly #parts: Parts
@@ -31,14 +31,16 @@ export class AnnouncedKnowledge implements VersionKnowledge {
   isPartOfAll(name: string): boolean {
     const { node, state } = this.#engine
     const { members } = node.status().configuration
-    // Nothing can be announced before the library's state is in use, but only `openCluster` sets tags.
+    // Processes can't announce anything before the cluster's own state machine is in use. So check for member tags
+    // instead: only `openCluster` sets them, and it always includes that state machine.
     if (this.#parts[name] === state) return members.every((member) => tagsOf(member) !== null)
     const announced = members.map((member) => state.processes.announcements.ofMember(member))
     return [...announced, ...this.#nonVoters].every((each) => each !== undefined && Object.hasOwn(each.parts, name))
   }
 
   limit(wantedVersion: number): number {
-    // The heartbeats of a process that is restarting may be among the entries that remain to be replayed.
+    // Allow no upgrade until the log is replayed: the remaining entries may hold the heartbeats of a restarting process
+    // with an older version.
     if (!this.#hasReplayed()) return 1
     const limits = this.#nonVoters.map((support) =>
       Math.min(wantedVersion - shortfall(support, this.#parts), support.max ?? wantedVersion),
@@ -54,8 +56,9 @@ export class AnnouncedKnowledge implements VersionKnowledge {
   }
 
   /**
-   * The announcements of the other processes that may be outside the configuration while they restart. Those that are
-   * still members are included, because the leader could raise the version as soon as their removal commits.
+   * The version announcements of the other recently seen processes that aren't voters, and so may be outside the
+   * configuration while they restart. Non-voters that are still members are included, because the leader could raise
+   * the state version as soon as their removal commits.
    */
   get #nonVoters(): readonly Support[] {
     if (this.#cachedNonVoters !== null) return this.#cachedNonVoters

@@ -1,15 +1,18 @@
-// Tells from the members' announcements whether the cluster can move to the newest state version, and if not, why.
+// Determines from the members' version announcements whether the cluster can move to the newest state version, and if
+// not, why.
 //
-// A process can be out of the configuration while it restarts: one without a disk leaves when it closes, and the
-// autopilot removes a member that has lost its disk or stays away. If the version rose meanwhile, an older program
-// couldn't rejoin. So every process still counts for a while after its last heartbeat.
+// A process can be outside the configuration while it restarts: a process without a disk leaves when it closes, and the
+// autopilot removes a member that has lost its disk or stays offline. If the state version rose meanwhile, a process
+// with an older release couldn't rejoin. So every process still counts for a while after its last heartbeat.
 import type { Member } from '../../core/types.js'
 import type { Support } from '../state/announcements.js'
 import type { Incarnation } from '../state/part.js'
 import { NEWEST_VERSION } from '../state/versions.js'
 import type { LivenessOptions } from './liveness.js'
 
-/** How long a process may take to restart, in multiples of `aliveMs`. The default is one minute. */
+/**
+ * How long a process may take to restart, in multiples of `aliveMs`. With the default `aliveMs`, this is one minute.
+ */
 const RESTART = 6
 
 export type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'aliveMs'>
@@ -17,8 +20,8 @@ export type EngineParts = Pick<LivenessOptions, 'node' | 'state' | 'aliveMs'>
 export class VersionSupport {
   readonly #engine: EngineParts
   /**
-   * The versions that older releases, which send no announcements, report in their heartbeats while an upgrade is
-   * pending.
+   * The supported version of each process with an older release. Such a process sends no announcements, but reports its
+   * version in its heartbeats while an upgrade is pending.
    */
   readonly #reported = new Map<Incarnation, number>()
 
@@ -29,28 +32,35 @@ export class VersionSupport {
     state.events.on('ended', (process) => void this.#reported.delete(process))
   }
 
-  /** Whether every member supports the newest version, and no process without that support may be restarting. */
+  /**
+   * Whether every member supports the newest state version, and no process that lacks this support might be in the
+   * middle of a restart.
+   */
   get isComplete(): boolean {
     const members = this.#members
     if (members.length === 0 || !members.every((member) => allowsNewest(this.#announcementOf(member)))) return false
     return !this.#mayOlderRestart
   }
 
-  /** Whether every member's release has the newest version, whatever its `maxVersion`. */
+  /**
+   * Whether every member's release implements the newest state version, even if its `maxVersion` forbids using that
+   * version.
+   */
   get isKnownToAll(): boolean {
     return this.#members.every((member) => (this.#announcementOf(member)?.parts['cluster'] ?? 0) >= NEWEST_VERSION)
   }
 
   /**
-   * Whether the newest version can be expected within moments: all members run the same program, except those that have
-   * yet to register in a new cluster.
+   * Whether the upgrade to the newest state version is imminent: all members have announced the same versions as this
+   * process. In a new cluster, members that have yet to register are ignored.
    */
   get isExpected(): boolean {
     const { node, state } = this.#engine
     const own = state.processes.announcements.of(node.id)
     if (own === undefined || this.#mayOlderRestart) return false
     const members = this.#members
-    // Incarnations are numbered from 1. Without this check, a member that never starts would delay every restart.
+    // Registrations are numbered from 1, so a low number means a new cluster. Without this check, a member that never
+    // starts would delay every restart of the others.
     const isNewCluster = (state.processes.of(node.id)?.process ?? Infinity) < members.length
     const heardIds = recentlyHeardIds(this.#engine)
     return members.every((member) => {
@@ -73,7 +83,9 @@ export class VersionSupport {
     return this.#engine.node.status().configuration.members
   }
 
-  /** Whether a former member that didn't allow the newest version may return. */
+  /**
+   * Whether a former member that didn't support or allow the newest state version may be restarting, and so may rejoin.
+   */
   get #mayOlderRestart(): boolean {
     const { announcements } = this.#engine.state.processes
     const members = this.#members
@@ -99,13 +111,16 @@ export class VersionSupport {
   }
 }
 
-/** Returns the ids of the processes that are running or may be restarting. Every upgrade has to wait for them. */
+/**
+ * Returns the ids of the processes that are running or may be restarting. A state version upgrade needs the support of
+ * all of them.
+ */
 export function recentlyHeardIds({ state, aliveMs }: EngineParts): readonly string[] {
   return state.processes.announcements.heardAfter(state.logTime - RESTART * aliveMs)
 }
 
 /**
- * Returns whether a program supports the newest version, and its `maxVersion` allows all of its state machines to
+ * Returns whether a program supports the newest state version, and its `maxVersion` allows all of its state machines to
  * upgrade.
  */
 function allowsNewest(support: Support | undefined): boolean {
@@ -114,8 +129,8 @@ function allowsNewest(support: Support | undefined): boolean {
 }
 
 /**
- * Returns the node's combined version, which `maxVersion` limits, when all of a program's state machines are at their
- * newest.
+ * Returns the version that the node has once all of a program's state machines are at their newest versions. This is
+ * the number that `maxVersion` limits.
  */
 export function combinedVersionOf({ parts }: Support): number {
   return Object.values(parts).reduce((sum, version) => sum + version, 1)

@@ -4,14 +4,14 @@ import type { Engine } from '../engine/engine.js'
 import type { MapTable } from '../state/maps/table.js'
 
 /**
- * Beyond `MAX_KEYS`, deleted keys are evicted in bulk, because each new Map iterator has to skip all removed items
- * again.
+ * Beyond `MAX_KEYS`, many records are evicted in one go. Evicting one at a time would be slow, because each new Map
+ * iterator has to skip all removed items again.
  */
 const MAX_KEYS = 110_000
 const KEPT_KEYS = 100_000
 /**
- * Evicting the record of a deletion younger than this logs a warning, because a request may still be using that
- * session. In ms.
+ * A warning is logged if the record of a deletion is evicted before this age, in ms, because a request may still be
+ * using the deleted session.
  */
 const LONG_REQUEST_MS = 600_000
 
@@ -19,7 +19,7 @@ export class DeletedKeys {
   readonly #engine: Engine
   readonly #name: string
   readonly #warn: (text: string) => void
-  /** When each key was deleted on this process's clock, oldest first. */
+  /** When each key was deleted, by this process's clock; oldest deletion first. */
   readonly #deletedAt = new Map<string, number>()
   #parts: Engine['state']['parts']
 
@@ -53,8 +53,8 @@ export class DeletedKeys {
   }
 
   /**
-   * After a snapshot restore, records every key that disappeared as deleted, because a snapshot doesn't show which keys
-   * expired.
+   * After a snapshot restore, treats every key that disappeared as deleted, because a snapshot doesn't distinguish
+   * deleted keys from expired ones.
    */
   #onRestored(): void {
     const before = this.#table

@@ -17,8 +17,8 @@ export function subjectOfKey({ map, key }: MapKey): string {
 }
 
 /**
- * The `Turns` subject shared by all delayed sets and deletes. Later sets and deletes of any key queue on it, to stay in
- * call order.
+ * The ordering key (`Turns` subject) shared by all delayed sets and deletes. Later sets and deletes of any map key wait
+ * on it, to stay in call order.
  */
 const HELD_CHANGES = 'held changes'
 

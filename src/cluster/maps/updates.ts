@@ -39,7 +39,7 @@ export class ThrownByChange extends Error {}
 export class MapUpdates {
   /**
    * The batches of updates that haven't started yet. A new update joins a batch only if no other change to its key was
-   * made since.
+   * requested after the batch was created.
    */
   readonly #waiting = new Map<Turn | undefined, Update[]>()
   readonly #engine: Pick<Engine, 'clock' | 'turns'>

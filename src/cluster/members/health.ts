@@ -9,7 +9,10 @@ import { type MemberHealth, votersIn } from './member-health.js'
 
 interface OwnState {
   readonly presence: Presence
-  /** Whether this process hears a leader but applies nothing, so that its view of the others is out of date. */
+  /**
+   * Whether this process is in contact with a leader but applies no entries, so that its view of the others is out of
+   * date.
+   */
   readonly isStalled: boolean
   readonly isExcluded: boolean
 }

@@ -19,7 +19,7 @@ export interface MemberHealth {
   readonly isHealthy: boolean
   /**
    * Whether the member has shut down, lost its disk, is excluded, or has been silent or stalled for longer than a
-   * restart takes. A non-voting member should then replace it as a voter.
+   * restart takes. If so, its vote should go to a non-voting member.
    */
   readonly isGone: boolean
   /** Whether this process saw the member shut down, and it hasn't registered since. */

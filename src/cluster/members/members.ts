@@ -116,7 +116,7 @@ export class Members {
     const voters = others.filter(({ votes }) => votes)
     const isVoter = seen.some((one) => one.id === id && one.votes)
     const spares = others.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
-    // A tiebreaker (`leadership: 'avoid'`) can't replace the last voter, unless the option `voters` is 1.
+    // A member with `leadership: 'avoid'` (a tiebreaker) can't replace the last voter, unless the option `voters` is 1.
     const hasSpare = spares.some(({ tags }) => voters.length > 0 || wanted === 1 || tags?.leadership !== 'avoid')
     if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
     if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'

@@ -151,7 +151,8 @@ export class MemberMonitor {
     const now = this.engine.clock.now()
     const known = this.#knownSince.get(id)
     const at = known?.addedAt === addedAt ? known.at : now
-    // Store the record on every call to mark it as recent, so that the bounded map evicts former members first.
+    // Store the record on every call, even if unchanged, so that the size-limited map evicts former members before
+    // current ones.
     this.#knownSince.set(id, { addedAt, at })
     return now - at
   }

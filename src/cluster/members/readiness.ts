@@ -19,8 +19,9 @@ export class Readiness {
   }
 
   /**
-   * Waits until more than a majority of the voters has stored this process's registration. A voter that was killed
-   * just before this process started looks alive for a while, both in the replayed log and to a new leader.
+   * Waits until a majority of the voters plus one more has stored this process's registration. This proves that they
+   * are running: a voter that was killed just before this process started looks alive for a while, both in the replayed
+   * log and to a new leader.
    */
   async confirmVoters(): Promise<void> {
     const { tags, engine } = this.#monitor
@@ -54,8 +55,8 @@ export class Readiness {
     if (!status.ready || !status.quorumOk || !presence.isAlive(status.id)) return false
     if (tags.votes !== 'may') return true
     if (voters >= 3 && (faultTolerance <= 0 || this.#awaitsVoters)) return false
-    // A process that joins two voters is always promoted, so it isn't ready until then. One that joins a sole voter
-    // stays a non-voter.
+    // A process that joins a cluster of two voters is always promoted, so it isn't ready until its promotion. A process
+    // that joins a sole voter stays a non-voter.
     if (status.suffrage !== 'voter' && voters === 2 && wanted > 2) return false
     if (!this.#monitor.isVoterChangePending(status) && !this.#isDueVote(membersView)) return true
     // Limit the wait for a promotion, so that it can't block a rollout. The leader knows more about the other members,

@@ -14,8 +14,8 @@ import type { MemberHealth } from './member-health.js'
  */
 const VOTE_TRANSFER_MS = 2_000
 /**
- * Extra time for a closing voter to hand over its vote if a leader was elected just before `VOTE_TRANSFER_MS` ran out,
- * in ms.
+ * Extra time for a closing voter to have a non-voter promoted in its place, in ms. It applies if a leader was elected
+ * just before `VOTE_TRANSFER_MS` ran out.
  */
 const NEW_LEADER_MS = 1_000
 /** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
@@ -111,8 +111,8 @@ export class SelfRegistration {
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
     const mayBeRemoved = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
-    // A non-voter asks to rejoin as soon as it has no leader, because that also contacts a sole voter that restarted
-    // with an empty disk.
+    // A non-voter asks to rejoin as soon as it has no leader. If the cluster's only voter has restarted with an empty
+    // disk, this request is how that voter learns of the non-voter.
     const isLeaderless = own?.suffrage === 'learner' && status.leader === null
     if ((mayBeRemoved || isLeaderless) && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
@@ -232,8 +232,8 @@ export class SelfRegistration {
     const time = new AbortController()
     const abort = (): void => time.abort(new Error(`it took more than ${ms} ms`))
     let timer = clock.schedule(clock.now() + ms, () => {
-      // Extend the timeout after a recent election, because the new leader must hear from a non-voter before it can
-      // promote it.
+      // Extend the timeout after a recent election, because the new leader can promote a non-voter only after hearing
+      // from it.
       const leftMs = NEW_LEADER_MS - this.#monitor.leaderKnownMs
       if (leftMs > 0) timer = clock.schedule(clock.now() + leftMs, abort)
       else abort()

@@ -32,7 +32,8 @@ export function votersToRetire(seen: readonly MemberHealth[], id: string): reado
   if (!resigned.includes(id) || failureTolerance(voters, keepsRunning) >= 0) return []
   const remaining = voters.filter((voter) => !hasResigned(voter))
   if (failureTolerance(remaining, keepsRunning) < 0) return []
-  // Don't shrink to a tiebreaker alone, because it must not end up with the only up-to-date copy of the data.
+  // Don't leave a member with `leadership: 'avoid'` (a tiebreaker) as the only voter, because it must not end up with
+  // the only up-to-date copy of the data.
   if (!remaining.some((voter) => keepsRunning(voter) && voter.tags?.leadership !== 'avoid')) return []
   return [...resigned.filter((other) => other !== id), id]
 }

@@ -1,7 +1,7 @@
-// Measures, on the leader, how long each member has answered Raft heartbeats without making progress. A hung disk, or a
-// link that drops large packets, stops the member's match index. A hung state machine only stops its process's
-// heartbeats through the log. Waiting for the leader to write a snapshot isn't a stall, and neither is installing a
-// snapshot, up to a limit.
+// Measures, on the leader, how long each member has answered Raft heartbeats without making progress. If a member's
+// disk hangs or its link drops large packets, its match index stops rising. If its state machine hangs, the only
+// symptom is that its process stops proposing heartbeat commands to the log. Waiting for the leader to write a snapshot
+// isn't a stall, and neither is installing a snapshot, unless the installation is too slow.
 import type { PeerStatus } from '../../node/reporting/peer-status.js'
 import type { RaftStatus } from '../../node/reporting/status.js'
 import type { Engine } from '../engine/engine.js'
@@ -14,8 +14,9 @@ import type { Presence } from './presence.js'
  */
 const LONGEST_STEP = 0.25
 /**
- * The slowest snapshot installation that doesn't count as a stall: 1 MB/s, after a grace period of `LONG_GONE` times
- * `aliveMs`. The leader can't see an installation's progress, so it can't otherwise tell slow from hung.
+ * The slowest rate of snapshot installation that doesn't count as a stall: 1 MB/s, after a grace period of `LONG_GONE`
+ * times `aliveMs`. The leader doesn't learn an installation's progress, so only the elapsed time distinguishes a slow
+ * installation from a hung one.
  */
 const SLOWEST_INSTALL_BYTES_PER_MS = 1_000
 
@@ -29,7 +30,7 @@ interface Sample {
   readonly snapshotOffset: number
   /** How long the member has lacked committed entries and stored nothing, in ms. */
   readonly notStoringMs: number
-  /** How long the member has neither caught up further nor sent a heartbeat through the log, in ms. */
+  /** How long the member has neither made progress in catching up nor had a heartbeat command applied, in ms. */
   readonly notApplyingMs: number
   /** How long the member has been installing snapshots since its match index last rose, in ms. */
   readonly installingMs: number
@@ -90,8 +91,8 @@ export class StallTracker {
   }
 
   /**
-   * Returns the time since the member's last heartbeat, adjusted for a member whose `aliveMs` is longer than this
-   * node's.
+   * Returns the time since the member's last heartbeat. If the member's `aliveMs` is longer than this node's, the
+   * difference is subtracted.
    */
   #silentMs(id: string): number {
     const { state, aliveMs } = this.#engine

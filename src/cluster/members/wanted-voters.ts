@@ -69,7 +69,8 @@ function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[
   const tolerance = Math.min(failureTolerance(set, stays), maxFailures(wanted))
   return [
     Math.min(tolerance, 1),
-    // The machines of a zone fail together, so surviving any zone is worth more than surviving a second machine.
+    // Rank surviving the loss of any one zone above surviving a second machine failure, because the machines of a zone
+    // fail together.
     Number(tolerance >= 1 && zonesOf(set).every((zone) => survivesZone(set, zone, stays))),
     tolerance,
     // Prefer at least two running voters, so that acknowledged writes are on two disks.
@@ -95,37 +96,39 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
-  // Don't grow from one voter to two, because writes would stop if either failed. The exception is a `members` option
-  // that lists exactly these two, which asks for two copies.
+  // Don't grow from one voter to two, because writes would stop if either failed. The exception is when the option
+  // `members` lists exactly these two: the user then wants two copies of the data.
   if (voters.length === 1 && set.length === 2 && !set.every(({ tags }) => tags?.members === 2)) return false
-  // Never make a tiebreaker the sole voter, because it must not hold the only up-to-date copy of the data.
+  // Never make a member with `leadership: 'avoid'` (a tiebreaker) the sole voter, because it must not hold the only
+  // up-to-date copy of the data.
   if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length
-  // Add voters only while all are responsive. A new member may be meant to replace a dead voter, which growing would
-  // keep.
+  // Add voters only while all voters are responsive. A new member may be meant to replace a dead voter, and enlarging
+  // the set would keep the dead voter in it.
   if (lost <= 0) return lost === 0 || (set.length <= wanted && set.every(({ isResponsive }) => isResponsive))
   if (set.length >= wanted) return true
-  // A rollout temporarily adds voters beyond the requested number, and those are dropped once they have shut down.
-  // Voters within the requested number stay unless they closed with `shrinkOnClose`, and so does any voter that merely
-  // stopped responding.
+  // A rolling deployment temporarily adds voters beyond the requested number. Such surplus voters are dropped once they
+  // have shut down. Going below the requested number requires voters that closed with `shrinkOnClose`. A voter that
+  // merely stopped responding is never dropped.
   const isSurplus = set.length >= requestedVoters(voters)
   const departed = out.filter((voter) => voter.isLongGone && (isSurplus ? voter.hasClosed : hasResigned(voter)))
   const toleratesMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
   return toleratesMore && set.length >= MIN_VOTERS && departed.length >= lost
 }
 
-/** Returns whether the new voters survive the loss of every zone that the current ones survive. */
+/** Returns whether the new set of voters survives the loss of any zone whose loss the current set survives. */
 function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHealth[]): boolean {
   // Fewer than three voters tolerate no failure, so there is no zone tolerance to preserve.
   if (Math.min(voters.length, wanted) < MIN_VOTERS) return true
   const keeps = (counts: (voter: MemberHealth) => boolean): boolean =>
     zonesOf(set).every((zone) => survivesZone(set, zone, counts) || !survivesZone(voters, zone, counts))
   if (!keeps(stays) || !keeps(({ isResponsive }) => isResponsive)) return false
-  // Also check with healthy voters only, because a new leader assumes that every voter is responsive until it misses a
-  // response.
+  // Repeat the check counting only healthy voters, because a new leader assumes that every voter is responsive until a
+  // response from that voter is overdue.
   if (!keeps(({ isHealthy }) => isHealthy)) return false
-  // Don't add voters in one zone while the only member of a third zone restarts. They couldn't be demoted when it
-  // returns, because that would reduce the number of machine failures that the cluster tolerates.
+  // Don't grow to a set of voters with its majority in one zone if the eligible members span three zones, as when the
+  // only member of the third zone is restarting. The added voters couldn't be demoted when that member returns, because
+  // the cluster would then tolerate fewer machine failures.
   const grows = set.length >= voters.length + 2
   const eligible = seen.filter(({ tags, isExcluded }) => !isExcluded && (tags === null || tags.votes === 'may'))
   return !grows || majorityZoneOf(set) === undefined || countFailureDomains(eligible) < MIN_VOTERS

@@ -11,7 +11,7 @@ const DEFAULT_PAGE_JOBS = 100
 const MAX_PAGE_JOBS = 1_000
 /** Maximum size of a page of listed jobs, because a page is decoded without yielding to the event loop. */
 const MAX_PAGE_BYTES: number = 1024 * 1024
-/** How many jobs in other states a listing may scan past cheaply. This many take about 2 ms. */
+/** The number of jobs in other states that a listing can skip at little cost: about 2 ms. */
 const CHEAP_SKIPS = 20_000
 
 /**

@@ -1,5 +1,6 @@
-// Logs job losses that no caller or worker would notice: jobs that failed because their process kept ending, expired
-// failed jobs and skipped scheduled runs. Only the leader logs, so that a cluster reports each event once.
+// Logs job losses that no caller or worker would notice: jobs that failed because the processes running them repeatedly
+// died, failed jobs that expired, and scheduled runs that were skipped. Only the leader logs, so that a cluster reports
+// each event once.
 import { LogThrottle } from '../../node/platform/logger.js'
 import type { Engine } from '../engine/engine.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'

@@ -12,7 +12,10 @@ import type { QueueLink } from './queue-link.js'
  * `last`.
  */
 const RULE_RETRY_MS = { first: 1_000, last: 60_000 }
-/** When a schedule's `next` function fails, it is retried with later times. This is the first increment, in ms. */
+/**
+ * When a schedule's `next` function fails for a date, it is retried with later dates. This is the first step by which
+ * the date is advanced, in ms.
+ */
 const FIRST_STEP_MS = 1_000
 /** How far into the future a new schedule's `next` function is tried before it is rejected as invalid, in ms. */
 const CHECKED_SPAN_MS = 86_400_000
@@ -30,8 +33,9 @@ interface Rule extends ScheduleName {
 }
 
 /**
- * Rejects a schedule rule that fails both now and for the next day, such as an invalid cron pattern. A shorter failure,
- * like the past dates that cron libraries return when summer time ends, must not keep an application from starting.
+ * Rejects a schedule rule whose `next` function fails for all dates tried from now to a day ahead, as with an invalid
+ * cron pattern. A rule that fails for a shorter period must not keep an application from starting: for example, cron
+ * libraries return past dates when daylight saving time ends.
  * @throws the rule's own errors, RaftError RAFT_INVALID_OPTION
  */
 export function checkRule(next: Next, now: number): void {

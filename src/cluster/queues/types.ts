@@ -13,7 +13,7 @@ export interface Queue<Data, Result> {
   /**
    * Resolves when a majority has the job on disk. It is added once, even if the leader changes meanwhile.
    * @throws RaftError RAFT_OVERLOADED: the queue is full of unfinished or failed jobs, or memory is short.
-   *   RAFT_TOO_LARGE. RAFT_TIMEOUT: add it again with the same `id`
+   * RAFT_TOO_LARGE. RAFT_TIMEOUT: the job may have been added, so retry with the same `id`
    */
   add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
   /**

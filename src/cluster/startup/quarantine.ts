@@ -1,7 +1,8 @@
 // Quarantines a folder with a corrupt log or snapshot; the process then rejoins as if it had lost its disk (H88).
 // Nothing is ever deleted. A process with a quarantined folder never bootstraps a cluster, because if every member's
-// folder were corrupt, the new cluster would be empty. The same holds after the operator has set aside the folder of an
-// abandoned cluster (H49). That is never done automatically, because the other cluster may be the outdated one.
+// folder were corrupt, the new cluster would be empty. Nor does a process bootstrap after the operator has set aside
+// its folder to abandon one of two conflicting clusters (H49). Such a folder is never set aside automatically, because
+// the other cluster may be the outdated one.
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
@@ -31,7 +32,10 @@ export class Quarantine {
   readonly folder: string
   /** The quarantined folder that existed when this start began, or null. */
   readonly #aside: string | null
-  /** The set-aside folder of an abandoned cluster that existed when this start began, or null. */
+  /**
+   * The folder that the operator had set aside to abandon a cluster, if it existed when this start began; otherwise
+   * null.
+   */
   readonly #abandoned: string | null
   readonly #folders: Folders
 

@@ -1,6 +1,7 @@
-// Moves a process off loopback when its cluster turns out to have members on other machines. A process that joins
-// through its own machine starts on loopback, whether `join` is `localhost` or a name that resolves to 127.0.1.1, as a
-// machine's own name does on Debian. A process without credentials never moves, and logs why it can't be reached.
+// Makes a process that listens on loopback also listen on a network address, when its cluster turns out to have members
+// on other machines. A process that joins through a member on its own machine starts on loopback, whether `join` is
+// `localhost` or a name that resolves to 127.0.1.1, as a machine's own name does on Debian. A process without `tls` or
+// `secret` stays on loopback, and logs why it can't be reached.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { Relocation } from '../../node/platform/relocation.js'

@@ -1,8 +1,9 @@
 // What each process last announced about the versions that its program supports. An announcement outlives its process,
 // so that an upgrade needn't wait for a member that is down, and can wait for a process that is restarting.
 //
-// Announcements are extra fields of `hello` and `beat`, which older releases ignore and drop from their snapshots.
-// Replicas may therefore differ here: no command's result may depend on an announcement, and the digest omits them.
+// Announcements are extra fields of the registration and heartbeat commands (`hello` and `beat`). Older releases ignore
+// these fields and drop them from their snapshots, so replicas may hold different announcements. No command's result
+// may therefore depend on an announcement, and the state digest omits them.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import type { StateLimits } from './budgets.js'
 
@@ -12,7 +13,7 @@ export interface Support {
   readonly parts: Readonly<Record<string, number>>
   /** The option `maxVersion`, if it is set. */
   readonly max?: number | undefined
-  /** The boot number of the process's node. */
+  /** The boot number of the process's node, which distinguishes one start of the node from the next. */
   readonly boot: number
   /** The storage limits that the process requests, where they differ from `DEFAULT_LIMITS`. */
   readonly limits?: Partial<StateLimits> | undefined
@@ -22,7 +23,7 @@ export interface Announcement extends Support {
   readonly id: string
   /** Index of the entry that last carried the announcement. */
   readonly index: number
-  /** The log time of the process's last heartbeat. Snapshots of older releases omit it. */
+  /** The time of the process's last heartbeat, on the replicated clock. Snapshots of older releases omit it. */
   readonly heardAt?: number | undefined
 }
 
@@ -33,18 +34,22 @@ export interface Announcement extends Support {
 export const MAX_ANNOUNCEMENTS = 1_024
 
 /**
- * Stands in a snapshot for all processes that announce nothing, and holds the time of their last heartbeat. No member has
- * its id, so older releases ignore it.
+ * A placeholder announcement in snapshots. It holds the time of the last heartbeat from any process that sends no
+ * announcements. No member has its id, so older releases ignore it.
  */
 const UNANNOUNCED = { id: '', parts: {}, boot: 0, index: 0 }
 
 export class Announcements {
   readonly #byId = new BoundedMap<string, Announcement>(MAX_ANNOUNCEMENTS)
-  /** The log time of the last heartbeat of each process that announces nothing, by id. Not saved. */
+  /**
+   * The time of the last heartbeat (on the replicated clock) of each process that sends no announcements, by id. Not
+   * saved in snapshots.
+   */
   readonly #unannounced = new BoundedMap<string, number>(MAX_ANNOUNCEMENTS)
   /**
-   * The latest log time at which a process that announces nothing may have sent a heartbeat. A snapshot without
-   * announcements can't store it, so it is null until the first announcement, and then starts at that one's time.
+   * The latest time, on the replicated clock, at which a process that sends no announcements may have sent a heartbeat.
+   * Only a snapshot with announcements can store this time. It is therefore null until the first announcement, and is
+   * then initialized to the time of that announcement.
    */
   #unannouncedAt: number | null = null
 
@@ -53,8 +58,8 @@ export class Announcements {
   }
 
   /**
-   * Returns the member's version announcement, ignoring any from before it was added: that came from an earlier member
-   * with its id.
+   * Returns the member's version announcement. An announcement from before the member was added is ignored, because it
+   * came from an earlier member with the same id.
    */
   ofMember({
     id,
@@ -68,8 +73,8 @@ export class Announcements {
   }
 
   /**
-   * Records the announcement in a `hello` or `beat`. A command without `support` is from an older release, and clears
-   * the announcement.
+   * Records the announcement that a `hello` or `beat` command carries. A command without `support` is from an older
+   * release, and clears the process's announcement.
    */
   record(id: string, support: Support | undefined, index: number): void {
     if (support === undefined) this.#byId.delete(id)
@@ -89,7 +94,10 @@ export class Announcements {
     }
   }
 
-  /** Returns the ids of the processes whose last heartbeat is later than `logTime`; '' stands for unknown ones. */
+  /**
+   * Returns the ids of the processes whose last heartbeat is later than `logTime`; the id '' stands for processes whose
+   * ids a snapshot didn't store.
+   */
   heardAfter(logTime: number): readonly string[] {
     const announced = [...this.#byId.values()].map(({ id, heardAt = -Infinity }) => [id, heardAt] as const)
     return [...announced, ...this.#unannounced].flatMap(([id, heardAt]) => (heardAt > logTime ? id : []))
@@ -109,12 +117,16 @@ export class Announcements {
   load(saved: readonly Announcement[]): void {
     for (const each of saved)
       if (each.id !== UNANNOUNCED.id) this.#byId.set(each.id, { ...each, heardAt: each.heardAt ?? 0 })
-    // An older release passes the time on without updating it, but its own announcements have none.
+    // Trust the placeholder's time only if every announcement has `heardAt`. An older release copies the placeholder
+    // into its snapshots without updating the time, and the announcements that such a release records lack `heardAt`.
     if (saved.every(({ heardAt }) => heardAt !== undefined))
       this.#unannouncedAt = saved.find(({ id }) => id === UNANNOUNCED.id)?.heardAt ?? null
   }
 
-  /** Call it after `load`. Unless the snapshot says otherwise, any process may have sent a heartbeat at `logTime`. */
+  /**
+   * Must be called after `load`. If the snapshot doesn't store when a process without announcements last sent a
+   * heartbeat, assumes that one did at `logTime`.
+   */
   onRestored(logTime: number): void {
     this.#unannounced.set(UNANNOUNCED.id, this.#unannouncedAt ?? logTime)
   }

@@ -1,7 +1,10 @@
 // The budgets of the replicated state. Each kind of data has its own size limit, so that one kind can't crowd out
 // another.
 
-/** The limits that are in force at a log entry, from state version 4. They are the same on every node. */
+/**
+ * The storage limits in force when a log entry is applied. They are enforced from state version 4, and are the same on
+ * every node.
+ */
 export interface StateLimits {
   /** Maximum total size of the keys and values of the application's own maps. */
   readonly mapBytes: number

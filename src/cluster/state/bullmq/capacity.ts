@@ -1,5 +1,5 @@
-// Decides what the BullMQ queues may still store, and evicts finished jobs. From version 4, failed jobs count as
-// unfinished, and only completed jobs are evicted.
+// Decides what the BullMQ queues may still store, and evicts finished jobs. From state version 4, failed jobs count
+// toward the same limits as unfinished jobs, and only completed jobs are evicted.
 import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
 import { fitsWithReserve } from '../queues/reserve.js'
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
@@ -52,8 +52,8 @@ export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | 
 }
 
 /**
- * Returns the limit that a running job's progress or log would exceed, or null. Running jobs may use half of the
- * reserve above the limit, because a full queue can drain only if its jobs can run.
+ * Returns the limit that storing a running job's progress or log would exceed, or null. Running jobs may exceed a limit
+ * by half of the reserve that is kept for small queues, because a full queue can drain only if its jobs can run.
  */
 export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
   const limit = limitOf(store, growth)
@@ -66,7 +66,7 @@ export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
 /** Returns the limit that a parent would exceed by storing this result or failure reason of a child, or null. */
 export function limitOfResult(store: Store, value: string): BullLimit | null {
   if (!store.hasBudgets) return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
-  // Always accept a result that is no longer than the placeholder that would replace it.
+  // Always accept a result that is at most as long as the placeholder that would be stored instead.
   if (value.length <= RESULT_NOT_STORED.length) return null
   if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
   return fitsInHalfOfReserve(store, 2 * value.length) ? null : 'memory'
@@ -115,12 +115,15 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
 function nextToEvict({ hasBudgets, byCompletedSize, completed, failed }: Store): BullJob | undefined {
   if (hasBudgets) return byCompletedSize.first?.stages.completed.first
   if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
-  // Evict from the completed or the failed jobs, whichever are larger, so that a flood of one kind doesn't push out the
-  // other.
+  // Evict from the completed or the failed jobs, whichever have the larger total size, so that a flood of one kind
+  // doesn't push out the other.
   return (completed.size >= failed.size ? completed : failed).jobs.first
 }
 
-/** @param growth - what the queue would hold (`own`), and what the command adds to all queues (`more`) */
+/**
+ * Returns whether a queue may grow under the `limit` on the number or size of jobs. `own` is what this queue would hold
+ * after the command, and `more` is what the command adds across all queues.
+ */
 function fits(
   store: Store,
   unit: 'jobs' | 'size',
@@ -148,8 +151,8 @@ function fitsInHalfOfReserve(store: Store, heap: number): boolean {
 }
 
 /**
- * Returns whether `bytes` more fit in memory. Completed jobs count as free, because they can be evicted at the end of
- * the entry.
+ * Returns whether this many additional bytes fit in memory. The memory of completed jobs counts as free, because they
+ * can be evicted after the current log entry's commands.
  */
 function fitsInMemory(store: Store, bytes: number): boolean {
   return store.fitsInMemory(bytes - store.completed.heap)

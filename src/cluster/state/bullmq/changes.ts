@@ -114,8 +114,8 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
 }
 
 /**
- * Returns whether the job is running under state version 4 or later, where a progress or log update that doesn't fit is
- * dropped instead of failing the job.
+ * Returns whether the job is running and the state version is at least 4. If so, a progress or log update that doesn't
+ * fit is dropped instead of failing the job.
  */
 function isRunning(store: Store, job: BullJob): boolean {
   return store.hasBudgets && job.stage === 'active'

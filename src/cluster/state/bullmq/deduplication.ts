@@ -70,8 +70,8 @@ export function freeKey(store: Store, job: BullJob): void {
 }
 
 /**
- * Returns whether a deduplication key that is extended with `keepLastIfActive` lasts until its job finishes. From state
- * version 4 it does, as on Redis.
+ * Returns whether a deduplication key lasts until its job finishes, after a duplicate with `keepLastIfActive` has
+ * extended the key. From state version 4 it does, as on Redis.
  */
 function endsWithJob(store: Store, rule: Deduplication, holder: BullJob | undefined): boolean {
   return store.hasFixes && rule.ttlMs > 0 && holder !== undefined && holder.key === rule.id && !hasEnded(holder)

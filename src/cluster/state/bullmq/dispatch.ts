@@ -150,8 +150,8 @@ function maxOf(store: Store, { table, max }: Client): number {
 function countInWindow(store: Store, { table, durationMs }: Client): void {
   const { begun, windowEnd, meta } = table.head
   const ofQueueMs = Math.floor(Math.abs(Number(meta.get('duration')))) || 0
-  // From state version 4, the queue's rate-limit duration takes precedence over the worker's, as the queue's maximum
-  // does.
+  // From state version 4, the queue's rate-limit duration takes precedence over the worker's, just as the queue's
+  // rate-limit maximum does.
   const lengthMs = store.hasFixes && meta.has('duration') ? ofQueueMs : durationMs || ofQueueMs
   if (windowEnd > store.logTime) store.setHead(table, { begun: Math.min(begun + 1, Number.MAX_SAFE_INTEGER) })
   else store.setHead(table, { begun: 1, windowEnd: store.logTime + Math.min(lengthMs, MAX_SPAN_MS) })

@@ -5,13 +5,13 @@ import { HEAP, heapOfText } from './heap.js'
 /** Maximum heap size of the events of all queues, in bytes. Beyond it, the oldest are dropped. */
 const MAX_SIZE = 33_554_432
 /**
- * The event log's size scales down with the memory limit, but not below this minimum, which fits a few of the largest
- * results.
+ * The event log's maximum size scales down with the memory limit, but not below this size, which fits a few of the
+ * largest job results.
  */
 const MIN_SIZE = 4_194_304
 const MEMORY_SHARE = 1 / 16
 
-/** Returns the maximum number of bytes that BullMQ events count toward this memory limit. */
+/** Returns the most bytes that BullMQ events are charged against the memory limit `memoryBytes`. */
 export function eventBudgetOf(memoryBytes: number): number {
   return Math.min(MAX_SIZE, Math.floor(memoryBytes * MEMORY_SHARE))
 }

@@ -19,7 +19,7 @@ export const HEAP = {
 } as const
 
 /**
- * The number of characters of its failure reason that a job keeps even if the queues are full. Every job reserves this
+ * The number of characters of a job's failure reason that are kept even if the queues are full. Every job reserves this
  * space, so that a backlog's memory doesn't grow when its jobs fail.
  */
 export const SHORT_REASON_LENGTH = 100

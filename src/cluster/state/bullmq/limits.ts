@@ -8,8 +8,8 @@ export const BULL_LIMITS = {
   clients: 20_000,
   schedulers: 10_000,
   /**
-   * Maximum number of unfinished jobs, across all queues. From state version 4, `StateLimits` replaces this and the
-   * next three limits.
+   * Maximum number of unfinished jobs, across all queues. From state version 4, `StateLimits` replaces this limit,
+   * `openSize`, `openSizeWithResults` and `endedSize`.
    */
   openJobs: 1_000_000,
   /** Maximum total size of unfinished jobs, schedulers, deduplication keys and metrics. */
@@ -39,7 +39,9 @@ export const BULL_LIMITS = {
   flowJobs: 25_000,
   flowBytes: 33_554_432,
   stagedParts: 16_384,
-  /** Maximum number of jobs that `removeOnComplete` or `removeOnFail` removes in one entry, from version 4. */
+  /**
+   * Maximum number of jobs that `removeOnComplete` or `removeOnFail` removes in one log entry, from state version 4.
+   */
   trimmedAtOnce: 10_000,
   /** How long a scheduler's job is postponed when its queue is full of failed jobs, in ms. */
   postponedMs: 10_000,

@@ -37,7 +37,7 @@ export function dropChosen(store: Store, table: BullTable, { ids, places }: Aske
   return ids.flatMap((id, at) => {
     const job = table.jobs.get(id)
     if (job === undefined || job.place !== places[at] || isLocked(job)) return at
-    // From version 4 a scheduler's last job can be cleaned once it has finished, as on Redis.
+    // From state version 4, a scheduler's last job can be cleaned once it has finished, as on Redis.
     if (table.isScheduled(job) && !(store.hasFixes && hasEnded(job))) return at
     drop(store, job)
     return []
@@ -101,7 +101,8 @@ function leaveParent(store: Store, job: BullJob): boolean {
 }
 
 /**
- * Makes a parent runnable after its last child was removed. From state version 4 its priority is ignored, as on Redis.
+ * Makes a parent runnable after its last child was removed. From state version 4 the parent's priority is ignored, as
+ * on Redis.
  */
 function release(store: Store, parent: BullJob): void {
   if (store.hasFixes) store.put(parent, { stage: 'wait', rank: 0, place: -store.number() })

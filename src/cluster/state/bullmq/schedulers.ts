@@ -84,8 +84,8 @@ function growthOf(store: Store, table: BullTable, command: Schedule, replaced: B
 
 /**
  * Returns whether redeclaring a scheduler with the same pattern would skip a run that is already due. On Redis, a
- * starting worker usually takes that job before the declaration arrives; here the worker needs one more log entry and
- * is too late.
+ * starting worker usually takes the due job before the redeclaration arrives. Here, taking the job needs one more log
+ * entry, so the redeclaration comes first.
  */
 function isOverdue(now: number, before: Scheduler, command: Schedule): boolean {
   const isSkipped = before.dueAt <= now && command.dueAt > now && command.startAt <= now
