@@ -15,8 +15,8 @@ const flag = (name: string, [value, ...rest]: readonly (string | undefined)[]): 
   value === undefined ? [] : [`--${name}`, value, ...rest.map(String)]
 
 /**
- * Turns a round count into `--rounds`. The former scripts accepted 1 and 2, which are too few for a median and are
- * raised.
+ * Turns a round count into `--rounds`. The former scripts accepted 1 or 2 rounds, which are too few for a median, so
+ * those counts become 3.
  */
 const rounds = ([count, ...rest]: readonly (string | undefined)[]): readonly string[] =>
   flag('rounds', [count === '1' || count === '2' ? String(LEAST_ROUNDS) : count, ...rest])

@@ -1,8 +1,8 @@
-// `npm run bullmq [-- RELEASE...]`: installs each BullMQ release into a temporary folder, checks that our backend
-// implements every method of its interface and that its Lua scripts are the reviewed ones, and runs the backend's tests
-// against it. Without arguments, it tests the releases in the table in scripts/compat/README.md plus the latest,
-// and rewrites that table. Exits with 1 if any cell is `no`. `--reviewed RELEASE` first records that release's scripts
-// as reviewed. Needs a built dist.
+// `npm run bullmq [-- RELEASE...]`: installs each BullMQ release into a temporary folder, and runs our BullMQ backend's
+// tests against it. It also checks that the backend implements every method of the release's backend interface, and
+// that the release's Lua scripts match the last reviewed ones. Without arguments, it tests the releases in the table in
+// scripts/compat/README.md plus the latest, and rewrites that table. Exits with 1 if any cell is `no`. `--reviewed
+// RELEASE` first records that release's scripts as reviewed. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

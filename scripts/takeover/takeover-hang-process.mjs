@@ -1,5 +1,5 @@
-// One process of `npm run takeover -- --hang`. It competes for a role, and reports when it gains and loses the role. On
-// request, its log writes hang as on a frozen disk.
+// One process of `npm run takeover -- --hang`. It competes for a role that only one process may hold at a time, and
+// reports when it gains and loses the role. On request, its log writes hang as on a frozen disk.
 import { openCluster } from '../../dist/cluster/index.js'
 import { walStorage } from '../../dist/stores/wal/index.js'
 
@@ -15,7 +15,8 @@ cluster.lead('mailer', async ({ signal }) => {
   await new Promise((resolve) => signal.addEventListener('abort', resolve))
   process.send({ type: 'ended', at: Date.now() })
 })
-// Keep a write pending. This blocks the session, so a hung process can't release its role, which is the worst case.
+// Always have a write in flight. When the disk hangs, that write blocks the process's session, so the process can't
+// release its role. This is the worst case for a takeover.
 const writeNow = () => cluster.map('writes').set(id, Date.now())
 setInterval(() => writeNow().catch(() => {}), 500)
 setInterval(

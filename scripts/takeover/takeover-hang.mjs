@@ -1,6 +1,6 @@
-// Measures how long a role has no holder after its holder's disk hangs, with three processes and the default timings:
-// once with a follower as the holder, and once with the leader. Throws if two processes ever hold the role
-// concurrently.
+// Measures how long an exclusive role stays vacant after the disk of the process that holds it hangs, with three
+// processes and the default timings. It measures once with a follower holding the role, and once with the leader.
+// Throws if two processes ever hold the role concurrently.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,9 +1,8 @@
 // Demonstrates the README's failover claim: packs the package, installs it in an empty folder, runs the README's
 // app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
-// ever ran the job concurrently, or none took over.
-// With --deploy, each process in turn is stopped with SIGTERM while it runs the job, and restarted.
-// With --hang, the holder's disk hangs instead: see takeover-hang.mjs.
-// Needs a built dist, and registry access for the dependencies.
+// ever ran the job concurrently, or none took over. With --deploy, each process in turn is stopped with SIGTERM while
+// it runs the job, and restarted. With --hang, the disk of the process that runs the job hangs instead: see
+// takeover-hang.mjs. Needs a built dist, and registry access for the dependencies.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

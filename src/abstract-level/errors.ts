@@ -1,5 +1,6 @@
-// The errors of a replicated Level database. They carry abstract-level's codes where it has one, and the `outcome` of a
-// RaftError, because a write to a cluster can fail without the caller knowing whether it took effect.
+// The errors of a replicated Level database. They use abstract-level's error codes where a suitable one exists. Like a
+// RaftError, they have an `outcome`, because a write to a cluster can fail without the caller knowing whether it took
+// effect.
 import { isRaftError, type RaftErrorCode, type RaftErrorOptions, textOf } from '../errors.js'
 import { lacksFiles } from '../stores/level/failures.js'
 import { hasCode, oneLine } from '../values.js'
@@ -67,7 +68,10 @@ export function fromReadError(error: unknown): unknown {
   return new LevelError('LEVEL_IO_ERROR', text, { cause: error, retryable: true })
 }
 
-/** Whether a read failed only because file descriptors ran out, or because LevelDB was reopened after that. */
+/**
+ * Whether a read failed only because file descriptors ran out, or because LevelDB was reopened to recover from such a
+ * shortage.
+ */
 export function isShortage(error: unknown): boolean {
   return (
     error instanceof LevelError && error.code === 'LEVEL_IO_ERROR' && (lacksFiles(error) || isReopened(error.cause))

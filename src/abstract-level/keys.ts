@@ -72,7 +72,7 @@ export function startingAt(range: Range, key: string): Range {
   return reverse ? { gte, lt: successor(key), reverse } : { gte: key, lt, reverse }
 }
 
-/** Returns the rest of a range after its first part, `read`. */
+/** Returns what remains of a range once its leading subrange `read` has been read. */
 export function remainder({ gte, lt, reverse }: Range, read: Range): Range {
   return reverse ? { gte, lt: read.gte, reverse } : { gte: read.lt, lt, reverse }
 }

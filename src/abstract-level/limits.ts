@@ -5,11 +5,15 @@ const MIB = 1024 * 1024
 interface LevelLimits {
   /** Maximum number of open iterators and snapshots on one `LevelState`. */
   readonly views: number
-  /** Maximum size of the committed write buffers that open iterators and snapshots keep in memory. */
+  /**
+   * Maximum total size of the write buffers that are already on disk, but that open iterators and snapshots keep in
+   * memory.
+   */
   readonly viewBytes: number
   /**
-   * Maximum number of long range reads that keep a LevelDB iterator, and with it up to two memtables and a copy of the
-   * tables. For further ones, commits save the values that they replace.
+   * Maximum number of long range reads that keep a LevelDB iterator open. Each such iterator retains up to two
+   * memtables and its own version of the table files. For range reads beyond this number, each commit instead saves the
+   * old values that it overwrites.
    */
   readonly pinnedScans: number
   /** Maximum size of the queued writes of one `ReplicatedLevel`. */

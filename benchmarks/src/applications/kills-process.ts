@@ -17,7 +17,8 @@ export interface KillCalls {
   readonly nextJob: [request: object, reply: null]
   readonly unfinished: [request: object, reply: number]
   /**
-   * Replies whether member `id` is the leader. If this process leads instead, it first transfers leadership to `id`.
+   * Replies whether member `id` is the leader. If this process is the leader and isn't `id`, it first transfers
+   * leadership to `id`.
    */
   readonly letLead: [request: { readonly id: string }, reply: boolean]
 }
@@ -50,7 +51,8 @@ async function keepAdding(): Promise<void> {
 
 const calls: { readonly [C in keyof KillCalls]: (request: KillCalls[C][0]) => Promise<unknown> } = {
   async open(request) {
-    // Ignore connection errors, which the kills cause. The ledger shows their effect on the jobs.
+    // Ignore connection errors, because killing processes causes them. The ledger file shows whether any job was
+    // affected.
     ;({ queue, cluster } = await openQueue(request, () => {}))
     await queue.unfinished()
     if (!request.works) return

@@ -4,7 +4,10 @@ import { machineMs, median } from '../measure/samples.js'
 
 export type JobEvent = 'added' | 'rejected' | 'began' | 'ended'
 
-/** The period from one kill until the next kill is prepared. `downMs` is null if the process was not restarted. */
+/**
+ * The period from one kill until the benchmark prepares the next kill. `downMs` is how long the killed process was
+ * down; null if it was not restarted.
+ */
 export interface Outage {
   readonly fromMs: number
   readonly toMs: number

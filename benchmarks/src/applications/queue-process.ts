@@ -11,7 +11,7 @@ import type { Connection } from './systems.js'
 
 /** The request and reply types of each IPC call to a process of the queue benchmark. */
 export interface QueueCalls {
-  /** Opens the queue. In a cluster of three this process is a follower, which is the common case. */
+  /** Opens the queue. In a cluster of three, this process runs as a follower, as most application processes do. */
   readonly open: [request: Connection, reply: null]
   /** Opens a member of the cluster that neither adds nor runs jobs. */
   readonly join: [request: Connection, reply: null]
@@ -34,7 +34,10 @@ const DATA = { text: 'x'.repeat(190) }
 let queue: JobQueue
 let cluster: Cluster | undefined
 
-/** Makes this process a follower. Called before each load, because a busy machine may have caused an election. */
+/**
+ * Transfers leadership away if this process is the leader. Called before each load, because a busy machine may have
+ * caused an election.
+ */
 async function follow(): Promise<void> {
   if (cluster?.node.isLeader === true && cluster.node.status().peers.length > 0) await cluster.node.transferLeadership()
 }

@@ -19,7 +19,7 @@ export interface JobQueue {
   unfinished(): Promise<number>
 }
 
-/** Opens a BullMQ queue if the connection has third-party packages, and otherwise a `cluster.queue`. */
+/** Opens a BullMQ queue if `connection` names a folder of third-party packages, and otherwise a `cluster.queue`. */
 export async function openQueue(
   connection: Connection,
   onError: (error: Error) => void,

@@ -54,8 +54,9 @@ interface Selection {
 }
 
 /**
- * Returns the named systems and notes that describe them. Each helios-raft system appears once per checkout. Installs
- * the packages in `wanted` if a system needs third-party packages.
+ * Returns the systems listed in `names`, together with notes that describe them for the report. Each helios-raft system
+ * appears once per measured checkout of this repository. Installs the packages in `wanted` if a system needs
+ * third-party packages.
  * @throws UsageError if a checkout or a server is missing
  */
 export function selectSystems(
@@ -91,7 +92,10 @@ export function ratiosOf(systems: readonly System[], baselines: readonly SystemN
   return [...toBaselines, ...others.map(({ kind, name }): Ratio => [kind, name])]
 }
 
-/** Returns a connection for each member of a cluster, or starts the server and returns `clients` connections to it. */
+/**
+ * Returns connection settings. For a helios-raft system, there is one set for each cluster member. For Redis or
+ * PostgreSQL, this starts the server and returns `clients` sets.
+ */
 export async function connectionsTo(system: System, sandbox: Sandbox, clients: number): Promise<readonly Connection[]> {
   const { runsOn, checkout, packages } = system
   if (typeof runsOn === 'number') {
@@ -120,7 +124,8 @@ function install(folder: string, packages: readonly string[], progress: Progress
     const flags = ['--no-audit', '--no-fund', '--silent', '--save-exact']
     execFileSync('npm', ['install', ...flags, ...packages], { cwd: folder, stdio: 'inherit' })
   }
-  // Node resolves packages relative to the importing module, so put an importer into the install folder.
+  // Node resolves packages relative to the importing module, so write a module that does the importing into the install
+  // folder.
   writeFileSync(join(folder, IMPORTER), 'export default (name) => import(name)\n')
   return names.map((name) => `${name} ${JSON.parse(readFileSync(manifestOf(name), 'utf8')).version}`)
 }

@@ -20,8 +20,8 @@ interface Answer {
 }
 
 /**
- * Returns, for each load, a function that makes one request. Sessions, rate limits and connections persist from one
- * measurement to the next.
+ * Returns, for each kind of load, a function that makes one request. Login sessions, rate-limit counters and
+ * connections persist from one measurement to the next.
  */
 export function webLoads(ports: readonly number[]): Readonly<Record<WebLoad, Step>> {
   const ask = createRequester(ports)
@@ -61,7 +61,10 @@ function createRequester(ports: readonly number[]): Ask {
     })
 }
 
-/** Returns a function that reads or changes a caller's basket. The first visit always saves, to create the session. */
+/**
+ * Returns a function that reads or changes the shopping basket in a client's login session. A client's first request
+ * always changes the basket, to create the session.
+ */
 function createVisitor(ask: Ask): (visit: { caller: number; turn: number; saves: boolean }) => Promise<void> {
   const users: { headers: { cookie?: string | undefined }; pieces: number }[] = []
   return async ({ caller, turn, saves }) => {

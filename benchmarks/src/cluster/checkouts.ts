@@ -9,7 +9,7 @@ export const THIS_CHECKOUT: string = resolve(fileURLToPath(new URL('../../..', i
 
 /** A benchmarked system that uses helios-raft as built in one checkout. */
 export interface Build {
-  /** The system's name, followed by `@FOLDER` for another checkout. */
+  /** The system's name. For a checkout other than this one, `@FOLDER` is appended. */
   readonly name: string
   readonly checkout: string
 }

@@ -1,5 +1,5 @@
-// A state machine with a large snapshot and no state in memory, so that any growth belongs to the library. It generates
-// each chunk on demand, and checks and discards each chunk that it restores.
+// A state machine with a large snapshot and no state in memory, so that any growth in memory use is caused by the
+// library. It generates each snapshot chunk on demand, and checks and discards each chunk that it restores.
 import type { StateMachine } from 'helios-raft'
 
 const CHUNK_BYTES = 64 * 1024

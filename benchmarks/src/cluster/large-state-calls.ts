@@ -2,13 +2,15 @@
 // a record's number determines its key and value.
 import type { RaftStatus } from 'helios-raft'
 
-/** Whether the state machine has a `disk`. */
+/**
+ * Whether the state machine has the `disk` property, through which the node makes the state persist across restarts.
+ */
 export type Variant = 'disk' | 'no-disk'
 export const VARIANTS: readonly Variant[] = ['disk', 'no-disk']
 
 export const VALUE_BYTES = 8 * 1024
 export const RECORDS_PER_COMMAND = 16
-/** Commands in flight while the state is loaded. */
+/** The number of concurrent proposals while the initial records are written. */
 export const WRITERS = 16
 
 export interface LargeStateSetup {
@@ -17,7 +19,7 @@ export interface LargeStateSetup {
   readonly directory: string
   readonly variant: Variant
   readonly bootstraps: boolean
-  /** Whether the log keeps entries after a snapshot, as it does by default. */
+  /** Whether the log keeps some of the entries that a snapshot covers, as it does by default. */
   readonly keepsTrailingEntries: boolean
 }
 
@@ -32,10 +34,16 @@ export interface LargeStateCalls {
   readonly ready: [null, null]
   /** Writes the records `first..last` as fast as possible. */
   readonly write: [{ readonly first: number; readonly last: number }, null]
-  /** Writes records from `first` on at a fixed rate, until `stopWriting`. Replies with the number of records. */
+  /**
+   * Writes records at a fixed rate, starting with record `first`, until `stopWriting` is called. Replies with the
+   * number of records written.
+   */
   readonly keepWriting: [{ readonly first: number; readonly bytesPerSecond: number }, number]
   readonly stopWriting: [null, null]
-  /** Reads `samples` evenly spread records up to and including `last`, linearizably. Fails if a record is wrong. */
+  /**
+   * Makes linearizable reads of `samples` records, spread evenly over the record numbers `0..last`. Fails if a record
+   * is wrong.
+   */
   readonly verify: [{ readonly last: number; readonly samples: number }, null]
   readonly takeSnapshot: [null, null]
   readonly addLearner: [{ readonly id: string; readonly address: string }, null]

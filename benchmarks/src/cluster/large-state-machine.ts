@@ -1,11 +1,12 @@
-// The state machine of the `large-state` benchmark: keys and values in a LevelState, with and without a `disk`.
+// The state machine of the `large-state` benchmark: keys and values in a LevelState. One variant keeps its state across
+// restarts (it has the `disk` property), and the other rebuilds it from the snapshot and the log.
 import { mkdirSync, rmSync } from 'node:fs'
 import type { StateMachine } from 'helios-raft'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 
 export type Puts = readonly (readonly [key: string, value: Uint8Array])[]
 
-/** The size of the buffered changes at which a node would commit a state with a `disk`, in bytes. */
+/** The write buffer is flushed at this size in bytes, which is also when a node commits a persistent state machine. */
 const FLUSH_BYTES = 4 * 1024 * 1024
 const DATABASE = 'records'
 const ENCODINGS = { valueEncoding: 'view' }
@@ -22,8 +23,9 @@ export class Records extends LevelState<Puts, void> {
 }
 
 /**
- * Wraps `state` in a state machine without a `disk`. Such a state machine must begin empty, so `folder` is cleared. The
- * wrapper flushes the write buffer itself and, like a node, keeps applying while one flush is in progress.
+ * Wraps `state` in a state machine that lacks the `disk` property, so that the node treats it as not persistent. Such a
+ * state machine must begin empty, so `folder` is cleared. The wrapper flushes the write buffer itself and, like a node,
+ * keeps applying commands while one flush is in progress.
  */
 export async function withoutDisk(state: Records, folder: string): Promise<StateMachine<Puts, void>> {
   rmSync(folder, { recursive: true, force: true })

@@ -135,8 +135,8 @@ function commandFrom(first: number): Puts {
 }
 
 /**
- * Returns a record. Its key is a hash of its number, and its value is a cipher's key stream, which doesn't compress and
- * is cheap to regenerate.
+ * Returns the record with the given number. The key is a hash of that number. The value is a cipher's key stream, which
+ * doesn't compress and is cheap to regenerate.
  */
 function recordOf(number: number): readonly [key: string, value: Buffer] {
   const hash = createHash('sha256').update(String(number)).digest()

@@ -7,12 +7,12 @@ import { closedLoop, type Load } from '../measure/load.js'
 export const VALUE_BYTES = 256
 export const RANGE_ENTRIES = 100
 /**
- * Values are slices of a pool of this many bytes. The size is prime, so that each key number below it gets a different
- * slice.
+ * Values are slices of a pool of this many bytes. The size is prime, so that all keys numbered below this size get
+ * different slices.
  */
 const POOL_BYTES = 1_048_573
 export const MAX_KEYS = 1_000_000
-/** A prime that scatters the order of keys: multiplying by it permutes the numbers below any smaller modulus. */
+/** A prime that scatters the order of keys: for any smaller n, `i * SCATTER % n` is a permutation of `0..n-1`. */
 const SCATTER = 2_654_435_761
 const FILL_ENTRIES = 1_000
 

@@ -1,5 +1,5 @@
-// Opens a member of `helios-raft/cluster` in a measured process, and brings its cluster to the state of one that has
-// been busy for a long time.
+// Opens a member of `helios-raft/cluster` in a measured process, and warms up its cluster so that it behaves as it
+// would after a long time under load.
 import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
 import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 import { freePorts } from './free-ports.js'
@@ -7,8 +7,8 @@ import { freePorts } from './free-ports.js'
 const OPEN_MS = 60_000
 const BURST = 64
 /**
- * Twice the number of concurrent calls after which a cluster requests the upgrade that batches calls into one log
- * entry.
+ * The number of concurrent calls in the warm-up. After half this many, a cluster asks to switch to the state machine
+ * version that batches calls into one log entry.
  */
 const CALLS = 20_000
 
@@ -28,10 +28,10 @@ export async function openMember(checkout: string, options: ClusterOptions): Pro
 }
 
 /**
- * Makes enough concurrent writes for the cluster to start batching them into shared log entries. Otherwise the cluster
- * would switch during some measurement, or after the last one. Every checkout makes the same number of writes, so that
- * all are equally warm.
- * @throws Error if this checkout doesn't start batching. Other checkouts may be too old to batch.
+ * Makes enough concurrent writes for the cluster to start batching writes into shared log entries. Otherwise batching
+ * would start in the middle of a measurement, or not at all. Every measured checkout makes the same number of writes,
+ * so that all are equally warmed up.
+ * @throws Error if the cluster runs this checkout and doesn't start batching. Other checkouts may be too old to batch.
  */
 export async function reachSteadyState(cluster: Cluster, checkout: string): Promise<void> {
   const map = cluster.map('steady-state')

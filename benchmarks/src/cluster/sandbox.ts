@@ -3,7 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { running } from './running.js'
 
-/** A process that can be killed. The signal is sent before `kill` returns, and its promise resolves on exit. */
+/**
+ * A process that can be killed. `kill` sends the signal synchronously, and returns a promise that resolves when the
+ * process has exited.
+ */
 export interface Killable {
   readonly pid: number | undefined
   kill(): Promise<void>

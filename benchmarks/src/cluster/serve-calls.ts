@@ -1,4 +1,4 @@
-// The child's side of `Child`: answers the parent's calls over IPC.
+// The counterpart of the class `Child` that runs in the child process, and answers the parent's calls over IPC.
 import type { IpcResponse } from './calls.js'
 
 interface IpcRequest<Name> {

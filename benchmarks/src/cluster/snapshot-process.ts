@@ -28,7 +28,7 @@ const calls: { readonly [C in keyof SnapshotCalls]: (request: SnapshotCalls[C][0
   start: async ({ bootstraps }) => {
     const transport = new TcpTransport({ listen: address })
     const bootstrap = bootstraps ? [member] : undefined
-    // Without trailing entries, a new member can catch up only from the snapshot.
+    // Keep no log entries that a snapshot covers, so that a new member can catch up only from the snapshot.
     started = new RaftNode({ id, stateMachine, transport, bootstrap, snapshot: { trailingEntries: 0 }, ...storage })
     await started.start()
     if (bootstraps) await started.ready(PATIENT)

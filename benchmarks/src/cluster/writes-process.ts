@@ -1,5 +1,6 @@
 // A process of the `map-writes` benchmark: a member of `helios-raft/cluster`, or a bare `RaftNode`, with its log in
-// memory. The isolated writes that measure follower lag carry the values 1, 2, 3 and so on; all other writes carry 0.
+// memory. Follower lag is measured with isolated writes, which are single writes to an idle cluster. They carry the
+// values 1, 2, 3 and so on; all other writes carry 0.
 import { setTimeout as wait } from 'node:timers/promises'
 import { closedLoop, countedLoop, type Load } from '../measure/load.js'
 import { machineMs } from '../measure/samples.js'
@@ -22,9 +23,9 @@ export interface WriteCalls {
   readonly warmUp: [request: { readonly callers: number; readonly count: number }, reply: unknown]
   readonly reachSteadyState: [request: object, reply: null]
   readonly load: [request: { readonly callers: number; readonly seconds: number }, reply: Load]
-  /** Makes isolated writes, and replies with the time at which each write resolved. */
+  /** Makes single writes to the idle cluster, and replies with the time at which each write resolved. */
   readonly isolated: [request: { readonly count: number }, reply: readonly number[]]
-  /** Replies with the times at which this process applied the isolated writes. */
+  /** Replies with the times at which this process applied the writes that measure follower lag. */
   readonly appliedAt: [request: object, reply: readonly number[]]
 }
 

@@ -57,12 +57,15 @@ export async function closedLoop(options: {
   return { ...measured, operations: latencies.count, stallMs, failed, failure }
 }
 
-/** A counted load fails if no call completes for this long, such as after a lost broadcast. */
+/**
+ * `countedLoop` fails if no call completes for this long, as happens when a call waits for a broadcast that was lost.
+ */
 const STALL_MS = 30_000
 
 /**
- * Runs a load of exactly `count` calls, and rejects if any call rejects. V8 optimizes a function after a number of
- * calls, so only loads with equal counts leave a slow and a fast system equally warm.
+ * Runs a load of exactly `count` calls, and rejects if any call rejects. The load has a fixed count rather than a fixed
+ * duration because V8 optimizes a function after a number of calls: equal counts warm up a slow and a fast system
+ * equally.
  */
 export async function countedLoop(options: {
   readonly callers: number

@@ -26,14 +26,15 @@ export async function withCpuTime<T>(
 }
 
 /**
- * Returns a process's CPU time in µs. The clock ticks in /proc/PID/stat are too coarse for an idle process, so they are
- * used only for children that have exited.
+ * Returns a process's CPU time in µs. It comes from each thread's schedstat file, because the clock ticks in
+ * /proc/PID/stat are too coarse for an idle process. Those ticks are used only for children that have exited.
  */
 function cpuUsOf(pid: number): number {
   const threads = unlessEnded(() => readdirSync(`/proc/${pid}/task`), [])
   const ownNs = sum(threads.map((thread) => numberIn(`${pid}/task/${thread}/schedstat`, /(\d+)/)))
   const stat = textOf(`${pid}/stat`)
-  // cutime and cstime are the fields 16 and 17 of proc(5), and the name in parentheses is the second.
+  // The children's times, cutime and cstime, are fields 16 and 17 in proc(5). Split after field 2, the name in
+  // parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return ownNs / 1_000 + sum(fields.slice(13, 15).map(Number)) * TICK_US
 }

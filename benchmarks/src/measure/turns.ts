@@ -1,5 +1,5 @@
-// Compares systems that are started afresh for every round. They take turns, and each ratio is taken within a round, so
-// that drift of the machine cancels out.
+// Compares systems that are restarted for every round. Each round measures all systems one after another, and ratios
+// are computed within a round, so that slow changes in the machine's speed cancel out.
 import { cellText, type Table } from '../report/report.js'
 import { orderForRound, type Progress, spreadCells } from './rounds.js'
 

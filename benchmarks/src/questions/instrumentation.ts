@@ -22,7 +22,10 @@ const IDS = ['a', 'b', 'c']
 const STABLE = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 500 }
 const OBSERVATIONS = 500_000
 const WARM_UP_ROUNDS = 3
-/** Loads that aren't repeated in pairs make up to this many times the usual number of proposals. */
+/**
+ * Loads that are measured once, rather than in repeated rounds, make up to this many times the configured number of
+ * proposals.
+ */
 const LONG = 25
 const COLUMNS = ['callers', 'with', 'processor µs a proposal', 'µs of the instrumentation', 'percent']
 
@@ -43,8 +46,8 @@ async function cpuUsPerProposal(leader: Leader, load: { callers: number; count: 
 }
 
 /**
- * The cost of metrics is below the noise between two runs, so this counts the metric calls and times one call in
- * isolation.
+ * Estimates the cost of metrics by counting the metric calls and timing one call in isolation, because the cost is
+ * smaller than the noise between two runs.
  */
 function metrics({ proposals }: Options): Promise<readonly Table[]> {
   const real = prometheusInstrumentation({ register: new Registry() })
@@ -86,8 +89,8 @@ function metrics({ proposals }: Options): Promise<readonly Table[]> {
 }
 
 /**
- * Measures tracing by switching the instrumentation of one cluster, because two identical clusters differ by more than
- * tracing costs.
+ * Measures the cost of tracing by switching one cluster between kinds of instrumentation. Separate clusters won't do,
+ * because even identical ones differ in CPU time by more than the cost of tracing.
  */
 function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]> {
   const tracing = (share: number) => {

@@ -1,5 +1,6 @@
-// Measures a state in LevelDB that is far larger than the heap, with and without a `disk`: loading it, restarting after
-// SIGKILL, and adding a follower under write load. benchmarks/README.md describes the method. Linux only.
+// Measures a state in LevelDB that is far larger than the heap: loading it, restarting after SIGKILL, and adding a
+// follower under write load. It compares a state machine that persists across restarts (it has the `disk` property)
+// with one that is rebuilt at each start. benchmarks/README.md describes the method. Linux only.
 import { statfsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import { UsageError } from '../base/command-line.js'
@@ -19,8 +20,8 @@ const RECORDS_PER_MIB = MIB / VALUE_BYTES
  */
 const REPLAY_MIB = 16
 /**
- * Below this state size the log keeps no trailing entries. Otherwise it could hold the whole state, and the follower
- * would need no snapshot.
+ * If the state stays below this size, the log keeps no entries that a snapshot covers. Otherwise the log could hold
+ * every write, and the new follower would catch up without a snapshot.
  */
 const SMALL_STATE_MIB = 256
 /** Disk space needed for the databases, snapshots and logs of both nodes, as a multiple of the state's size. */
@@ -133,7 +134,8 @@ async function measureVariant(context: Context, { variant, sizes, restarts: roun
   for (const sizeMiB of sizes) {
     await load(context, leader, { fromMiB: loadedMiB, toMiB: sizeMiB })
     loadedMiB = sizeMiB
-    // Without a `disk`, restarting a large state takes minutes, so one restart is measured instead of several.
+    // A state machine that isn't persistent takes minutes to rebuild a large state, so only one such restart is
+    // measured, except at the smallest size.
     const kills = variant === 'disk' || smallest === undefined ? rounds : 1
     const restarts: Restart[] = []
     while (restarts.length < kills) {
@@ -234,8 +236,8 @@ interface Pair {
 }
 
 /**
- * Waits until the follower has applied what was committed one poll earlier. Returns the peak size of each node's
- * folder.
+ * Waits until the follower has applied everything that the leader had committed one poll interval earlier. Returns the
+ * peak size of each node's folder.
  */
 async function awaitCatchUp({ leader, follower }: Pair, report: Progress): Promise<Record<keyof Pair, number>> {
   const largest = { leader: 0, follower: 0 }
@@ -250,7 +252,7 @@ async function awaitCatchUp({ leader, follower }: Pair, report: Progress): Promi
     if (behind.lastApplied >= ahead.commitIndex) return largest
     if (behind.receivedSnapshots >= MAX_SNAPSHOTS)
       throw new Error(`the follower hasn't caught up after ${MAX_SNAPSHOTS} snapshots: try a lower --rate`)
-    // Don't report the progress of checkpoints, which are tiny and frequent.
+    // Report only large snapshots. A persistent state machine also causes tiny, frequent ones (checkpoints).
     const snapshot = [behind, ahead]
       .map((status) => status.snapshotProgress)
       .find((each) => (each?.doneBytes ?? 0) >= MIB)

@@ -49,7 +49,8 @@ export function learnersBenchmark(options: Options, progress: Progress): Promise
             measurements.push({ ...written, callers })
           }
         }
-        // Idle learners would take processor time from the next checkout.
+        // Remove this cluster's learners, because even when idle they would use CPU time while the next checkout is
+        // measured.
         if (subjects.length > 1) await setLearners(0)
       }
     }

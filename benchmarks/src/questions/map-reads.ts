@@ -1,5 +1,6 @@
-// Compares reads of a replicated map with those of a plain Map, and shows that its memory stays bounded under watchers
-// that are quick, slow, or never read. The cluster is this one process, with its storage in memory.
+// Compares reads of a replicated map with those of a plain Map. Also shows that the replicated map's memory stays
+// bounded whether its watchers consume changes quickly, slowly or not at all. The cluster is this one process, with its
+// storage in memory.
 import { setTimeout as wait } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -14,7 +15,7 @@ import { inTurns, turnTables } from '../measure/turns.js'
 import type { Cell } from '../report/report.js'
 import type { OptionsOf } from './options.js'
 
-/** The number of watchers of each kind: quick, slow, and never reading. */
+/** The number of watchers of each kind: those that consume changes quickly, slowly, and not at all. */
 const WATCHERS = 20
 const SLOW_MS = 500
 const CHANGES = 4
@@ -80,7 +81,7 @@ function readNs(source: { get(key: string): Setting | undefined }, keys: readonl
 
 /**
  * Runs `write` while the map is watched, and resolves with a note on what the watchers received.
- * @throws Error if a watcher misses a change without a reset
+ * @throws Error if a watcher misses a change and gets no `reset` event in its place
  */
 async function underWatchers(map: ReplicatedMap<Setting>, write: () => Promise<void>): Promise<string> {
   const ending = new AbortController()

@@ -1,6 +1,6 @@
 // Measures the CPU time that a write on the leader costs all processes, and how soon the followers of an idle cluster
-// apply the write. All logs are in memory. `alone` is one process with a map, `map` is three such processes, and `node`
-// is three bare nodes.
+// apply the write. All logs are in memory. There are three systems: `alone` is one process with a replicated map, `map`
+// is three such processes, and `node` is three bare RaftNodes.
 import { setTimeout as wait } from 'node:timers/promises'
 import { buildsOf } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
@@ -14,9 +14,9 @@ import type { Table } from '../report/report.js'
 import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../cluster/writes-process.js', import.meta.url)
-/** Time for the followers to apply the last isolated write. */
+/** How long to wait for the followers to apply the last of the writes that measure their lag. */
 const APPLY_MS = 300
-/** The warm-up makes this many times as many concurrent writes as writes from a single caller. */
+/** The number of concurrent writes in the warm-up, as a multiple of the number of writes in the single-caller load. */
 const WARM_UP_FACTOR = 16
 
 type Options = OptionsOf<'map-writes'>

@@ -24,7 +24,7 @@ const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
-/** Gives a default list of words a type that also accepts any subset of those words. */
+/** Widens the type of an option's default list of words, so that the option also accepts any subset of those words. */
 const someOf = <Word extends string>(words: readonly Word[]): readonly Word[] => words
 
 /** The question that each benchmark answers, and its defaults. */

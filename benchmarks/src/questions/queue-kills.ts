@@ -50,7 +50,8 @@ async function measure(system: System, row: Row, sandbox: Sandbox): Promise<Retu
   const ledger = join(sandbox.directory, 'ledger')
   const { startApplication, startServer } = await prepare(system, sandbox, ledger)
   const startC = (): Promise<Killable> => startServer?.() ?? startApplication('c')
-  // A server must run before its clients, whereas the members of a cluster wait for each other.
+  // Redis or PostgreSQL must be up before its clients start. Cluster members start together, because they wait for each
+  // other.
   const starting = startC()
   if (startServer !== undefined) await starting
   const [a, b, c] = await Promise.all([startApplication('a'), startApplication('b'), starting])

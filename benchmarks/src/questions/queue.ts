@@ -13,7 +13,10 @@ import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../applications/queue-process.js', import.meta.url)
 const CALLERS = 64
-/** The number of jobs in each secondary load, as a multiple of `--lone` or `--jobs`. */
+/**
+ * The sizes of the other loads relative to the main ones: each factor multiplies `--lone` (the number of jobs from a
+ * single caller) or `--jobs`.
+ */
 const SHARES = { cold: 1 / 5, warmLone: 1 / 3, starts: 1 / 6, memory: 5 }
 const START_PAUSE_MS = 4
 const SETTLE_MS = 1_500
@@ -81,8 +84,8 @@ interface Pass {
 }
 
 /**
- * Adds jobs and runs them. The loads of unselected rows run too, so that a row's figure doesn't depend on the
- * selection.
+ * Adds jobs and runs them. Every load runs even if its row of the report wasn't selected, so that a row's figure
+ * doesn't depend on which other rows were selected.
  */
 async function measurePass({ application, pids }: Running, { name, wanted, lone, concurrent }: Pass): Promise<Rows> {
   const rows: Rows = {}

@@ -15,7 +15,10 @@ const APPLICATION = new URL('../applications/web-process.js', import.meta.url)
 const CLIENTS = new URL('../applications/web-clients-process.js', import.meta.url)
 const PACKAGES = ['redis@6.4.0', 'connect-redis@11.0.0', 'rate-limit-redis@6.0.1', '@socket.io/redis-adapter@8.3.0']
 const MANY = 48
-/** The number of requests in the cold and the warm measurement, as a fraction of those in the warm-up. */
+/**
+ * The numbers of requests measured before the warm-up (cold) and after it (warm), as fractions of the number in the
+ * warm-up.
+ */
 const SHARES = { cold: 1 / 10, warm: 1 / 5 }
 
 type Options = OptionsOf<'web'>
@@ -27,8 +30,8 @@ interface Row {
 }
 
 /**
- * The report's rows, in groups that exercise the same code. The first row of a group is its warm-up, and is also
- * measured cold.
+ * The report's rows, in groups that exercise the same code. The load of a group's first row is measured once before the
+ * warm-up, and then also serves as the warm-up.
  */
 const GROUPS: Readonly<Record<Options['webRows'][number], readonly [Row, ...Row[]]>> = {
   sessions: [
@@ -74,7 +77,8 @@ async function measure(system: System, sandbox: Sandbox, { webRows, requests }: 
     rows[`${pass} ${label}: p99 ms`] = result.p99Us / 1_000
     rows[`${pass} ${label}: processor µs a request`] = cpuUs / count
   }
-  // Run an empty load to wait for the client process to start, so that the servers' idle time until then isn't counted.
+  // Wait for the client process to start by running a load of no requests. Otherwise the first measurement would
+  // include the CPU time that the idle servers use meanwhile.
   await clients.request('run', { load: 'session', callers: 1, count: 0 })
   for (const [at, name] of [...new Set(webRows)].entries()) {
     const [first] = GROUPS[name]

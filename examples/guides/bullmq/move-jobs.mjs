@@ -1,9 +1,9 @@
-// Moves a BullMQ queue from Redis into the cluster, which must already be BullMQ's default backend. Needs ioredis.
-// Jobs keep their order, priority, due time and remaining attempts. A scheduled run that falls due during the switch is
-// skipped. Flows, completed and failed jobs, logs, deduplication keys and global limits aren't moved.
+// Moves a BullMQ queue from Redis into the cluster, which must already be BullMQ's default backend. Needs ioredis. Jobs
+// keep their order, priority, due time and remaining attempts. A scheduled run that falls due during the move is
+// skipped. These aren't moved: flows, completed and failed jobs, logs, deduplication keys and global limits.
 import { createRedisBackend, Queue } from 'bullmq'
 
-/** Safe to rerun. Resolves with the counts of what stays in Redis. */
+/** Moves the queue, and is safe to rerun. Resolves with the numbers of jobs that stay in Redis. */
 export async function moveJobs(name, redis, prefix = 'bull') {
   const from = new Queue(name, { connection: redis, prefix }, createRedisBackend)
   const to = new Queue(name, { connection: {}, prefix })
@@ -32,9 +32,9 @@ async function moveScheduler({ key, name, template, next, iterationCount, ...rul
 async function moveJob(id, from, to) {
   const job = await from.getJob(id)
   if (!job || job.parent || Object.values(await job.getDependenciesCount()).some(Boolean)) return
-  // Deduplication could drop a job that Redis accepted.
+  // Omit `deduplication`, which could make the new queue drop a job that Redis had accepted.
   const { deduplication, lifo, repeat, prevMillis, ...options } = job.opts
-  // Only the score says when a retry is due.
+  // A retry's due time is stored only as the job's score in Redis's `delayed` set.
   const score = await (await from.getBackend().client).zscore(from.toKey('delayed'), id)
   await to.add(job.name, job.data, {
     ...options,

@@ -1,6 +1,7 @@
-// Runs each tick of a croner 11 job on one server. The key is the time at which the run was due: with `Date.now()`, a late
-// server would compute another key and run the job again. With your own timer, use `Math.floor(Date.now() / everyMs)`.
-// croner's `protect` works per process. To prevent overlaps across servers, take a lock with `tryAcquire()`.
+// Runs each tick of a croner 11 job on only one server. Each run is identified by a key, the time at which it was due:
+// with `Date.now()` as the key, a late server would compute another key and run the job again. With your own timer, use
+// `Math.floor(Date.now() / everyMs)`. croner's option `protect` prevents overlapping runs only within a process. To
+// prevent them across servers, take a lock with `tryAcquire()`.
 import { Cron } from 'croner'
 import { cluster } from './cluster.mjs'
 

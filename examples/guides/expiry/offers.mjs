@@ -1,5 +1,6 @@
-// A state machine whose offers expire by log time, even when no client writes. It also shows how to implement
-// `snapshot` and `restore` by hand. Run it with `node offers.mjs`.
+// A state machine whose offers expire even when no client writes. Expiry uses the timestamps that the leader puts into
+// log entries (log time). It also shows how to implement `snapshot` and `restore` by hand. Run it with `node
+// offers.mjs`.
 import { json } from 'node:stream/consumers'
 import { DueQueue, DueTicker, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 
@@ -10,7 +11,7 @@ class Offers {
 
   apply = (command, { timestamp }) => {
     this.logTime = Math.floor(timestamp)
-    // At most 1,000 per entry; the ticker continues until none is due.
+    // Expire at most 1,000 offers per log entry. The DueTicker proposes more entries until no offer is overdue.
     for (const [name] of this.ends.takeFirst(this.logTime, 1_000)) this.offers.delete(name)
     if (command.type === 'offer') this.put(command.name, { until: this.logTime + command.forMs })
   }

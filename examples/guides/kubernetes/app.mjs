@@ -1,4 +1,5 @@
-// The program of both kinds of pods in app.yaml. Core pods get the argument `core`, and have a disk and a vote.
+// The program that both kinds of pods in app.yaml run. Pods that get the argument `core` are voters with a persistent
+// disk.
 import { createServer } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { hostname } from 'node:os'

@@ -1,5 +1,5 @@
-// Opens a ReplicatedLevel on a RaftNode, without `openCluster`. If the LevelState is one part of a combined state
-// machine, add `part: NAME` next to `node` and `machine`.
+// Opens a ReplicatedLevel on a RaftNode, without `openCluster`. If the node combines several state machines, add `part:
+// NAME` next to `node` and `machine`, where NAME is the LevelState's name in the combination.
 import { RaftNode } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { walStorage } from 'helios-raft/wal'

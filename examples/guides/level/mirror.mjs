@@ -1,5 +1,5 @@
-// Keeps a Map equal to a database. It loads a snapshot, follows the change feed from the cursor of that snapshot, and
-// starts again after a gap.
+// Keeps a Map equal to a database. It loads a snapshot, and follows the change feed from that snapshot's position. If
+// the feed reports that changes were missed, it starts over.
 export async function mirror(db, copy, signal) {
   while (!signal.aborted) {
     try {

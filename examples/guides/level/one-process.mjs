@@ -1,6 +1,6 @@
-// Opens a package that assumes a single writer in only one process at a time: the holder of a role. Send all requests,
-// including reads, to the process that `cluster.leaderOf(name)` names. When that process fails, another one opens the
-// package on the same data, with an empty cache.
+// Runs a Level-based package that assumes a single writer. Only one process at a time opens the package: the one that
+// is elected for the role `name`. Send all requests, including reads, to the process that `cluster.leaderOf(name)`
+// returns. When that process fails, another one opens the package on the same data, with an empty cache.
 import { ReplicatedLevel } from 'helios-raft/abstract-level'
 
 export function inOneProcess(cluster, name, openPackage) {

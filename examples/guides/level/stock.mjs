@@ -18,5 +18,5 @@ export class Stock extends LevelState {
   }
 }
 
-// With `states: { data: new Stock() }`:
+// Proposes the command. The cluster must have been opened with `states: { data: new Stock() }`.
 export const take = (cluster, item, count) => cluster.state('data').propose({ item, count })

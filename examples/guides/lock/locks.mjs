@@ -1,4 +1,5 @@
-// A state machine for locks that expire by log time. The fencing token of a grant is its log index.
+// A state machine for locks that expire according to the leader's timestamps in the log entries (log time). The fencing
+// token of a grant is the log index of its command.
 import { createStateMachine } from 'helios-raft'
 
 export const MAX_LOCKS = 1_000

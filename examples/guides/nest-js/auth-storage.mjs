@@ -1,5 +1,5 @@
-// A `secondaryStorage` for Better Auth 1.7. Each read waits for `sync`, so every process sees a logout or a used one-time
-// token, and reads fail without a majority.
+// A `secondaryStorage` for Better Auth 1.7. Each read first waits for `cluster.sync()`, so no process misses a logout
+// or the use of a one-time token. As a result, reads fail while no majority is reachable.
 import { rateLimitStore } from 'helios-raft/cluster'
 
 export function authStorage(cluster) {
@@ -16,11 +16,11 @@ export function authStorage(cluster) {
     delete: async (key) => void (await map.delete(key)),
     async getAndDelete(key) {
       const entry = await entryOf(key)
-      // Of several concurrent callers, only one deletes this version.
+      // The delete is conditional on the entry's version, so only one of several concurrent callers gets the value.
       return entry && (await map.delete(key, { ifVersion: entry.version })) ? entry.value : null
     },
     async increment(key, seconds) {
-      // blockMs makes the count exact.
+      // With `blockMs`, processes reserve no hits in advance, so the returned count is exact.
       const windowMs = seconds * 1_000
       return (await counters.take(key, { limit: Number.MAX_SAFE_INTEGER, windowMs, blockMs: windowMs })).hits
     },

@@ -1,5 +1,5 @@
-// A NestJS module that opens and closes the cluster. It opens after your modules have loaded, because loading them would
-// stall a running voter, and closes after the last request.
+// A NestJS module that opens and closes the cluster. It opens the cluster only after your modules have loaded, because
+// loading them blocks the event loop, which would stall a running voter. It closes the cluster after the last request.
 import { setDefaultBackendFactory } from 'bullmq'
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'

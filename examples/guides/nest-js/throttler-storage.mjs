@@ -1,4 +1,5 @@
-// A storage for @nestjs/throttler 6. Its windows are fixed, as with Redis, whereas Nest's in-memory storage slides them.
+// A storage for @nestjs/throttler 6. It uses fixed rate-limit windows, like the Redis storage, whereas Nest's in-memory
+// storage uses sliding windows.
 import { rateLimitStore } from 'helios-raft/cluster'
 
 export function throttlerStorage(cluster) {

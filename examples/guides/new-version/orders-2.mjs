@@ -1,4 +1,5 @@
-// Version 2 of orders-1.mjs. It discounts large orders, and keeps the old rule for commands from before the switch.
+// Version 2 of orders-1.mjs. It discounts large orders, but not in commands that were logged before the cluster
+// switched to version 2.
 import { createStateMachine } from 'helios-raft'
 
 export const orders = createStateMachine({

@@ -1,5 +1,5 @@
-// A Next.js cache handler that shares revalidation times between servers. See docs/how-to/next-js.md, also for the file
-// cluster-options.mjs, which you supply.
+// A Next.js cache handler that shares revalidation times between servers. You must supply the file cluster-options.mjs;
+// see docs/how-to/next-js.md.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openCluster } from 'helios-raft/cluster'
 import { createDefaultCacheHandler } from 'next/dist/server/lib/cache-handlers/default.js'
@@ -31,7 +31,8 @@ async function catchUp() {
   await nextTurn() // lets `follow` copy what just arrived
 }
 
-// An election can delay a write until after another server's later revalidation.
+// Keep the later revalidation time, because an election can delay this server's write until another server has stored a
+// newer one.
 const timeOf = ({ stale = 0, expired = 0 } = {}) => Math.max(stale, expired <= Date.now() ? expired : 0)
 const laterOf = (own) => (stored) => (timeOf(stored) > timeOf(own) ? stored : own)
 
@@ -48,5 +49,5 @@ export default class SharedCache extends fileSystemCache.default {
   }
 }
 
-// For `cacheHandlers`: 'use cache', in 50 MiB of memory.
+// For `cacheHandlers`: the results of 'use cache', kept in up to 50 MiB of memory.
 Object.assign(SharedCache, createDefaultCacheHandler(50 * 1024 * 1024), { refreshTags: catchUp })

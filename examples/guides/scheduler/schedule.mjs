@@ -1,4 +1,5 @@
-// A state machine that records when each job is due and which run began last. Only one `begin` succeeds for each run.
+// A state machine that records when each job is due, and the number of its latest run. Only one `begin` command
+// succeeds for each run.
 import { createStateMachine } from 'helios-raft'
 
 export const MAX_JOBS = 1_000
@@ -23,7 +24,7 @@ function nextOf(jobs, { type, job: name, everyMs, run }, timestamp) {
   }
   if (type === 'begin') {
     if (job === undefined || run !== job.begun + 1 || timestamp < job.dueAt) return null
-    // Missed due times lead to one run, not several.
+    // A job that has missed several due times runs only once.
     const missed = Math.floor((timestamp - job.dueAt) / job.everyMs)
     return { ...job, begun: run, isOpen: true, dueAt: job.dueAt + (missed + 1) * job.everyMs }
   }

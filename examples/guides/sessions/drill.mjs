@@ -1,5 +1,5 @@
-// A client misses an answer, and continues on another node. Run it with `node drill.mjs`, in a directory without a
-// payer.json. It prints the totals 5 and 13: the payment of 7 is applied once.
+// A client loses the answer to a payment, and retries it on another node. Run it with `node drill.mjs`, in a directory
+// without a payer.json. It prints the totals 5 and 13, which shows that the retried payment of 7 is applied once.
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { Payer } from './payer.mjs'
 import { createPayments } from './payments.mjs'

@@ -1,7 +1,7 @@
 // Retries a command of a session under the same sequence number, so that it is applied only once.
 import { isRaftError } from 'helios-raft'
 
-/** For a session with one command at a time. Retries until answered or aborted. */
+/** Retries until the command is answered or `signal` aborts. The session must send only one command at a time. */
 export async function proposeOnce(session, command, { sequence, signal } = {}) {
   for (let number = sequence; ; ) {
     try {

@@ -29,7 +29,7 @@ export class Payer {
   async finish() {
     const { sequence, command } = this.notes.pending
     const { result } = await proposeOnce(this.session, command, { sequence })
-    // If you store the result, do it in this same write.
+    // If you store the result, store it in this same file write, so that a crash can't lose it.
     this.write({ answered: sequence, pending: null })
     return result
   }

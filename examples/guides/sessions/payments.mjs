@@ -1,4 +1,5 @@
-// Applies a request once per idempotency key, with one session for each key. `apply` must return the command's
+// Applies a request once per idempotency key, with one session for each key. Each command carries a fingerprint of its
+// content, to detect a key that is reused for a different request. The state machine's `apply` must return that
 // fingerprint with every result, including refusals. The order of fields affects the fingerprint, so build the command
 // yourself instead of passing on what a client sent.
 import { createHash } from 'node:crypto'
@@ -16,7 +17,8 @@ export async function proposeWithKey(node, key, command) {
   const sent = createHash('sha256').update(msgpackCodec.encode(command)).digest('base64url')
   const session = await node.openSession({ id: `key:${key}`, ttlMs: 3_600_000 }).catch((cause) => {
     if (cause.code === 'RAFT_INVALID_OPTION') throw cause // HTTP 400
-    // Its `rejected` covers only this attempt. An earlier one may have run.
+    // Report the outcome as unknown even if `cause` says `rejected`, because an earlier call with this key may have
+    // been applied.
     throw new RaftError(cause.code, `${cause.code}: retry with the key ${key}`, { cause, outcome: 'unknown' })
   })
   const { result } = await session.propose({ ...command, fingerprint: sent }, { sequence: 1 })

@@ -1,6 +1,6 @@
-// Lets fast-check generate the cluster, the faults and the workload of a simulation. A failure shrinks toward one voter
-// with no faults, so whatever remains is relevant. Paste the printed values into a `simulate` call to keep them as a
-// regression test.
+// Lets fast-check generate the cluster, the faults and the workload of a simulation. fast-check shrinks a failing case
+// toward one voter with no faults, so whatever remains is needed for the failure. Paste the printed values into a
+// `simulate` call to keep them as a regression test.
 import fc from 'fast-check'
 import { arbCluster, arbFaultPlan, arbWorkload, simulate } from 'helios-raft/testing'
 import { createStock } from './stock.mjs'

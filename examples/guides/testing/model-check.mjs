@@ -1,4 +1,4 @@
-// Visits every state of a small cluster, first with the real rules and then with a seeded bug.
+// Visits every state of a small cluster, first with the correct Raft rules and then with a deliberately injected bug.
 import { modelCheck } from 'helios-raft/testing'
 
 const bounds = { voters: 3, maxTerm: 1, maxEntries: 1, crashes: 1 }

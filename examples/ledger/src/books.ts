@@ -23,7 +23,10 @@ export class Books {
     return this.#entries.values({ ...entriesAfter(account, 0), reverse: true, limit }).all()
   }
 
-  /** Yields each entry of an account once and in order: first those that exist, then new ones as they are booked. */
+  /**
+   * Yields each ledger entry of an account once and in order: first the existing entries, then new ones as they are
+   * added.
+   */
   async *follow(account: string): AsyncGenerator<Entry> {
     for (let last = 0; ; ) {
       try {
@@ -78,7 +81,10 @@ export class Books {
         if (operation.type === 'put' && operation.value.account === account) yield operation.value
   }
 
-  /** Takes a snapshot once the database is open. Unlike other calls, `snapshot()` doesn't wait for that by itself. */
+  /**
+   * Takes a snapshot once the database is open. Unlike other Level methods, `snapshot()` doesn't itself wait for the
+   * database to open.
+   */
   async #snapshot(): Promise<ReplicatedSnapshot> {
     await this.#entries.open({ passive: true })
     return this.#entries.snapshot()

@@ -62,8 +62,8 @@ export class Ledger extends LevelState<Command, Result> {
       accounts.put(command.account, { balanceCents: 0, overdraftCents: command.overdraftCents, entryCount: 0 })
       return 'done'
     }
-    // Look up the result by transfer id, so that a transfer that a caller repeats through another process is applied
-    // only once.
+    // Return the stored result of a known transfer id, so that a transfer is applied only once even if the caller
+    // retries it through another process.
     const results = transaction.database<string, Result>('transfers')
     const result = results.get(command.id) ?? transfer(command, transaction, timestamp)
     results.put(command.id, result)

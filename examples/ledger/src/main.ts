@@ -1,5 +1,5 @@
-// Three processes keep a ledger. The leader is killed in the middle of the transfers, and a fourth process joins later.
-// Exits with 1 unless every process that is left has exactly the expected books.
+// Runs a ledger on three processes. The leader is killed in the middle of the transfers, and a fourth process joins
+// later. Exits with 1 unless every remaining process has exactly the expected balances and entries.
 import { deepStrictEqual, strictEqual } from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -94,7 +94,7 @@ function printStatement(entries: readonly Entry[]): void {
     console.log(`  ${number}  ${transferId.padEnd(12)}${money(cents).padStart(7)}${money(balanceCents).padStart(10)}`)
 }
 
-/** Compares each process's books with what the transfers must add up to if each was applied once. */
+/** Compares each process's balances with those that result from applying every transfer exactly once. */
 async function audit(transfers: readonly Transfer[]): Promise<void> {
   const balanceCents: Record<string, number> = {}
   for (const { from, to, cents } of transfers) {

@@ -1,5 +1,6 @@
 // One process of the ledger: `server-main.js ID DIRECTORY [ADDRESS...]`. Without addresses it starts a new cluster, and
-// otherwise joins that one. It serves its parent process, where a real server would serve HTTP.
+// otherwise joins the cluster at those addresses. It answers calls from its parent process, whereas a real server would
+// serve HTTP.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { consoleLogger } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'

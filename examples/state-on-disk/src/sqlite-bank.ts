@@ -59,7 +59,10 @@ export class SqliteBank implements StateMachine<Command, Result> {
     return Number(this.#query('SELECT balance FROM accounts WHERE name = ?', name)[0]?.['balance'] ?? 0)
   }
 
-  /** A second connection keeps seeing the commit at which its transaction first read. */
+  /**
+   * Reads through a second connection, whose transaction keeps returning the data as of its first read, despite later
+   * commits.
+   */
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const reader = new DatabaseSync(this.#path, { readOnly: true })
     try {
@@ -72,7 +75,10 @@ export class SqliteBank implements StateMachine<Command, Result> {
     }
   }
 
-  /** Fills a second table within the open transaction, so a failure or a crash leaves the old accounts. */
+  /**
+   * Restores into a second table within the open transaction, so that a failure or a crash leaves the old accounts
+   * intact.
+   */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#query('DROP TABLE IF EXISTS incoming')
     this.#query(`CREATE TABLE incoming ${ACCOUNTS}`)
@@ -84,8 +90,8 @@ export class SqliteBank implements StateMachine<Command, Result> {
 
   /**
    * Runs a statement. After an error such as a full disk, even in a SELECT, SQLite may have rolled back the open
-   * transaction, and with it acknowledged commands. So every later statement fails too: that stops the node, and its
-   * restart applies those commands again.
+   * transaction, and with it the effects of acknowledged commands. So this method fails every later statement too. That
+   * stops the node, which applies those commands again when it restarts.
    */
   #query(text: string, ...values: (string | number | Uint8Array)[]): Record<string, unknown>[] {
     if (this.#db === undefined) throw new Error('the bank is not open: start its node first')
@@ -100,7 +106,7 @@ export class SqliteBank implements StateMachine<Command, Result> {
       const { errcode } = error as { errcode?: number }
       if (errcode === undefined) throw error
       this.#failure = error
-      // The node sees the errors of `apply`, but not those of a query.
+      // Report corruption explicitly, because errors reach the node only from `apply`, not from a query.
       if ((errcode & 0xff) === SQLITE_CORRUPT) this.#reportCorruption?.(error)
       throw error
     }

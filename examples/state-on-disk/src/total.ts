@@ -1,8 +1,9 @@
-// A slow read that doesn't hold up `apply`: an iterator pins the state, and reads the disk while later commands run.
+// A slow read that doesn't delay `apply`: an iterator reads a point-in-time view from disk while later commands are
+// applied.
 import { type LevelSource, ReplicatedLevel } from 'helios-raft/abstract-level'
 
 /**
- * The sum of all accounts of a LevelBank at one index. Linearizable.
+ * Returns the sum of all accounts of a LevelBank as of a single log index. The read is linearizable.
  * @param bank - `cluster.state('bank')`, or `{ node, machine }`
  */
 export async function totalOf(bank: LevelSource): Promise<number> {

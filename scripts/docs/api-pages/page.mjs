@@ -185,12 +185,13 @@ export function isMethod(member) {
   return (member.flags & ts.SymbolFlags.Method) !== 0
 }
 
-/** Returns a type's usable, named, non-deprecated members. */
+/** Returns the named members of a type that users can access, except deprecated ones. */
 export function usableMembers(symbol, checker) {
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter((member) => {
     const [declaration] = member.declarations ?? []
     if (declaration === undefined || /^(__@|__#|#)/.test(member.name) || isDeprecated(member)) return false
-    // An optional protected method is there for subclasses to implement.
+    // Protected members are hidden unless they are optional, because subclasses are meant to implement the optional
+    // ones.
     const hidden = ts.ModifierFlags.Private | (declaration.questionToken === undefined ? ts.ModifierFlags.Protected : 0)
     return (ts.getCombinedModifierFlags(declaration) & hidden) === 0
   })

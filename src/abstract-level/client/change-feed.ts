@@ -27,8 +27,8 @@ export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncG
   const ended = new AbortController()
   const feed = changesAfter(link, { ...options, signals: [...options.signals, ended.signal] })
   const [end, fail] = [feed.return.bind(feed), feed.throw.bind(feed)]
-  // Abort first, because a generator queues `return` and `throw` behind a pending `next`, which may wait forever for a
-  // write.
+  // Abort the feed before calling the generator's `return` or `throw`. Both wait for a pending `next`, which may wait
+  // forever for a write.
   feed.return = (value) => {
     ended.abort()
     return end(value)
@@ -70,8 +70,8 @@ async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): Asyn
 }
 
 /**
- * Checks that the feed's cursor belongs to this cluster's history. The cursor may come from a node that is ahead of
- * this one.
+ * Checks that the feed's starting cursor belongs to this cluster's history. If the cursor is ahead of this node, as one
+ * from another node may be, waits for this node to catch up first.
  */
 async function checkStart(
   link: Link,

@@ -1,5 +1,5 @@
-// Retries a read-modify-write until it has no conflict. Retries that lost on the same key take turns: if all ran at once,
-// only one could win each round, and n callers would need n² attempts.
+// Retries a read-modify-write until it has no conflict. Retries that conflicted on the same key run one after another:
+// if they ran concurrently, only one could succeed in each round, and n callers would need n² attempts.
 import { after, monotonicNow } from '../../timers.js'
 import { LevelError } from '../errors.js'
 import { Conflict } from './write-queue.js'

@@ -1,5 +1,5 @@
-// A database view that may still be waiting for its read barrier. `iterator()` and `snapshot()` must return
-// synchronously, but the barrier is asynchronous.
+// A point-in-time view of a database that may not be ready yet. `iterator()` and `snapshot()` must return
+// synchronously, but the view must first wait until the local state is recent enough (the read barrier).
 import { ignore } from '../../node/platform/promises.js'
 import { View } from '../state/view.js'
 

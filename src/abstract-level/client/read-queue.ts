@@ -1,6 +1,7 @@
-// Serves the reads of one database. Concurrent reads share a read barrier and one LevelDB call. abstract-level promises
-// that a read doesn't see a later write made through the same object, even if the read isn't awaited. Such a write
-// therefore waits until the read has passed its barrier, which takes one round trip.
+// Serves the reads of one database. Concurrent reads share one LevelDB call, and one wait for the local state to be
+// recent enough (the read barrier). abstract-level promises that a read doesn't return the result of a later write made
+// through the same database object, even if the read isn't awaited. Such a write therefore waits until the read has
+// passed its barrier, which takes one round trip.
 import { Queue } from '../../node/platform/queue.js'
 import type { Direction } from '../state/pinned-scan.js'
 import type { Sealed } from '../state/records.js'
@@ -54,7 +55,7 @@ export class ReadQueue {
   #lastWithView: ReadGroup | null = null
   #lastWithGet: ReadGroup | null = null
   readonly #running = new Set<Promise<void>>()
-  /** The group that new reads join, because it hasn't requested its read barrier yet. */
+  /** The group that hasn't requested its read barrier yet, and that new reads can therefore still join. */
   #gathering: ReadGroup | null = null
   /** The read groups that have passed their barrier and are waiting for the next LevelDB call. */
   readonly #passed: ReadGroup[] = []
@@ -96,7 +97,9 @@ export class ReadQueue {
     }
   }
 
-  /** Returns the latest pending read that would see `writes` if they were sent now; null if there is none. */
+  /**
+   * Returns the latest pending read whose result `writes` could change if they were sent now; null if there is none.
+   */
   thatWouldSee(writes: readonly Pair[]): PendingRead | null {
     if (this.#pending.size === 0) return null
     let last = this.#lastWithView
@@ -123,7 +126,8 @@ export class ReadQueue {
   }
 
   async #serve(group: ReadGroup): Promise<void> {
-    // A later read needs a barrier of its own, or it could miss a write that was acknowledged in between.
+    // Close the group to new reads. A later read needs its own barrier, or it could miss a write that was acknowledged
+    // after this barrier was requested.
     this.#gathering = null
     try {
       await this.#link.barrier()
@@ -153,8 +157,8 @@ export class ReadQueue {
   }
 
   /**
-   * Resolves once the group's keys are being read. Groups whose barriers pass together share one LevelDB call, because
-   * the cost of a call exceeds that of an extra key.
+   * Resolves once the LevelDB read of the group's keys has started. Groups whose barriers pass together share one
+   * LevelDB call, because an extra call costs more than an extra key.
    */
   #get(group: ReadGroup): Promise<void> {
     if (this.#passed.push(group) === 1) this.#begun = Promise.resolve().then(() => this.#read(this.#passed.splice(0)))

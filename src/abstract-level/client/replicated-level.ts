@@ -50,7 +50,10 @@ type Operation = WriteCondition & {
   readonly type: 'put' | 'del'
   readonly key: Buffer
   readonly value?: Buffer
-  /** abstract-level clears this field unless the sublevel belongs to another database. */
+  /**
+   * The sublevel that the operation targets. abstract-level clears this field unless the sublevel belongs to another
+   * database.
+   */
   readonly sublevel?: unknown
 }
 
@@ -118,9 +121,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /**
-   * Atomically replaces a key's value with `change(value)`, and resolves with the new value. `change` is called again after a
-   * conflict, so it must have no side effects.
-   * @throws LevelError LEVEL_CONFLICT if it has conflicted for `timeoutMs`; what `change` throws
+   * Atomically replaces a key's value with `change(value)`, and resolves with the new value. `change` is called again
+   * after a conflict, so it must have no side effects.
+   * @throws LevelError LEVEL_CONFLICT if conflicts persist for `timeoutMs`; any error that `change` throws
    */
   async update<Key = K, Value = V>(
     key: NoInfer<Key>,
@@ -141,10 +144,10 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /**
-   * Runs a serializable transaction. `prepare` reads any keys of the state from the snapshot, and returns a batch for this
-   * database, which is written only if none of them has changed.
-   * Otherwise `prepare` is called again, so it must have no side effects.
-   * @throws LevelError LEVEL_CONFLICT if it has conflicted for `timeoutMs`; what `prepare` throws
+   * Runs a serializable transaction. `prepare` reads any keys of the state from the snapshot that it is given, and
+   * returns a batch for this database. The batch is written only if none of the keys read has changed. Otherwise
+   * `prepare` is called again, so it must have no side effects.
+   * @throws LevelError LEVEL_CONFLICT if conflicts persist for `timeoutMs`; any error that `prepare` throws
    */
   async transact(
     // eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
@@ -183,7 +186,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     const after = options.after === undefined ? store.summary : parseCursor(options.after)
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
     const keyspace = this.#keyspaceOf(sublevel)
-    // abstract-level doesn't call `_close` for a database that is closed in the turn that created it.
+    // End the feeds if the database never opens, because abstract-level doesn't call `_close` for a database that is
+    // created and closed in the same event loop turn.
     if (this.status === 'opening') this.open({ passive: true }).catch(() => this.#endFeeds())
     return changeFeed(this.#link, {
       after,

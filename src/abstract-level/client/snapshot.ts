@@ -48,8 +48,8 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Sealed | undefined)[]> {
-    // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own too early in `has` and
-    // `hasMany`.
+    // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own reference too early in `has`
+    // and `hasMany`.
     this.ref()
     try {
       const values = await (await this.#pinned.ready).getMany(keys)
@@ -72,7 +72,10 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     return sealed
   }
 
-  /** Returns the view for reading a range, which rejects with LEVEL_NOT_SUPPORTED if the snapshot tracks its reads. */
+  /**
+   * Returns the view for reading a range. If the snapshot has the option `track`, reading the view rejects with
+   * LEVEL_NOT_SUPPORTED.
+   */
   forRange(): RangeSource {
     if (this.#reads === null) return { ready: this.#pinned.ready, close: ignore }
     const advice = 'read single keys with get or getMany, or put the logic into a command of a LevelState'

@@ -1,5 +1,6 @@
 // Sends the writes of one database in the order of their calls. One command is in flight at a time, and the writes that
-// arrive in the meantime share the next one, so the cost of a log entry is paid per group rather than per call.
+// arrive in the meantime are grouped into the next command, so the cost of a log entry is paid per group rather than
+// per call.
 import { Queue } from '../../node/platform/queue.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
@@ -11,7 +12,10 @@ import type { PendingRead } from './read-queue.js'
 interface Write {
   readonly bytes: Buffer
   readonly conditions: readonly Pair[]
-  /** The latest earlier read that must not see this write, and that the write therefore waits for. */
+  /**
+   * The last pending read that was called before this write and must not return its value. The write waits for that
+   * read.
+   */
   readonly after: PendingRead | null
   readonly resolve: () => void
   readonly reject: (error: unknown) => void
@@ -96,12 +100,13 @@ export class WriteQueue {
     try {
       this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
     } catch (error) {
-      // Check the outcome too: a new leader with a lower size limit may refuse a command that its predecessor already
-      // appended.
+      // LEVEL_TOO_LARGE alone doesn't make resending safe; the outcome must be `rejected`. A new leader with a lower
+      // size limit may refuse a command that the previous leader already appended.
       const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
       if (!isRefused) this.#fail(group.length, error)
       else if (group.length === 1) this.#take().reject(tooLargeError(group[0] as Write, error))
-      // The group exceeded the node's `commandBytes`, so resend its writes in groups of half the size.
+      // The group exceeded the node's command size limit (`commandBytes`), so resend its writes in groups of half the
+      // size.
       else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
   }
@@ -137,7 +142,10 @@ export class WriteQueue {
   }
 }
 
-/** Words the error for a write that was never sent. Unlike the failed write before it, this write is safe to retry. */
+/**
+ * Returns the error message for a write that was never sent because an earlier write failed. The unsent write is safe
+ * to retry, even if the earlier one isn't.
+ */
 function unsentText({ code, message, outcome }: LevelError): string {
   const text = 'the write was not sent, because an earlier one failed'
   return outcome === 'unknown' ? `${text} with ${code}: it is safe to repeat this one` : `${text}: ${message}`

@@ -6,7 +6,7 @@ import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import { type Batch, decodeEncodedBatches, encodeBatch, type Pair } from '../write-command.js'
 import type { Sealed, Summary } from './records.js'
 
-/** The last write of each key in one log entry; null for a deletion. */
+/** For one log entry, the last value written to each key; null if the key was deleted. */
 export type Writes = ReadonlyMap<string, Sealed | null>
 
 interface Change extends Summary {
@@ -15,7 +15,10 @@ interface Change extends Summary {
 }
 
 export class ChangeLog {
-  /** Listeners for each change and reset. They run inside `apply`, so they must do no more than wake a reader. */
+  /**
+   * Listeners that are called for each change, and when all changes are dropped. They run inside `apply`, so they must
+   * do no more than wake a feed's reader.
+   */
   readonly listeners: Set<() => void> = new Set()
   /** The position just before the oldest change that is still in memory. */
   floor: Summary = { hash: 0, index: 0 }
@@ -48,7 +51,9 @@ export class ChangeLog {
     for (const wake of this.listeners) wake()
   }
 
-  /** Whether the change log can continue from this position: it is `floor` or a change that is still in memory. */
+  /**
+   * Whether a feed can resume from this position, which is true of `floor` and of each change that is still in memory.
+   */
   has({ hash, index }: Summary): boolean {
     const found = index === this.floor.index ? this.floor : this.firstAfter(index - 1)
     return found?.index === index && found.hash === hash

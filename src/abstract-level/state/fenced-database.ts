@@ -1,14 +1,21 @@
-// Keeps every LevelDB snapshot from spanning two writes, including the implicit ones of `getMany` and iterators.
-// classic-level's LevelDB 1.20 has google/leveldb#320: a compaction keeps several versions of a key if a snapshot is
-// older than a write in its input tables, and may split them over two tables. A later compaction can then expose the old
-// version, or undo a deletion. A write reaches a table only after the next write has begun, so the fence prevents this.
+// Ensures that no LevelDB snapshot stays open across two writes, including the implicit snapshots of `getMany` and
+// iterators. This rule (the fence) avoids the bug google/leveldb#320 in classic-level's LevelDB 1.20. If a snapshot is
+// older than a write in a compaction's input tables, the compaction keeps several versions of a key, and may split them
+// over two tables. A later compaction can then expose the old version, or undo a deletion. The rule suffices because a
+// write reaches a table only after the next write has begun.
 import type { AbstractSnapshot } from 'abstract-level'
 import type { Database, Operation, Reader } from './database.js'
 
-/** What a read sees: the database as it is, or as it was before the last write, which must have set `keepsPrevious`. */
+/**
+ * Which content a read returns: the latest, or the content before the last write. `previous` requires that the last
+ * write set `keepsPrevious`.
+ */
 export type ReadPoint = 'latest' | 'previous'
 
-/** A read. It must close its iterators and snapshots before it ends, and must not wait for a write. */
+/**
+ * A function that reads the database. It must close its iterators and snapshots before it ends, and must not wait for a
+ * write.
+ */
 export type Read<T> = (reader: Reader, snapshot: AbstractSnapshot | undefined) => T
 
 export class FencedDatabase {
@@ -24,7 +31,7 @@ export class FencedDatabase {
     return read(this.#database.reader, point === 'previous' ? this.#previous : undefined)
   }
 
-  /** Starts `read` synchronously. The next write waits until it has ended. */
+  /** Calls `read` synchronously. The next write waits until the promise from `read` has settled. */
   read<T>(point: ReadPoint, read: Read<Promise<T>>): Promise<T> {
     const reading = this.readSync(point, read)
     const end = (): void => void this.#reads.delete(reading)
@@ -34,8 +41,9 @@ export class FencedDatabase {
   }
 
   /**
-   * Waits for the reads in progress, and then writes. Later reads neither wait nor delay this write. Calls never overlap.
-   * @param options - `keepsPrevious` keeps the present content readable until the next call
+   * Waits for the reads in progress, and then writes. Reads that start after this call don't wait for the write, and
+   * don't delay it. Calls never overlap.
+   * @param options - `keepsPrevious` keeps the content from before this write readable until the next write
    */
   async write(
     operations: readonly Operation[],

@@ -14,7 +14,7 @@ export class Generations<Generation extends Pick<Database, 'close' | 'destroy'>>
 
   release(database: Generation): void {
     const users = this.#users.get(database)
-    // A view may be closed after its node has stopped and closed all databases.
+    // The database is no longer tracked if the node stopped, and so closed all databases, before this view was closed.
     if (users === undefined) return
     this.#users.set(database, users - 1)
     if (users > 1) return

@@ -29,9 +29,11 @@ export interface GuardedLevelOptions {
 
 const MIB = 1024 * 1024
 const TUNING = {
-  // LevelDB keeps up to two write buffers in memory, and a start replays them.
+  // This size affects memory use and startup time: LevelDB keeps up to two write buffers in memory, and replays their
+  // writes at startup.
   writeBufferSize: 16 * MIB,
-  // LevelDB keeps up to 1,000 tables open, each with an index of its blocks in memory.
+  // This size affects memory use: LevelDB keeps up to 1,000 table files open, each with an index of its blocks in
+  // memory.
   maxFileSize: 16 * MIB,
   // Small blocks are faster to decompress on a cache miss, but need a larger index.
   blockSize: 8 * 1024,
@@ -43,7 +45,7 @@ const MAX_CRASHES = 5
 /** The database needs no lock of its own, because the node locks the directory and stops if it loses that lock. */
 const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
 
-/** An open LevelDB and its journal writer. */
+/** An open LevelDB, and the writer that serializes its writes and syncs its write-ahead log (the journal). */
 interface Opened {
   readonly level: Level<string, Buffer>
   readonly journal: JournalWriter
@@ -52,7 +54,10 @@ interface Opened {
 export class GuardedLevel implements Database {
   readonly location: string
   readonly #cacheBytes: number
-  /** Replaced only once a reopening is complete, so that no read sees LevelDB without a journal that it has skipped. */
+  /**
+   * The open LevelDB. When it is reopened, this field changes only after the reopening is complete. Until then LevelDB
+   * may lack the writes of a write-ahead log file that it skipped, and must not be read.
+   */
   #opened: Opened
   /** Whether LevelDB rejects every write until it is reopened. */
   #mustReopen = false
@@ -72,7 +77,7 @@ export class GuardedLevel implements Database {
       const text = `The LevelState in '${location}' was not closed ${crashes} times in a row, so this start verifies all its tables`
       process.emitWarning(text, 'HeliosRaftWarning')
     }
-    // Verify again for each attempt, because a failed one may have changed the files.
+    // Verify the files again for each attempt to open the database, because a failed attempt may have changed them.
     const opened = await retryOnExhaustion(async () => {
       const verified = await verify(location, isSuspect ? Number.POSITIVE_INFINITY : verifiedBytes)
       await writeFile(join(location, STARTS), '.'.repeat(isSuspect ? 1 : crashes + 1))
@@ -128,8 +133,8 @@ export class GuardedLevel implements Database {
 }
 
 /**
- * Calls classic-level's implementation of `batch`. The public method copies each operation to encode it, which took 40 %
- * of a follower's processor time, and these are encoded already.
+ * Calls classic-level's internal implementation of `batch`, because the operations are already encoded. The public
+ * method copies each operation to encode it, which took 40 % of a follower's CPU time.
  */
 export function writeEncoded(
   level: Level<string, Buffer>,
@@ -166,7 +171,10 @@ async function openVerified(folder: string, verified: VerifiedJournals | null, c
   }
 }
 
-/** Drops the log store's advice from the message, because the node adds advice for a damaged state. */
+/**
+ * Rethrows an error. For a damaged file, it removes the recovery advice meant for a log store from the message, because
+ * the node adds its own advice for a damaged state machine.
+ */
 export function failDamaged(error: unknown): never {
   throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
 }

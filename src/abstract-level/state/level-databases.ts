@@ -31,7 +31,11 @@ export class LevelDatabases implements Databases {
     this.#options = options
   }
 
-  /** Opens and, if necessary, repairs the current database, and deletes all others. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+  /**
+   * Opens the current database, repairs it if an earlier release may have left it inconsistent (see `repair.ts`), and
+   * deletes all other databases.
+   * @throws RaftError RAFT_CORRUPTION, RAFT_VERSION
+   */
   async openCurrent(log: ProgressLog): Promise<Database> {
     const names = await namesIn(this.#folder)
     const databases = names.filter((name) => DATABASE.test(name))
@@ -43,8 +47,8 @@ export class LevelDatabases implements Databases {
         'RAFT_CORRUPTION',
         `'${this.#folder}' has lost its current database, or the file '${CURRENT}'`,
       )
-    // Delete the other databases, which are left over from an interrupted restore or were kept for views at the last
-    // stop.
+    // Delete all but the current database. The others are left over from an interrupted restore, or still had open
+    // views when the node last stopped.
     for (const name of databases)
       if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
     this.#newest = Number(DATABASE.exec(current)?.[1])
@@ -72,8 +76,8 @@ export class LevelDatabases implements Databases {
   }
 
   /**
-   * Refuses a folder with another program's files, which would otherwise look like an empty state and be treated as
-   * damaged.
+   * Refuses a folder that holds another program's files. The folder would otherwise look like an empty state, and be
+   * treated as damaged.
    */
   #refuseForeign(names: readonly string[]): void {
     const foreign = names.find((name) => !/^(\.|lost\+found$|Thumbs\.db$|desktop\.ini$)/.test(name))

@@ -29,9 +29,12 @@ import { TypedDatabase } from './typed-database.js'
 const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
 
-/** The store of each LevelState, kept out of the class so that it is no part of the public API. */
+/** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
 export const storeOfState: WeakMap<object, LevelStore> = new WeakMap()
-/** Replaces LevelDB for a state that is constructed with these options. Only the simulator and tests use it. */
+/**
+ * Maps an options object to the databases that a LevelState constructed with it uses instead of LevelDB. Only the
+ * simulator and tests use it.
+ */
 export const databasesOfOptions: WeakMap<LevelStateOptions, LevelStoreOptions['databasesIn']> = new WeakMap()
 
 /**
@@ -75,7 +78,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     storeOfState.set(this, this.#store)
     this.disk = this.#store.disk
     this.apply = (command, context) => this.#apply(command, context)
-    // Make a subclass that declares a field `apply` throw, instead of silently replacing this one.
+    // Lock the property, so that a subclass that declares its own `apply` field throws instead of silently replacing
+    // this function.
     Object.defineProperty(this, 'apply', { configurable: false })
   }
 
@@ -105,14 +109,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return { get: (key) => database.get(key) }
   }
 
-  /** Returns the open iterators and snapshots of this process, and the numbers of refused calls. */
+  /** Returns statistics for this process: its open iterators and snapshots, and how many of its calls were refused. */
   stats(): LevelStateStats {
     return { ...this.#store.viewUsage, ...this.#store.refusals }
   }
 
   /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */
   beforePropose(command: Command, context: { readonly version: number }): unknown {
-    // Reject a command that can't be applied before it is logged, because it would stop every node.
+    // Keep a command that can't be applied out of the log, because applying it would stop every node.
     if (isWriteCommand(command)) decodeBatches(command)
     else if (this.execute === undefined)
       refuse(
@@ -163,7 +167,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       return result
     }
     const fail = (error: unknown): never => {
-      // If a read failed, `end` throws that original error instead of the application's wrapper around it.
+      // If a read failed, `transaction.end()` throws the read's error, which takes precedence over the error that the
+      // application threw.
       transaction.end()
       throw error
     }

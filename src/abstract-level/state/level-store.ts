@@ -1,5 +1,6 @@
-// Stores the keys and values of a LevelState, and implements `StateDisk`. Writes are buffered, and each commit stores
-// them and its receipt as one batch. A restore fills a new database, which becomes the current one at the next commit.
+// Stores the keys and values of a LevelState, and implements `StateDisk`. Writes are buffered. Each commit stores them
+// in one batch, together with the node's record of that commit (the receipt). A restore fills a new database, which
+// becomes the current one at the next commit.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
@@ -116,7 +117,8 @@ export class LevelStore {
   }
 
   /**
-   * Reads the keys' values at the time of the call, or later if it must wait for a file descriptor.
+   * Reads the values that the keys have at the time of the call. If the read must wait for a free file descriptor, it
+   * may return later values.
    * @throws LevelError
    */
   getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]> {
@@ -139,9 +141,10 @@ export class LevelStore {
   }
 
   /**
-   * Returns a point-in-time view, ignoring the limits on open views, so that clients can't block the state machine.
-   * @param scan - promises that the view reads only ranges, in this direction and one page at a time
-   * @param pending - writes that the view shows on top
+   * Returns a point-in-time view. It ignores the limits on open views, so that clients that hold many views can't block
+   * the state machine.
+   * @param scan - if given, the caller promises to read only ranges, in this direction and one page at a time
+   * @param pending - uncommitted writes that the view shows in addition to the stored data
    * @throws LevelError
    */
   view(scan?: Direction, pending?: WriteBuffer): View {
@@ -244,7 +247,7 @@ export class LevelStore {
 
   #failure(opened: Opened, error: unknown, isCurrent = true): unknown {
     if (opened !== this.#opened) return notOpenError()
-    // Report corruption here, because the node sees only errors thrown by `apply`, not those of a query.
+    // Report corruption explicitly, because errors reach the node only from `apply`, not from a query.
     if (isCurrent && hasCode(error, 'LEVEL_CORRUPTION')) opened.reportCorruption(error)
     return fromReadError(error)
   }

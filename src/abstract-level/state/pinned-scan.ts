@@ -1,6 +1,6 @@
-// Reads ranges of an old state in one direction, through one LevelDB iterator that outlives its snapshot. An iterator
-// keeps the memtables and tables that it was created on, so commits needn't save anything for it, and compactions don't
-// keep old versions for it.
+// Reads ranges of a past version of the state in one direction, through one LevelDB iterator that stays open after its
+// snapshot is closed. An iterator retains the memtables and tables that existed when it was created. Commits therefore
+// needn't save overwritten values for the scan, and compactions don't keep old versions of keys for it.
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { ALL_KEYS, contains, type Range } from '../keys.js'
@@ -15,13 +15,18 @@ const FIRST_KEY = '\0'
 export class PinnedScan {
   readonly #iterator: AbstractIterator<unknown, string, Buffer>
 
-  /** @param given - the state to read, which may be closed as soon as this returns; the present one by default */
+  /**
+   * @param given - a snapshot of the state to read, which may be closed as soon as the constructor returns. If
+   * undefined, the current state is read.
+   */
   constructor(reader: Reader, given: AbstractSnapshot | undefined, { reverse }: Direction) {
     const snapshot = given ?? reader.snapshot()
-    // Check the snapshot itself, because `openIterator` sees only the wrapper below.
+    // Throw if the snapshot is already closed. `openIterator` can't detect that, because it gets only the wrapper
+    // below.
     snapshot.ref()
     snapshot.unref()
-    // abstract-level calls `ref` before each read, which throws once the snapshot is closed.
+    // Wrap the snapshot to disable `ref`, which abstract-level calls before each read and which throws once the
+    // snapshot is closed.
     const detached = Object.create(snapshot, { ref: { value: ignore }, unref: { value: ignore } }) as AbstractSnapshot
     this.#iterator = openIterator(reader, detached, { ...ALL_KEYS, gte: FIRST_KEY, reverse })
     if (given === undefined) void snapshot.close()
@@ -60,8 +65,9 @@ export class PinnedScan {
   }
 
   /**
-   * Reads past the last key, where the iterator throws if it has skipped an unreadable table. It must not seek outside
-   * its range instead, because classic-level then aborts the process if the state is empty.
+   * Throws if the iterator has skipped an unreadable table. LevelDB reports that only at the end of an iteration, so
+   * this method reads past the last key. Seeking outside the iterator's range is no alternative, because classic-level
+   * then aborts the process if the state is empty.
    */
   async #throwIfUnreadable({ reverse }: Direction): Promise<void> {
     this.#iterator.seek(reverse ? FIRST_KEY : FENCED_KEY)

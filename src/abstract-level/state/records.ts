@@ -1,6 +1,7 @@
 // The layout of a state in LevelDB. classic-level verifies no checksums on reads, so each value carries its own. A
 // flipped bit can also hide a record, so that LevelDB returns nothing or an older value. Each key therefore has a
-// second, small record, its witness, in another part of the key space, and every read compares the two.
+// second, small record (the witness) in another part of the key space, which repeats the value's checksum and size.
+// Every read compares the value with its witness.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -12,17 +13,23 @@ export const SUMMARY_KEY = '\x01'
 export const RECEIPTS: { readonly gte: string; readonly lt: string } = { gte: '\x02', lt: '\x03' }
 export const VALUES = '\x05'
 export const WITNESSES = '\x06'
-/** Used only in the scratch database of an `UndoStore`. */
+/**
+ * The prefix of overwritten values that are saved for open views. Used only in the scratch database of an `UndoStore`.
+ */
 export const REPLACED_VALUES = '\x07'
 /**
- * Holds the receipt key of the last commit by a release that avoids google/leveldb#320. It must sort last: a
- * `PinnedScan` seeks to the end for each page, which would otherwise skip all deleted keys there.
+ * The key that marks a database as safe from the bug google/leveldb#320. Each commit by a release that avoids the bug
+ * stores here the key of its commit record (receipt). This key must sort last: a `PinnedScan` seeks to it for each
+ * page, and would otherwise have to step over all deleted keys at the end of the database.
  */
 export const FENCED_KEY = '\x08'
 
 const FORMAT = 1
 const CHECKSUM_BYTES = 4
-/** Size of a witness record: the value record's checksum (4 bytes) and size (4 bytes). */
+/**
+ * Size of a witness, the second record that verifies a value. It holds the value record's checksum (4 bytes) and size
+ * (4 bytes).
+ */
 export const WITNESS_BYTES = 8
 /** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
@@ -54,7 +61,10 @@ export function isIntact(key: string, sealed: Sealed): boolean {
   return sealed.length >= CHECKSUM_BYTES && sealed.readUInt32BE() === checksumOf(key, valueOf(sealed))
 }
 
-/** Whether a key's value record and witness record are both missing, or both intact and from the same write. */
+/**
+ * Whether a key's value record and the record that verifies it (the witness) are both missing, or both intact and from
+ * the same write.
+ */
 export function agree(key: string, sealed: Sealed | undefined, witness: Buffer | undefined): boolean {
   if (sealed === undefined || witness === undefined) return sealed === witness
   return sizeIn(witness) === sealed.length && isIntact(key, sealed) && witness.readUInt32BE() === sealed.readUInt32BE()
@@ -66,7 +76,10 @@ export function witnessOf(sealed: Sealed): Buffer {
   return witness
 }
 
-/** Returns the value record's size as stored in its witness record; -1 if the witness is damaged. */
+/**
+ * Returns the size of a value record, as stored in the record that verifies it (the witness); -1 if the witness is
+ * damaged.
+ */
 export function sizeIn(witness: Buffer): number {
   return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
 }
@@ -87,7 +100,10 @@ export function receiptKey(index: LogIndex): string {
   return RECEIPTS.gte + String(index).padStart(16, '0')
 }
 
-/** Returns the operation that records that no snapshot has spanned two writes up to the commit of this receipt. */
+/**
+ * Returns the operation that marks the database as safe from google/leveldb#320, up to the commit whose record has the
+ * key `lastReceipt`.
+ */
 export function fencedOperation(lastReceipt: string): Operation {
   return { type: 'put', key: FENCED_KEY, value: Buffer.from(lastReceipt) }
 }

@@ -1,7 +1,8 @@
-// Repairs and verifies, in place, a database that an earlier release has committed to. Its tables may be in the wrong
-// order (see `fenced-database.ts`), which misleads lookups by key, but not iterators. If LevelDB has already undone a
-// deletion, the record that came back lacks its counterpart, which is reported as corruption. The database is marked as
-// fenced last, so the next start repeats an interrupted repair.
+// Repairs and verifies, in place, a database written by an earlier release that didn't avoid google/leveldb#320 (see
+// `fenced-database.ts`). Its tables may be in the wrong order, so lookups by key can return old values, although
+// iterators are correct. If LevelDB has already undone a deletion, only one of the key's two records (value and
+// witness) is back, which is reported as corruption. The last step marks the database as repaired, so the next start
+// repeats an interrupted repair.
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
@@ -14,10 +15,13 @@ import { failDamaged, GuardedLevel, type GuardedLevelOptions, verify } from './g
 import { FENCED_KEY, fencedOperation, RECEIPTS } from './records.js'
 import { readPage, sizeOf } from './verified-reads.js'
 
-/** Bytes read between two log lines. */
+/** Progress is logged each time this many bytes have been read. */
 const PROGRESS_BYTES = 128 * 1024 * 1024
 
-/** Opens a database, and repairs it if necessary. @throws LevelError LEVEL_CORRUPTION; what `GuardedLevel.open` throws */
+/**
+ * Opens a database, and repairs it if its last commit was made by a release that didn't avoid google/leveldb#320.
+ * @throws LevelError LEVEL_CORRUPTION; what `GuardedLevel.open` throws
+ */
 export async function openRepaired(
   location: string,
   options: GuardedLevelOptions,
@@ -27,7 +31,8 @@ export async function openRepaired(
   try {
     const lastReceipt = await retryOnExhaustion(() => unfencedReceipt(database.reader), lacksFiles)
     if (lastReceipt === undefined) return database
-    // Close it, because a compaction would delete tables while they are read, and could still undo a deletion.
+    // Close the database while its table files are checked, because a compaction would delete them, and could still
+    // undo a deletion.
     await database.close()
     const keys = await keysToRepair(location, progressOf('Checking the tables of an earlier release', log))
     database = await GuardedLevel.open(location, options)
@@ -42,7 +47,10 @@ export async function openRepaired(
   }
 }
 
-/** Returns the key of the last receipt if an earlier release has stored it. */
+/**
+ * Returns the key of the last commit record (receipt) if a release that didn't avoid google/leveldb#320 stored it;
+ * otherwise undefined.
+ */
 async function unfencedReceipt(reader: Reader): Promise<string | undefined> {
   const lastReceipt = (await reader.iterator(RECEIPTS).all()).at(-1)?.[0]
   const [fenced] = await reader.getMany([FENCED_KEY])
@@ -63,14 +71,15 @@ function progressOf(message: string, log: ProgressLog): OnProgress {
 
 async function keysToRepair(location: string, onProgress: OnProgress): Promise<readonly MisorderedKey[]> {
   const keys = await retryOnExhaustion(() => findMisorderedKeys(location, onProgress), lacksFiles).catch(failDamaged)
-  // A key in a journal has a version that is newer than all tables, so it needs no repair, and may not be deleted.
+  // Skip keys that are in LevelDB's write-ahead log. Their latest version is newer than all tables, so they need no
+  // repair, and the repair must not delete them.
   const verified = await retryOnExhaustion(() => verify(location, 0), lacksFiles)
   const written = new Set(operationsIn(verified?.journals ?? []).map(([key]) => Buffer.from(key).toString()))
   return keys.filter(({ key }) => !written.has(key.toString()))
 }
 
 async function rewrite(database: Database, keys: readonly MisorderedKey[]): Promise<void> {
-  // Deletions come first, because only they can be lost in a compaction.
+  // Rewrite the deletions first, because a compaction during the repair can lose a deletion, but not a value.
   const deleted = keys.filter(({ isDeleted }) => isDeleted)
   await database.write(deleted.map(({ key }): Operation => ({ type: 'del', key: key.toString() })))
   for (const { key } of keys.filter(({ isDeleted }) => !isDeleted)) {

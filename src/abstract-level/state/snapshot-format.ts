@@ -69,7 +69,8 @@ function encodeRecords(entries: readonly Entry[]): Uint8Array {
 }
 
 /**
- * Decodes the complete snapshot records in `held`, up to the summary, and returns how many bytes the next record needs.
+ * Decodes the complete records in `held`, stopping after the summary record that ends a snapshot. Also returns how many
+ * bytes the next record needs.
  */
 function decodeRecords(held: Uint8Array): { entries: Entry[]; usedBytes: number; nextBytes: number } {
   const bytes = Buffer.from(held.buffer, held.byteOffset, held.length)

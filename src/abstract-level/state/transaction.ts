@@ -50,8 +50,8 @@ export class Transaction {
 
   /**
    * Ends the transaction and returns its writes.
-   * @throws the error of a failed read, even if the application caught it, because the read succeeded on the other
-   * nodes
+   * @throws the error of a failed read, even if the application caught it. The same read succeeded on the other nodes,
+   * so continuing would make the replicas diverge.
    */
   end(): Writes {
     this.#hasEnded = true

@@ -59,8 +59,8 @@ function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] 
 }
 
 /**
- * Evaluates the targets against etcd. They cover only separate puts and gets on the leader, the harder load, and
- * exclude etcd's client from its CPU time.
+ * Evaluates the performance targets, which are relative to etcd. They cover only puts and gets on the leader with each
+ * call in its own macrotask, which is the harder load. etcd's CPU time excludes its client.
  */
 function targetsOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly TargetResult[] {
   if (!workload.isSeparate || workload.isOnFollower || workload.operation === 'range') return []

@@ -16,7 +16,7 @@ import {
 } from './systems.js'
 
 export interface LevelRound extends LevelMeasurement {
-  /** Processor time per operation of all servers; NaN if the kernel doesn't report it. */
+  /** The CPU time of all servers together, per operation; NaN if the kernel doesn't report it. */
   readonly cpuUs: number
 }
 
@@ -26,7 +26,10 @@ export interface LevelResults {
 }
 
 const MAX_ATTEMPTS = 5
-/** How often the servers are polled for idleness. It is longer than the interval at which a state on disk commits. */
+/**
+ * How often the servers are polled for idleness. It is longer than the interval at which a node commits its state
+ * machine to disk.
+ */
 const POLL_MS = 200
 const MAX_POLLS = 25
 /**
@@ -74,7 +77,8 @@ async function measure(
   for (let attempt = 1; ; attempt += 1) {
     const before = readUsage(system.pids)
     const result = await system.measure(workload, seconds)
-    // Commits and compactions outlast the writes that cause them, and would be charged to the next load.
+    // Wait for the disk commits and compactions that the writes caused, or their CPU time would count towards the next
+    // load.
     if (workload.operation === 'put') await untilIdle(system)
     const { cpuUs } = usagePerOperation(result.operations, before, readUsage(system.pids))
     if (result.failure === null) return { ...result, cpuUs: cpuUs ?? Number.NaN }

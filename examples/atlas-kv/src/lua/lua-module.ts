@@ -1,8 +1,7 @@
-// Lua 5.1 as a WebAssembly module, byte-identical on every node.
-//
-// ANY CHANGE to the interpreter, to how its steps are counted, or to the Lua code around it changes the meaning of
-// existing log entries on nodes that apply them afterwards. Such a change needs a new state machine version, and a new
-// edition (edition.ts) alongside the old ones: see docs/reference/state-machine.md.
+// Lua 5.1 as a WebAssembly module, byte-identical on every node. After ANY CHANGE to the interpreter, to how its steps
+// are counted, or to the Lua code around it, existing log entries could give different results when they are applied
+// again. Such a change needs a new state machine version, and a new edition of the interpreter (edition.ts) alongside
+// the old editions: see docs/reference/state-machine.md.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

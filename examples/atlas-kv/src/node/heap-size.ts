@@ -1,17 +1,21 @@
-// How much long-lived data the JavaScript heap of this process can hold. V8 reports only a limit that includes its young
-// generation. The library makes the same correction for `openCluster`, but doesn't export it; a test keeps both equal.
+// Computes how much long-lived data the JavaScript heap of this process can hold. V8 reports only a limit that includes
+// its young generation, so the young generation is subtracted. The library does the same for `openCluster`, but doesn't
+// export that code; a test checks that both give the same result.
 import { getHeapStatistics } from 'node:v8'
 
 const MIB = 1024 * 1024
 /** Size of the young generation up to Node 22. Later releases reserve up to four times as much. */
 const YOUNG_BYTES: number = 48 * MIB
-/** V8 shrinks the young generation along with a small heap, so at least this share of the limit is left. */
+/**
+ * The old generation gets at least this share of the heap limit, because V8 shrinks the young generation when the heap
+ * is small.
+ */
 const MIN_OLD_SHARE = 0.4
 
 /** Returns the size limit of V8's old generation, in bytes. */
 export function oldGenerationBytes(): number {
   const limit = getHeapStatistics().heap_size_limit
-  // The flag gives the exact size. As in Node, its last occurrence wins.
+  // --max-old-space-size, if given, is the exact size. As in Node, the flag's last occurrence wins.
   const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
   const flagMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
   const estimate = Math.max(limit - YOUNG_BYTES, MIN_OLD_SHARE * limit)

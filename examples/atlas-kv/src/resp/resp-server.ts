@@ -69,7 +69,10 @@ export class RespServer {
   readonly #shared: Shared
   readonly #server: Server
   readonly #connections = new Set<RespConnection>()
-  /** Client connections whose commands are not read yet; null unless `holdClients` was called. */
+  /**
+   * Client connections that are accepted but not read from until `serve` is called; null unless `holdClients` was
+   * called.
+   */
   #held: Socket[] | null = null
   #nextId = 1
 

@@ -197,8 +197,8 @@ export class AtlasServer {
     const opened = this.#atlas.open()
     if (!isFound) this.#http?.holdRequests(opened)
     await opened
-    // An existing cluster may have contacted the new node during startup. Serve no clients then, because a single write
-    // would prevent the node from joining that cluster (H49).
+    // Serve no clients if the server is stopping, as it does when an existing cluster contacted the new node during
+    // startup. A single write would prevent the node from joining that cluster (H49).
     if (this.#isStopping) return
     this.#resp.serve()
     this.#access.watch()

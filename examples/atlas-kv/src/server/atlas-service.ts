@@ -1,6 +1,7 @@
-// Runs a server that can restart in-process. If the leader or the initial members of another cluster contact a
-// standalone node that has never been written to, the node leaves its single-node cluster and waits to be added. If
-// they go away, it runs standalone again. It also restarts a node that has discovered its cluster (`discovery.ts`).
+// Runs a server, and restarts it within the same process when its cluster changes. A standalone node that has never
+// been written to leaves its single-node cluster when the leader or the initial members of another cluster contact it,
+// and waits to be added. If that cluster doesn't add it in time, the node runs standalone again. The server is also
+// restarted when `discovery.ts` has found the node's cluster.
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { memberAddress, type Peer } from '../config/values.js'
@@ -36,7 +37,7 @@ export class AtlasService {
   #started: Promise<void> = Promise.resolve()
   /** Timer that makes the node run standalone again if no cluster adds it in time. */
   #waiting: NodeJS.Timeout | undefined
-  /** The kinds of discovery result that were already handled, because each may be reported repeatedly. */
+  /** The kinds of discovery result that were already handled. Discovery may report the same kind repeatedly. */
   readonly #discovered = new Set<Discovered['type']>()
 
   constructor(given: AtlasServiceOptions) {
@@ -124,7 +125,8 @@ export class AtlasService {
     const { logger } = this.#given
     await this.#started
     if (this.#isStopping || this.#server.membership.isMember || this.#discovered.has(found.type)) return
-    // Without authentication, trust only a cluster found at this node's own --raft-peers addresses.
+    // A cluster found at this node's own --raft-peers addresses is always trusted. Other results come from nodes that
+    // contacted this one, so they require authentication and an explicit node id.
     if (found.type !== 'cluster' && !(this.#isNamed && authenticatesLeaders(this.#options))) return
     this.#discovered.add(found.type)
     clearTimeout(this.#waiting)

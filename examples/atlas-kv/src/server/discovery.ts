@@ -1,5 +1,6 @@
-// Finds the cluster of a node with an empty store when the nodes' --raft-peers are incomplete. It only reports what it
-// finds: the service restarts the node accordingly, and the library's bootstrap or an ordinary join does the rest.
+// Finds the cluster that a node with an empty store belongs to, when some nodes' --raft-peers lists are incomplete.
+// This module only reports what it finds. `atlas-service.ts` then restarts the node, which bootstraps or joins the
+// cluster in the ordinary way.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError, type Logger, type Message } from 'helios-raft'
 import type { TcpTransport } from 'helios-raft/tcp'
@@ -15,11 +16,20 @@ const FIRST_PAUSE_MS = 500
 const MAX_PAUSE_MS = 4_000
 
 export type Discovered =
-  /** These peers are waiting for this node, which has no bootstrap list, to create a cluster with them. */
+  /**
+   * This node has no bootstrap list (the list of initial members), and these peers are waiting to create a cluster with
+   * it.
+   */
   | { readonly type: 'peers'; readonly peers: readonly Peer[] }
-  /** This node's peers have created a cluster without it. Its members serve clients at these addresses. */
+  /**
+   * This node's peers have created a cluster without this node. `join` holds the client addresses of that cluster's
+   * members.
+   */
   | { readonly type: 'cluster'; readonly join: readonly Address[] }
-  /** This node has no bootstrap list, and its id belongs to a member whose store is lost. */
+  /**
+   * This node has no bootstrap list, and a cluster already has a member with this node's id but a different store, as
+   * after a lost disk.
+   */
   | { readonly type: 'lostStore' }
 
 interface DiscoveryOptions {
@@ -49,12 +59,15 @@ export class Discovery {
   /** Begins discovery. Call this once the Raft node has started. */
   start(): void {
     const { options, entry, onDiscovered } = this.#given
-    // Don't join a lone peer automatically: it may be an unrelated standalone server.
+    // Join automatically only if there are several peers, because a single peer may be an unrelated standalone server.
     const mayJoin = options.peers.length > 1 && !isWildcard(options.raft) && options.raft.port !== 0
     if (mayJoin && !entry.isRecorded && onDiscovered !== undefined) this.#search = this.#searchPeerCluster(onDiscovered)
   }
 
-  /** Stops the search for a cluster. If a peer doesn't answer, the promise resolves only once the transport stops. */
+  /**
+   * Stops the search for a cluster. If the search is waiting for a peer that doesn't answer, the promise resolves only
+   * once the transport has stopped.
+   */
   stop(): Promise<void> {
     this.#ended.abort()
     return this.#search
@@ -68,7 +81,7 @@ export class Discovery {
     if (id === creator && !isMember()) transport.send({ id }, listMessage(list))
   }
 
-  /** Handles a message that carries a bootstrap list, and returns whether it did. */
+  /** Handles the message if it carries a bootstrap list. Returns true for such a message, and false for any other. */
   intercepts(from: string, message: Message): boolean {
     const list = listIn(message)
     if (list === null) return false
@@ -91,8 +104,8 @@ export class Discovery {
   }
 
   /**
-   * Asks the peers that keep refusing this node's connections for their members, until this node has joined. Never
-   * rejects.
+   * Repeatedly asks the peers that refuse this node's connections who the members of their cluster are, until this node
+   * has joined a cluster. Never rejects.
    */
   async #searchPeerCluster(onDiscovered: (found: Discovered) => void): Promise<void> {
     const { options, logger } = this.#given
@@ -102,8 +115,8 @@ export class Discovery {
     for (let pauseMs = FIRST_PAUSE_MS; await this.#pause(pauseMs); pauseMs = Math.min(MAX_PAUSE_MS, 2 * pauseMs)) {
       const before = refusing
       refusing = await this.#refusingPeers()
-      // Ask only peers that refused twice in a row, because an unused standalone peer refuses briefly while it leaves
-      // its cluster.
+      // Ask only peers that refused twice in a row. A standalone peer without data also refuses, but only briefly,
+      // while it leaves its single-node cluster.
       const peers = refusing.filter((peer) => before.includes(peer))
       if (peers.length === 0 || !this.#isSearching) continue
       const answer = await cluster.ask(peers).catch((error: unknown) => errorText(error))

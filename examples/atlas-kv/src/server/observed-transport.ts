@@ -7,8 +7,8 @@ export interface TransportObserver {
   /** Called when this node refuses a peer because it belongs to another cluster. */
   onForeignPeer?(): void
   /**
-   * Called when a peer refuses this node and sends a hint. For a node without a cluster, this means that its id belongs
-   * to a member with a different store.
+   * Called when a peer refuses this node's handshake and includes a hint with the refusal. If this node has no cluster,
+   * that means the peer's cluster already has a member with this node's id but a different store.
    */
   onRefusalHint?(): void
   onPeerStatus?(id: string, isUp: boolean): void

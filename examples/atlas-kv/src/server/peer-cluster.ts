@@ -1,6 +1,7 @@
-// Finds a cluster that this node's peers created without it, because their bootstrap lists omit it. The peers refuse
-// this node, whose list differs, so a temporary in-memory node asks them instead. The temporary node connects only to
-// nodes whose bootstrap list is exactly these peers, so no bootstrap can count it as a member (H113).
+// Finds a cluster that this node's peers created without it, because their bootstrap lists omit this node. The peers
+// refuse connections from this node, whose bootstrap list differs from theirs, so a temporary in-memory node asks them
+// for the cluster's members. The temporary node connects only to nodes whose bootstrap list names exactly these peers,
+// so no cluster that is being created can count the temporary node as a member (H113).
 import { type Member, MemoryNetwork, type Message, memoryStorage, RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, type Peer } from '../config/values.js'
@@ -9,11 +10,17 @@ import { ObservedTransport } from './observed-transport.js'
 
 /** Timeout for the peers' answer to a query for their members, in ms. */
 const ANSWER_MS = 1_000
-/** A harmless query: a member answers a non-member's request of term 0 with its configuration, and changes nothing. */
+/**
+ * The query for a cluster's members. A member answers a non-member's membership request in term 0 with the cluster's
+ * configuration, and changes nothing.
+ */
 const QUESTION: Message = { type: 'membershipRequest', term: 0, boot: 0, number: 0, change: null, force: false }
 const NO_STATE = { apply: (): null => null, async *snapshot(): AsyncIterable<Uint8Array> {}, async restore() {} }
 
-/** The cluster's members; `idTaken` if this node's id is one of them; null if no such cluster has answered. */
+/**
+ * The members of the peers' cluster; `idTaken` if a member already has this node's id; null if no cluster of these
+ * peers has answered.
+ */
 type Answer = readonly Member[] | 'idTaken' | null
 
 export class PeerCluster {

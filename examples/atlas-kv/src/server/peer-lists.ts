@@ -1,12 +1,14 @@
-// Sends the bootstrap list to the node that must create the cluster, in case that node was started without a list. The
-// node accepts a list only if all other listed nodes sent the same one (H113). The library's bootstrap then runs
-// unchanged, so the cluster is still created only when all listed nodes are present with empty stores (H112).
+// Lets nodes send their bootstrap list (the list of initial members) to the node that must create the cluster, in case
+// that node was started without a list. The receiver accepts a list only if all other nodes on the list sent the same
+// list (H113). The library's ordinary bootstrap then runs, so the cluster is still created only when all listed nodes
+// are present with empty stores (H112).
 import type { Message } from 'helios-raft'
 import { addressOf, isWildcard, type Peer } from '../config/values.js'
 
 /**
- * Encodes a bootstrap list as a request to add its members. No real request has boot number 0 and no leader has term 0,
- * so a node that doesn't expect lists answers that it isn't the leader and changes nothing.
+ * Encodes a bootstrap list as a membership request that adds the listed nodes. The fields `boot` and `term` are 0,
+ * which no real request's `boot` and no leader's term ever is. A node that doesn't expect lists therefore answers that
+ * it isn't the leader, and changes nothing.
  */
 export function listMessage(list: readonly Peer[]): Message {
   const members = list.map(({ id, address }) => ({ id, address, suffrage: 'voter' as const }))
@@ -30,7 +32,8 @@ export function agreedPeers(self: string, lists: ReadonlyMap<string, readonly Pe
     const theirs = others.map(({ id }) => lists.get(id) ?? [])
     if (others.length === 0 || others.length === list.length) continue
     if (theirs.some((each) => idsOf(each) !== idsOf(list))) continue
-    // A node that listens on all interfaces doesn't know its own address, but the others do.
+    // A node that listens on all interfaces lists itself with a wildcard address, so take its address from another
+    // node's list.
     const named = theirs.flat().filter(({ address }) => isDialable(address))
     const peers = others.flatMap((peer) => named.find(({ id }) => id === peer.id) ?? [])
     if (peers.length === others.length) return peers

@@ -271,7 +271,10 @@ export class RaftAtlas {
     await searched
   }
 
-  /** Whether the node has an empty store, and waits to be dialled before it creates a single-node cluster. */
+  /**
+   * Whether the node has an empty store and is about to create a single-node cluster, but is first waiting for an
+   * existing cluster to connect to it.
+   */
   get #isAboutToRunAlone(): boolean {
     return this.node.status().role === 'follower' && !this.isMember && this.isAlone
   }

@@ -62,14 +62,15 @@ export function authenticatesLeaders({ raftListen, tls, raftSecret, insecure }: 
 }
 
 /**
- * Renames the log directory if no client has written to the log. Returns whether the node is now free to join a
+ * Moves the log directory aside if no client has written to the log. Returns whether the node is now free to join a
  * cluster.
  */
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
   // Strip any trailing slash, which would put the new path inside the directory.
   const directory = pathOf(dirname(given), basename(given))
   const use = await useOf(directory, nodeId)
-  // Leave an empty store in place, because a node that is creating a cluster may already have recorded the store's id.
+  // Leave an empty store in place, because a peer that is creating a cluster with this node may already have recorded
+  // this store's id.
   if (use !== 'unused') return use === 'empty'
   if ((await lstat(directory)).isSymbolicLink()) {
     // Renaming would move only the symlink, and the new log would be created on the wrong disk.

@@ -103,8 +103,8 @@ async function serve(file: string, directory: string, again: string, signal: Abo
 }
 
 /**
- * Loads a backup into a state machine, using a node without a network. Its storage is a temporary directory in `parent`,
- * because in-memory storage would hold the whole backup in addition to the state.
+ * Loads a backup into a state machine, using a node without a network. The node's storage is a temporary directory in
+ * `parent`, because in-memory storage would hold the whole backup in addition to the state.
  */
 async function stateIn(file: string, parent: string): Promise<KvStateMachine> {
   const machine = new KvStateMachine()

@@ -14,7 +14,9 @@ export interface OpenLog {
   readonly directory: string
   readonly storage: NodeStorage
   readonly log: RestoredLog
-  /** Errors for damaged entries that `log` omits because the snapshot covers them. A starting node skips them too. */
+  /**
+   * The errors for damaged entries that the snapshot covers. `log` omits those entries, and so does a node at startup.
+   */
   readonly skipped: readonly Error[]
 }
 
@@ -44,7 +46,10 @@ export async function withLog<T>(directory: string, use: (open: OpenLog) => Prom
   }
 }
 
-/** Returns the last index in the latest snapshot, after reading all of it; 0 if there is none or it is damaged. */
+/**
+ * Verifies the latest snapshot by reading all of it, and returns its lastIncludedIndex; 0 if there is no snapshot or it
+ * is damaged.
+ */
 export async function intactSnapshotIndex({ snapshotStore }: NodeStorage): Promise<number> {
   try {
     const snapshot = await snapshotStore.latest()

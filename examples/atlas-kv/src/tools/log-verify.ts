@@ -30,8 +30,8 @@ interface Findings {
 }
 
 /**
- * Reads every log entry. Damage that the snapshot covers is returned as `covered`, and reading resumes after the
- * snapshot.
+ * Reads every log entry. If a damaged entry is covered by the snapshot, its error is returned in `covered`, and reading
+ * resumes at the first entry after the snapshot.
  */
 async function verifyEntries(open: OpenLog): Promise<Findings & { readonly covered: readonly Error[] }> {
   const { log } = open
@@ -60,8 +60,8 @@ async function verifyEntries(open: OpenLog): Promise<Findings & { readonly cover
       if (!isRaftError(error, 'RAFT_CORRUPTION') || snapshotIndex < next) {
         const place = next === first ? 'at its first entry' : `after entry ${next - 1}`
         problems.push(`the log can't be read ${place}: ${errorText(error)}`)
-        // One read may span the snapshot's last index, so the reads before and after that index can hit the same
-        // damage.
+        // Report no damage as covered. An earlier read that extended past the snapshot's last index may have failed on
+        // this same damage, which the snapshot doesn't cover.
         return { lines: entryLines(log, { count, sizeBytes }), problems, covered: [] }
       }
       covered.push(error)

@@ -45,8 +45,9 @@ async function write(resp: number): Promise<void> {
 }
 
 /**
- * Starts a single-node cluster with data, on either a member's ports or its own. Without `--raft=false`, a node on a
- * member's ports would find out that it has lost its disk, and refuse the write.
+ * Starts a single-node cluster with data, on ports that may be those of another cluster's member. It needs
+ * `--raft=false`: otherwise that cluster would contact the node, which would conclude that it is a member with a lost
+ * disk, and refuse the test's write.
  */
 async function startStandalone(
   id: string,

@@ -112,7 +112,7 @@ describe.each([
     for (const { process } of servers) await process.waitForOutput(/voters=(node-\d,){2}node-\d /)
   })
 
-  it('a cluster keeps its data when all servers are killed, and node-1 accepts no write while it alone has restarted', async () => {
+  it('after all servers are killed, node-1 accepts no write until the others have restarted too, and the cluster keeps its data', async () => {
     const servers = await runningCluster(lists)
     const [first, ...others] = servers
     for (const { process } of servers) await process.kill()
@@ -145,7 +145,7 @@ describe.each([
     expect(await first.ask('GET', 'k')).toBe('kept')
   })
 
-  it('two of three members that both lost their disks create no new cluster', async () => {
+  it('when two of three members lose their disks, those two create no new cluster', async () => {
     const [first, second, third] = await runningCluster(lists)
     await Promise.all([first.wipe(), second.wipe(), third.process.kill()])
     await second.start()
@@ -159,7 +159,7 @@ describe.each([
 })
 
 describe('a node without peers', { timeout: 180_000 }, () => {
-  it('a member without --raft-peers that lost its disk and was refused by its cluster never runs standalone, even after a restart', async () => {
+  it('a member without --raft-peers never runs standalone, even after a restart, once its cluster has refused it for having lost its disk', async () => {
     const [first, ...others] = await runningCluster(NONE_ON_FIRST)
     await first.wipe()
     await first.start()
@@ -196,7 +196,7 @@ describe('a node without peers', { timeout: 180_000 }, () => {
 })
 
 describe('a node that its peers leave out', { timeout: 180_000 }, () => {
-  it("a node that its peers' lists omit joins their running cluster, and doesn't rejoin after it is removed", async () => {
+  it("a node that is missing from its peers' --raft-peers lists joins their running cluster, and doesn't rejoin after it is removed", async () => {
     const servers = await serversWith(SAME_LINE)
     const [first, second, third] = servers
     await Promise.all([second.start(), third.start()])
@@ -211,7 +211,7 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
     expect(await statusOf(second)).toMatch(/raft_voters:2\r/)
   })
 
-  it("a node that its peers' lists omit can't join their cluster without the cluster's password", async () => {
+  it("a node that is missing from its peers' --raft-peers lists can't join their cluster without the cluster's password", async () => {
     const [[first, ...others], { directory }] = [await serversWith(SAME_LINE), await createSecuritySettings()]
     for (const server of others) await server.start(`--requirepass-file=${directory}/password`)
     await first.start()

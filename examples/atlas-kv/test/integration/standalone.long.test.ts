@@ -112,7 +112,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
-  it('if two nodes were started without --raft-peers, the logs advise adding the flag, and restarting the first with it forms the cluster', async () => {
+  it('if two of three nodes were started without --raft-peers, the logs advise adding the flag, and the cluster forms once the first node restarts with the flag', async () => {
     const nodes = await threeNodes()
     const [first, second, third] = nodes
     const [called, other] = [first.alone(), second.alone()]

@@ -1,4 +1,5 @@
-// The heap size from which Atlas KV derives its limits. In these tests V8 reports far more than the flag, as Node 24 does.
+// Tests the heap size from which Atlas KV derives its limits. In these tests V8 reports a heap limit far above
+// --max-old-space-size, as it does on Node 24.
 import { totalmem } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
@@ -28,7 +29,7 @@ it.each([
   ['', ['--max_old_space_size=256']],
   ['--max-old-space-size=512', ['--max-old-space-size=256']],
 ])(
-  'Atlas KV and openCluster assume the same heap with NODE_OPTIONS=%j and the arguments %j',
+  'Atlas KV and openCluster compute the same heap size with NODE_OPTIONS=%j and the Node.js arguments %j',
   (nodeOptions, execArgv) => {
     startWith(nodeOptions, execArgv)
     const totalBytes = Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem())

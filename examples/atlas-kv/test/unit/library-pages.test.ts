@@ -1,4 +1,5 @@
-// The guides to tuning and troubleshooting mention flags and metrics: these exist, and each flag sets the option it is listed with.
+// Checks that the flags and metrics in the tuning and troubleshooting guides exist, and that each flag sets the option
+// that the guide lists for it.
 import { describe, expect, it } from 'vitest'
 import { read } from '../../../../test/unit/docs/references.js'
 import { resolveAtlasOptions } from '../../src/config/options.js'

@@ -196,7 +196,7 @@ describe('damage in an older segment, with a snapshot', () => {
     ['a damaged entry', 15, () => flip('large 12')],
     ['a missing segment', 27, () => rmSync(segment())],
   ])(
-    'log verify advises starting the node if the snapshot covers the damage (%s)',
+    'the `log verify` command advises starting the node if the snapshot covers the damaged entries (%s)',
     async (_, snapshotIndex, damage) => {
       await writeWithSnapshot(snapshotIndex)
       damage()
@@ -207,7 +207,7 @@ describe('damage in an older segment, with a snapshot', () => {
     },
   )
 
-  it('log verify advises replacing the node if the damage lies after the snapshot', async () => {
+  it('the `log verify` command advises replacing the node if a damaged entry comes after the snapshot', async () => {
     await writeWithSnapshot(10)
     flip('large 12')
     const { text } = await verifyLog(data)

@@ -1,4 +1,4 @@
-// Tests which of its peers' bootstrap lists a node without its own list accepts.
+// Tests when a node that has no bootstrap list accepts a list that its peers send.
 import { decodeMessage, encodeMessage } from 'helios-raft'
 import { expect, it } from 'vitest'
 import type { Peer } from '../../src/config/values.js'

@@ -75,7 +75,7 @@ const set: KvCommand = {
   returnPrevious: false,
 }
 
-it('leaveCluster treats a store without a cluster as free to join one, and leaves its directory in place', async () => {
+it("leaveCluster reports that a node whose store has no cluster is free to join one, and leaves the store's directory in place", async () => {
   const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
   const node = new RaftNode({
     ...{ id: self.id, logStore: storage.logStore, snapshotStore: storage.snapshotStore },
