@@ -149,7 +149,7 @@ describe('writes of a ReplicatedLevel', () => {
 })
 
 describe('reads of a ReplicatedLevel', () => {
-  it('ReplicatedLevel reads share a read barrier only if they began before it was requested', async () => {
+  it("a ReplicatedLevel read shares another read's barrier only if it began before that barrier was requested", async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.open()
@@ -163,7 +163,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(driver.barriers).toBe(2)
   })
 
-  it('ReplicatedLevel reads whose barriers pass together share one LevelDB call, and each gets its own values', async () => {
+  it('ReplicatedLevel reads whose read barriers complete together share one LevelDB call, and each read gets its own values', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.batch(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: key.toUpperCase() })))
@@ -180,7 +180,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect([driver.barriers, getMany.mock.calls.length]).toEqual([2, 1])
   })
 
-  it("a pending ReplicatedLevel read doesn't see a later write through the same object, and delays only writes to its keys", async () => {
+  it('a pending ReplicatedLevel read is unaffected by a later write on the same object, and delays only writes to the keys that it reads', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', 'old')
@@ -196,7 +196,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect([await read, await iterator.all(), await db.get('key')]).toEqual(['old', ['old'], 'new'])
   })
 
-  it("a pending ReplicatedLevel read doesn't see a later write, even if a newer read of the same key has failed", async () => {
+  it('a pending ReplicatedLevel read is unaffected by a later write, even if a newer read of the same key has failed', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('key', 'old')
@@ -228,7 +228,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(readdirSync(driver.folder).sort()).toEqual(['current-db', 'db-1'])
   })
 
-  it('a ReplicatedLevel iterator with a limit of 1 skips many uncommitted deletions in few LevelDB reads', async () => {
+  it("a ReplicatedLevel iterator with a limit of 1 needs few LevelDB reads to skip many deletions that aren't on disk yet", async () => {
     const driver = await Driver.open()
     const db = driver.level()
     await db.put('last', '')
@@ -240,7 +240,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(iterators.mock.calls.length).toBeLessThanOrEqual(8)
   })
 
-  it('ReplicatedLevel iterators and snapshots can be aborted or closed while waiting for a majority, and leak no view', async () => {
+  it('ReplicatedLevel iterators and snapshots that are aborted or closed while waiting for a majority leave no read view open', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const { opened, open } = gate()
@@ -341,7 +341,7 @@ describe('conditional writes', () => {
     },
   )
 
-  it('ReplicatedLevel refuses ifUnchanged with range reads, with clear, and with an untracked or foreign snapshot', async () => {
+  it('ReplicatedLevel refuses range reads on a tracking snapshot, and ifUnchanged with clear or with an untracked or foreign snapshot', async () => {
     const db = (await Driver.open()).level()
     const foreign = (await Driver.open()).level()
     await Promise.all([db.open(), foreign.open()])

@@ -30,7 +30,7 @@ function write(level: SmallLevel, key: string, value: string | null): Promise<vo
 }
 
 describe('classic-level', () => {
-  it('classic-level is the release whose native code was read for snapshots, flushes and iterators', () => {
+  it('the installed classic-level is the version whose native code was reviewed for snapshot, flush and iterator behaviour', () => {
     const requireFromLevel = createRequire(createRequire(import.meta.url).resolve('level'))
     expect(requireFromLevel('classic-level/package.json').version).toBe('3.0.0')
   })
@@ -39,7 +39,7 @@ describe('classic-level', () => {
     ['an old value if a snapshot', 'held', 3],
     ['an old value if an iterator', 'iterator', 3],
     ['the new value if only a PinnedScan', 'scan', tableFiller().length],
-  ])('a LevelDB lookup returns %s was open while two versions were compacted', async (_, holder, length) => {
+  ])('a LevelDB lookup returns %s was open while two versions of the key were compacted', async (_, holder, length) => {
     const level = await openLevel()
     const put = (key: string, value: Buffer) =>
       level.batch().put('\x00', Buffer.of()).put(key, value).put('z', Buffer.of()).write()
@@ -63,7 +63,7 @@ describe('classic-level', () => {
     expect(newestJournal()).not.toBe(first)
   })
 
-  it("a LevelDB iterator keeps its snapshot's content after that is closed, and every key is deleted and compacted", async () => {
+  it("a LevelDB iterator still returns its snapshot's data after the snapshot is closed and every key is deleted and compacted", async () => {
     const level = await openLevel()
     await write(level, 'in table', 'old').then(() => flush(level))
     await write(level, 'in memtable', 'old')
@@ -76,7 +76,7 @@ describe('classic-level', () => {
     expect(entries).toEqual(['in memtable', 'in table'].map((key) => [key, seal(key, Buffer.from('old'))]))
   })
 
-  it('a PinnedScan reports an unreadable table, which the LevelDB iterator skips until the end of its range', async () => {
+  it("a PinnedScan fails on an unreadable table file, although LevelDB's iterator reports no error before the end of its range", async () => {
     const level = await openLevel()
     for (const key of ['a', 'b', 'c', 'd']) await write(level, key, 'old')
     await flush(level)

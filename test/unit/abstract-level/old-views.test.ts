@@ -20,7 +20,10 @@ import { errorOf } from '../../support/test-cluster.js'
 
 const BYTES = { valueEncoding: 'buffer' }
 
-/** Opens a state whose databases the test can reach: the current one first, then the scratch databases. */
+/**
+ * Opens a LevelState and exposes its LevelDB databases: first the main database, then the temporary databases that keep
+ * overwritten values.
+ */
 async function openExposed() {
   const levels: SmallLevel[] = []
   const hooks = { beforeWrite: async (_level: SmallLevel): Promise<unknown> => undefined }
@@ -45,7 +48,7 @@ async function openExposed() {
     await (value === null ? db.del(key) : db.put(key, Buffer.from(value), BYTES))
     await driver.commit()
   }
-  /** Compacts at the start of a write, which is when LevelDB itself flushes. */
+  /** Runs a compaction at the start of a write, which is when LevelDB itself would flush its memtable. */
   const compact = async (how: (level: SmallLevel) => Promise<void>) => {
     hooks.beforeWrite = async (level) => level === levels[0] && how(level)
     await driver.commit()
@@ -59,19 +62,22 @@ describe('an old view of a LevelState', () => {
     ['an iterator', (db) => db.iterator().next()],
     ['a snapshot of the database', (db) => db.snapshot()],
     ['a snapshot of the state', (_, state) => state.snapshot()[Symbol.asyncIterator]().next()],
-  ])('a get returns the newest value if %s was open while LevelDB compacted two versions', async (_, openView) => {
-    const { driver, db, commit, compact } = await openExposed()
-    for (const how of [flush, compactAll]) await commit('b', tableFiller()).then(() => compact(how))
-    await openView(db, driver.state)
-    const newest = tableFiller()
-    await commit('k', 'old').then(() => compact(flush))
-    await commit('k', newest).then(() => compact(compactFirstTable))
-    expect(newest.equals((await db.get<string, Buffer>('k', BYTES))!)).toBe(true)
-    expect(driver.corruptions).toEqual([])
-  })
+  ])(
+    'a get returns the newest value even if %s was open while LevelDB compacted two versions of the key',
+    async (_, openView) => {
+      const { driver, db, commit, compact } = await openExposed()
+      for (const how of [flush, compactAll]) await commit('b', tableFiller()).then(() => compact(how))
+      await openView(db, driver.state)
+      const newest = tableFiller()
+      await commit('k', 'old').then(() => compact(flush))
+      await commit('k', newest).then(() => compact(compactFirstTable))
+      expect(newest.equals((await db.get<string, Buffer>('k', BYTES))!)).toBe(true)
+      expect(driver.corruptions).toEqual([])
+    },
+  )
 
   it.each([false, true])(
-    'an iterator from before the first commit is empty after two commits (reverse: %s)',
+    'an iterator opened on an empty database returns nothing, even after two commits to LevelDB (reverse: %s)',
     async (reverse) => {
       const driver = await Driver.open()
       const db = driver.level('db', { consistency: 'local' })
@@ -82,7 +88,7 @@ describe('an old view of a LevelState', () => {
     },
   )
 
-  it('a commit waits for a LevelDB read in progress, but a later read waits for neither', async () => {
+  it('a commit to LevelDB waits for a read in progress, but a later read waits for neither the commit nor that read', async () => {
     const { driver, db, levels, hooks, commit } = await openExposed()
     await commit('a', '1')
     const { opened, open } = gate()
@@ -103,7 +109,7 @@ describe('an old view of a LevelState', () => {
     expect(events).toEqual(['read 1', 'slow read', 'write'])
   })
 
-  it('snapshots and iterators of many ages each show their own state, also during a commit (seed 1)', async () => {
+  it('snapshots and iterators opened at different times each return the data as of their opening, even during a commit (seed 1)', async () => {
     let seed = 1
     const random = (bound: number) => (seed = (seed * 48271) % 2147483647) % bound
     const driver = await Driver.open()
@@ -146,7 +152,7 @@ describe('an old view of a LevelState', () => {
     expect(readdirSync(driver.folder)).toEqual(['db-0'])
   })
 
-  it('an old snapshot returns deleted values of several pages, in pages of bounded size', async () => {
+  it('a snapshot returns large values that were deleted after it was taken, in pages of bounded size', async () => {
     const { driver, db, commit } = await openExposed()
     const value = 'x'.repeat(LEVEL_LIMITS.pageBytes / 2)
     const keys = ['a', 'b', 'c', 'd', 'e']
@@ -163,17 +169,20 @@ describe('an old view of a LevelState', () => {
     [LEVEL_LIMITS.pinnedScans - 1, 0],
     [LEVEL_LIMITS.pinnedScans, 0],
     [LEVEL_LIMITS.pinnedScans + 1, 1],
-  ])('%i old iterators need %i scratch databases', async (count, scratchCount) => {
-    const { db, levels, commit } = await openExposed()
-    await commit('a', 'first')
-    const iterators = Array.from({ length: count }, () => db.values())
-    for (const value of ['second', 'third', 'fourth']) await commit('a', value)
-    expect(levels).toHaveLength(1 + scratchCount)
-    for (const iterator of iterators) expect(await iterator.all()).toEqual(['first'])
-    expect(levels.slice(1).filter(({ status }) => status === 'open')).toEqual([])
-  })
+  ])(
+    '%i iterators that stay open across commits need %i temporary databases for overwritten values',
+    async (count, scratchCount) => {
+      const { db, levels, commit } = await openExposed()
+      await commit('a', 'first')
+      const iterators = Array.from({ length: count }, () => db.values())
+      for (const value of ['second', 'third', 'fourth']) await commit('a', value)
+      expect(levels).toHaveLength(1 + scratchCount)
+      for (const iterator of iterators) expect(await iterator.all()).toEqual(['first'])
+      expect(levels.slice(1).filter(({ status }) => status === 'open')).toEqual([])
+    },
+  )
 
-  it('a snapshot that is open for only one commit needs no scratch database', async () => {
+  it('a snapshot that stays open across only one commit needs no temporary database for overwritten values', async () => {
     const { db, levels, commit } = await openExposed()
     for (const value of ['1', '2', '3']) {
       const snapshot = db.snapshot()
@@ -182,7 +191,7 @@ describe('an old view of a LevelState', () => {
     expect(levels).toHaveLength(1)
   })
 
-  it('the saved values stay bounded if a snapshot is always open and keys come and go', async () => {
+  it('the old values kept for snapshots stay bounded, even if some snapshot is always open while keys are added and deleted', async () => {
     const { db, levels, commit } = await openExposed()
     const snapshots = []
     for (let round = 0; round < 60; round++) {
@@ -203,25 +212,28 @@ describe('an old view of a LevelState', () => {
       },
     ],
     ['has lost a value', ({ levels }) => levels[1]!.clear({ gte: REPLACED_VALUES })],
-  ])('only the old snapshot fails if its scratch database %s', async (_, injectFault) => {
-    const exposed = await openExposed()
-    const { driver, db, commit } = exposed
-    await commit('a', 'first')
-    const snapshot = db.snapshot()
-    await commit('a', 'second').then(() => commit('b', 'second'))
-    await injectFault(exposed)
-    await commit('a', 'third')
-    for (const read of [
-      () => db.get('a', { snapshot }),
-      async () => db.getSync('a', { snapshot }),
-      () => db.iterator({ snapshot }).all(),
-    ])
-      expect(await errorOf(read())).toMatchObject({ code: 'LEVEL_IO_ERROR', retryable: true })
-    expect([await db.values().all(), driver.corruptions]).toEqual([['third', 'second'], []])
-  })
+  ])(
+    'reads from an old snapshot fail, but current reads succeed, if the temporary database of overwritten values %s',
+    async (_, injectFault) => {
+      const exposed = await openExposed()
+      const { driver, db, commit } = exposed
+      await commit('a', 'first')
+      const snapshot = db.snapshot()
+      await commit('a', 'second').then(() => commit('b', 'second'))
+      await injectFault(exposed)
+      await commit('a', 'third')
+      for (const read of [
+        () => db.get('a', { snapshot }),
+        async () => db.getSync('a', { snapshot }),
+        () => db.iterator({ snapshot }).all(),
+      ])
+        expect(await errorOf(read())).toMatchObject({ code: 'LEVEL_IO_ERROR', retryable: true })
+      expect([await db.values().all(), driver.corruptions]).toEqual([['third', 'second'], []])
+    },
+  )
 
   it.each([false, true])(
-    'an old iterator reports a value without its witness record (reverse: %s)',
+    "an iterator that stays open across commits reports corruption if a value's verification record is missing (reverse: %s)",
     async (reverse) => {
       const { driver, db, levels, commit } = await openExposed()
       for (const key of ['a', 'b', 'c']) await commit(key, 'value')

@@ -1,4 +1,5 @@
-// Tests the start on a database in which google/leveldb#320 has struck under an earlier release.
+// Tests starting on a database that an earlier release wrote, and in which a LevelDB compaction bug
+// (google/leveldb#320) has brought back old values.
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,11 +25,11 @@ import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 const OLD = Buffer.from('old')
-/** A key so long that its tombstone fills the table that `ALMOST_FULL` begins. */
+/** A key so long that its tombstone fills up a table file that already holds `ALMOST_FULL` bytes. */
 const LONG_KEY = `k${randomBytes(48 * 1024).toString('base64')}`
 const ALMOST_FULL = TABLE_BYTES - 32 * 1024
 
-/** Commits as a release without the fence does. */
+/** Commits as an earlier release does, without the protection against google/leveldb#320 in `fenced-database.ts`. */
 function commitUnfenced(level: SmallLevel, writes: Record<string, Buffer | null>, index = 1): Promise<void> {
   const operations: Operation[] = [
     { type: 'put', key: '\x00', value: Buffer.of() },
@@ -40,7 +41,10 @@ function commitUnfenced(level: SmallLevel, writes: Record<string, Buffer | null>
   return level.batch(operations)
 }
 
-/** Returns a state's folder in which LevelDB's lookup of `key` finds the value that `writes` has replaced. */
+/**
+ * Creates a LevelState folder in which LevelDB wrongly returns the old value of `key`, although `writes` has replaced
+ * that value.
+ */
 async function affectedFolder(
   key: string,
   writes: Record<string, Buffer | null>,
@@ -72,7 +76,9 @@ async function start(folder: string): Promise<object[]> {
   return lines
 }
 
-/** Compacts the table with the tombstone again, now that no snapshot keeps it. */
+/**
+ * Compacts the table file that holds the tombstone again. No snapshot is open any more, so LevelDB drops the tombstone.
+ */
 async function dropTombstone(level: SmallLevel): Promise<void> {
   const neighbour = '\x05db\0c'
   await level.put(neighbour, await level.get(neighbour))
@@ -84,7 +90,7 @@ const DELETION = { c: randomBytes(ALMOST_FULL), [LONG_KEY]: null }
 afterEach(() => void vi.restoreAllMocks())
 
 describe('a LevelState of an earlier release', () => {
-  it('a LevelState recovers the newest value if LevelDB has put an older one above it', async () => {
+  it("a LevelState recovers a key's newest value if a LevelDB compaction has left an older value shadowing it", async () => {
     const newest = tableFiller()
     const driver = await Driver.open(new LevelState(), await affectedFolder('k', { k: newest }))
     expect((await driver.reopen()).map(([index]) => index)).toEqual([1])
@@ -92,20 +98,20 @@ describe('a LevelState of an earlier release', () => {
     expect([found?.equals(newest), driver.state.digest()]).toEqual([true, '7@1'])
   })
 
-  it('a LevelState keeps a key deleted if LevelDB has put its value above the deletion', async () => {
+  it("a LevelState keeps a key deleted if a LevelDB compaction has left the key's old value shadowing the tombstone", async () => {
     const folder = await affectedFolder(LONG_KEY, DELETION)
     const db = (await Driver.open(new LevelState(), folder)).level()
     expect([await db.get(LONG_KEY), await db.keys().all()]).toEqual([undefined, ['b', 'c']])
   })
 
-  it('a LevelState refuses to open, and keeps the database, if LevelDB has already undone a deletion', async () => {
+  it('a LevelState refuses to open, and leaves the database in place, if a deleted key has reappeared and its tombstone is gone', async () => {
     const folder = await affectedFolder(LONG_KEY, DELETION, dropTombstone)
     for (let count = 0; count < 2; count++)
       expect(await errorOf(start(folder))).toMatchObject({ code: 'LEVEL_CORRUPTION' })
     expect(readdirSync(folder)).toEqual(['db-0'])
   })
 
-  it('a LevelState repairs a key whose versions are in adjacent tables, before a compaction misorders them', async () => {
+  it('a LevelState repairs a key whose versions are split across adjacent table files, before a compaction can expose the old version', async () => {
     const folder = tempDirectory()
     const location = join(folder, 'db-0')
     const level = await openSmallLevel(location)
@@ -120,7 +126,7 @@ describe('a LevelState of an earlier release', () => {
     expect(await level.get('\x05db\0k').finally(() => level.close())).toHaveLength(tableFiller().length + 4)
   })
 
-  it.each([1, 2])('a repair whose write %i fails is completed by the next start', async (failing) => {
+  it.each([1, 2])('if write number %i of a repair fails, the next start completes the repair', async (failing) => {
     const folder = await affectedFolder(LONG_KEY, DELETION)
     const { write } = GuardedLevel.prototype
     let count = 0
@@ -133,7 +139,7 @@ describe('a LevelState of an earlier release', () => {
   })
 
   it.runIf(process.platform === 'linux')(
-    'a repair keeps a deleted key that a skipped journal has written again',
+    'a repair keeps the new value of a deleted and rewritten key, even if LevelDB skips the journal that holds the value',
     async () => {
       const folder = await affectedFolder(LONG_KEY, DELETION)
       const location = join(folder, 'db-0')
@@ -146,7 +152,7 @@ describe('a LevelState of an earlier release', () => {
     },
   )
 
-  it('a repair names a damaged table that a start would not have verified', async () => {
+  it('the scan for keys to repair reports the path of a damaged table file that a normal start would not have verified', async () => {
     const folder = await affectedFolder('k', { k: tableFiller() })
     const location = join(folder, 'db-0')
     const tables = readdirSync(location)
@@ -157,7 +163,7 @@ describe('a LevelState of an earlier release', () => {
     await expect(findMisorderedKeys(location, () => {})).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', path })
   })
 
-  it('a LevelState is verified in place, once, and only after an earlier release has committed to it', async () => {
+  it("a LevelState's database is verified once, without being copied, and only if an earlier release has written to it", async () => {
     const driver = await Driver.open()
     await driver.commit()
     await driver.state.disk.close()

@@ -1,4 +1,4 @@
-// Files of a LevelState that pass verification, and then fail while LevelDB itself opens the database.
+// Tests LevelState files that pass the library's verification, but then can't be read when LevelDB opens the database.
 import { readdirSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { Level } from 'level'
@@ -26,7 +26,7 @@ async function openState() {
 }
 
 test.runIf(process.platform === 'linux')(
-  'a LevelState keeps its last commit if LevelDB skips the journal, and that start fails',
+  'a LevelState keeps its last commit even if LevelDB skips its journal file during a start that then fails',
   async () => {
     const { driver, folder } = await openState()
     skipJournal(folder)
@@ -48,7 +48,7 @@ test("a LevelState is not replaced by an empty one when LevelDB can't access CUR
 })
 
 test.runIf(process.platform === 'linux')(
-  "a state's database serves no read between a reopening that skips the journal and its repair",
+  "a LevelState's database that is reopened without its journal file serves no read until the skipped writes are recovered",
   async () => {
     const database = await GuardedLevel.open(tempDirectory(), { cacheBytes: 0, verifiedBytes: 0 })
     onTestFinished(() => database.close())

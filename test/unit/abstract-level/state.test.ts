@@ -109,7 +109,7 @@ describe('a command of a LevelState', () => {
   it.each([
     ['runs again after a read lacked a file descriptor', 'Too many open files', 'second'],
     ['fails after any other read error', 'Input/output error', 'LEVEL_IO_ERROR'],
-  ])('a LevelState command %s, even if it has caught the read error', async (_, reason, outcome) => {
+  ])('a LevelState command %s, even if the command caught the error', async (_, reason, outcome) => {
     const driver = await Driver.open(new Scripted())
     const store = storeOfState.get(driver.state)!
     store.getSync = () => {
@@ -161,7 +161,7 @@ describe('a LevelState', () => {
     )
   })
 
-  it('a reopened LevelState has the receipts after keepAfter, and none of its uncommitted writes', async () => {
+  it('a reopened LevelState has none of its uncommitted writes, and only the commit records (receipts) above the index keepAfter', async () => {
     const driver = await Driver.open()
     await driver.level().put('kept', '')
     await driver.commit()
@@ -174,7 +174,7 @@ describe('a LevelState', () => {
     expect([await driver.level().keys().all(), driver.state.digest()]).toEqual([['kept'], digest])
   })
 
-  it("a LevelState stores a small change for its feeds outside Node's buffer pool, so that it retains no pool slab (H96)", async () => {
+  it("a LevelState copies a small change out of Node's buffer pool, so that its change feed doesn't keep a whole pool slab alive (H96)", async () => {
     const driver = await Driver.open()
     await driver.level().put('key', 'value')
     const { bytes } = storeOfState.get(driver.state)!.changes.firstAfter(0)!

@@ -16,7 +16,7 @@ it('a benchmark load with a fixed count fails when a call rejects, instead of co
   await expect(countedLoop({ callers: 2, count: 4, call })).rejects.toThrow('a stale session')
 })
 
-it('benchmarked systems take turns in alternating order, and their ratios are taken within a round', async () => {
+it('benchmarked systems run in alternating order, and each ratio compares results from the same round', async () => {
   const rates = { ours: [10, 40, 30], theirs: [20, 10, 60] }
   const order: string[] = []
   const systems = [{ name: 'ours' }, { name: 'theirs' }] as const

@@ -119,8 +119,8 @@ describe('BullMQ queue state', () => {
     async (seed) => {
       const [random, steady, restarted] = [new SeededRandom(seed), new Replica(), new Replica()]
       for (let step = 0; step < STEPS; step++) {
-        // Most seeds upgrade to state version 4 partway through, with limits that may be lower than what is already
-        // stored.
+        // Most seeds upgrade to state version 4 partway through, with storage limits that the existing data may already
+        // exceed.
         if (step === (seed % 4) * 150)
           for (const each of [steady, restarted]) [each.version, each.limits] = [4, LIMITS[seed % 3]!]
         restarted.now = steady.now += random.below(100) === 0 ? 60_000 : random.below(8)

@@ -13,7 +13,7 @@ export function jobOf(more: Partial<NewJob> = {}): NewJob {
 
 export class Replica {
   now = STARTED
-  /** The version and the limits under which the next entries are applied. */
+  /** The state version and the storage limits under which the next entries are applied. */
   version: number
   limits: Partial<StateLimits> = {}
   state = this.#newState()

@@ -193,7 +193,7 @@ describe('closing a busy worker without a majority', () => {
   })
 })
 
-it("worker.close() resolves for a worker whose process lost the majority before the worker's registration", async () => {
+it("worker.close() resolves even if the worker's process lost contact with the majority before the worker could register", async () => {
   sim.cutOff(b)
   const worker = work(b, never)
   await sim.run(100)

@@ -1,5 +1,5 @@
-// The BullMQ producer and dashboard of one process incarnation. It calls the production backend as BullMQ's Queue and
-// FlowProducer do. BullMQ's own classes can't run here, because they use real timers and random ids.
+// The BullMQ producer and dashboard of one process, from its start until it stops. Both call the production backend as
+// BullMQ's Queue and FlowProducer do. BullMQ's own classes can't run here, because they use real timers and random ids.
 import type { bullmqBackend } from '../../../../dist/bullmq/backend.js'
 import { type DataProcess, repeat } from './tasks.js'
 
@@ -56,7 +56,7 @@ export class BullProducer {
     }
   }
 
-  /** Returns a job and its descendants, each after its parent. */
+  /** Returns a random flow: a job and its descendants, with each parent listed before its children. */
   #flowOf(queueName: string, parent: JobJson['parent'] | null, depth: number): FlowEntry[] {
     const { random } = this.#process
     const jobId = `f${random.uint32().toString(36)}`

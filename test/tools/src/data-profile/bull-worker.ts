@@ -1,5 +1,5 @@
-// A BullMQ worker of one process incarnation. It calls the production backend in the order that BullMQ's Worker does.
-// It never renews a lock, so slow jobs stall.
+// A BullMQ worker of one process, from its start until it stops. The worker calls the production backend in the same
+// order as BullMQ's Worker. It never renews a lock, so slow jobs stall.
 import { type Backend, type BackendFactory, type JobJson } from './bull-producer.js'
 import { attempt, type DataProcess, pause, work } from './tasks.js'
 
@@ -61,7 +61,7 @@ export class BullWorker {
     this.#running.add(running)
   }
 
-  /** Runs a job, and returns the next job if the call that finished this job also fetched one. */
+  /** Runs a job. Finishing a job can also fetch the next job, which is then returned. */
   async #run(json: JobJson, token: string): Promise<JobJson | null> {
     const { random, engine, world } = this.#process
     const [backend, job] = [this.#backend, json as unknown as Job]
@@ -76,7 +76,7 @@ export class BullWorker {
     await work(this.#process)
     if (json.name === 'plain' || (json.name === 'flaky' && random.chance(0.5))) {
       const result = 'r'.repeat(random.pick([0, 200]))
-      // BullMQ fails a job whose completion is refused.
+      // If the backend refuses to complete the job, mark the job as failed, as BullMQ's Worker does.
       return backend.moveToCompleted(job, result, undefined as never, token, true).then(
         (finished) => nextOf(finished.result),
         () => fail('its completion was refused'),

@@ -10,7 +10,10 @@ export interface CheckerWorld {
   readonly coverage: Pick<Coverage, 'count'>
 }
 
-/** Returns how many items the entry reported as evicted from this budget. Reports with a `detail` aren't counted. */
+/**
+ * Returns how many items were evicted from this storage budget while the entry was applied. Reports with a `detail`
+ * message describe other losses, such as dropped log rows, and aren't counted.
+ */
 export function evictedOf({ pressure }: Pick<AppliedEntry, 'pressure'>, name: BudgetName): number {
   const reports = pressure.filter(
     (report) => report.budget === name && report.action === 'evicted' && !('detail' in report),
@@ -18,7 +21,10 @@ export function evictedOf({ pressure }: Pick<AppliedEntry, 'pressure'>, name: Bu
   return reports.reduce((sum, { count }) => sum + count, 0)
 }
 
-/** Counts the unfinished and failed jobs of each queue of one kind, without relying on the state's own totals. */
+/**
+ * Counts the unfinished and failed jobs per queue, for either `cluster.queue` or BullMQ. It counts the jobs themselves,
+ * so that it doesn't rely on the totals that the state keeps.
+ */
 export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs'): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
   const count = (queue: string): unknown => counts.set(queue, (counts.get(queue) ?? 0) + 1)
@@ -33,8 +39,8 @@ export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs')
 }
 
 /**
- * Returns a function that matches one missing job of a queue with an eviction that the entry reported. That function
- * returns false if no report is left.
+ * Returns a function to call once for each job that is missing from a queue. Each call uses up one of the evictions
+ * that the entry reported for that queue, and returns false if none is left.
  */
 export function evictionReportsOf(entry: AppliedEntry, budget: BudgetName): (queue: string) => boolean {
   const used = new Map<string, number>()

@@ -24,7 +24,7 @@ export class DataCheckers {
     this.#all = [this.queues, this.bullmq, this.rates, new BudgetChecker(world), new StarvationChecker(world)]
   }
 
-  /** Checks each entry once, when the first node applies it. The other nodes must get the same result. */
+  /** Checks each log entry once, on the first node that applies the entry. The other nodes must get the same result. */
   applied(entry: AppliedEntry): void {
     if (entry.position <= this.#lastPosition) return
     this.#lastPosition = entry.position

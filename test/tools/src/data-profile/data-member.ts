@@ -1,4 +1,5 @@
-// The application of one process incarnation in the `data` profile: the workloads that its release supports.
+// The application that runs in one process of the `data` profile. It runs the workloads that the process's release of
+// the library supports.
 import { bullmqBackend } from '../../../../dist/bullmq/backend.js'
 import { BULLMQ_VERSION, RATE_LIMITS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { BULL_QUEUES, BullProducer } from './bull-producer.js'

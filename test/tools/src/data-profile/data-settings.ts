@@ -8,15 +8,18 @@ type WorkloadName = 'bullmq' | 'queues' | 'rates' | 'visitors'
 
 export interface DataSettings extends LayerSettings {
   readonly workloads: readonly WorkloadName[]
-  /** The state version of the release that runs until a rolling upgrade; undefined if this release runs throughout. */
+  /**
+   * The state version of the older release that the processes run until a rolling upgrade; undefined if they run the
+   * current release from the start.
+   */
   readonly oldVersion: number | undefined
   /** The option `limits` of the processes; null if they use the defaults. */
   readonly limits: Partial<StateLimits> | null
 }
 
 /**
- * The combinations of workloads. Most runs have only some workloads, so that each makes progress within the run's event
- * limit.
+ * The combinations of workloads that a run can draw. Most leave out some workloads, so that the remaining ones make
+ * progress before the run reaches its maximum number of events.
  */
 const MIXES: readonly (readonly WorkloadName[])[] = [
   ['bullmq'],

@@ -6,7 +6,7 @@ import type { NodeId } from '../../../../dist/core/types.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { DataMember } from './data-member.js'
 
-/** Allowance in the liveness bound for the layer's fixed delays, such as call timeouts, in ms. */
+/** Extra time allowed for the recovery, in ms, to cover the cluster layer's fixed delays such as call timeouts. */
 const FIXED_DELAYS_MS = 20_000
 
 interface DrainOptions {
@@ -31,8 +31,8 @@ export async function expectDrainedQueues({
   }
   const ending = new Set<DataMember>()
   let problems: readonly string[]
-  // End the workloads again in each round, because a call from the fault phase may still pause a queue or declare a
-  // schedule.
+  // Stop the workloads on every pass of the loop, because a late call from the fault phase may still pause a queue or
+  // declare a schedule.
   do {
     const member = members.get(cluster.leader?.id ?? '')
     if (member !== undefined && !ending.has(member)) {

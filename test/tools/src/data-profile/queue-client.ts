@@ -1,4 +1,4 @@
-// The `cluster.queue` workload of one process incarnation. Many jobs fail, so that failed jobs fill the budget.
+// The `cluster.queue` workload of one process. Many jobs fail on purpose, so that failed jobs fill the storage budget.
 import { JobError } from '../../../../dist/cluster/queues/job-error.js'
 import type { Queue } from '../../../../dist/cluster/queues/types.js'
 import { type DataProcess, repeat, work } from './tasks.js'
@@ -71,8 +71,8 @@ export class QueueClient {
     this.#running += 1
     await work(this.#process)
     this.#running -= 1
-    // Clear the error's stack: it goes into the log, and its paths would make a seed's trace hash differ between
-    // machines.
+    // Clear the error's stack trace. It is stored in the Raft log, and its file paths would make the same seed produce
+    // different trace hashes on different machines.
     if (fails) throw Object.assign(new JobError('this job fails on purpose'), { stack: '' })
     return padding
   }

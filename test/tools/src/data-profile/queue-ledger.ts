@@ -10,9 +10,9 @@ import { type CheckerWorld, evictionReportsOf } from './checker-world.js'
 
 export class QueueLedger {
   readonly #world: CheckerWorld
-  /** The jobs by their number, which unlike an id is never used again. */
+  /** The jobs, keyed by job number. Unlike a job id, a job number is never reused. */
   #jobs: ReadonlyMap<number, Job> = new Map()
-  /** The queue and id of all jobs that the state has ever held. */
+  /** The queue name and job id of every job that the state has ever held. */
   readonly #stored = new Set<string>()
 
   constructor(world: CheckerWorld) {

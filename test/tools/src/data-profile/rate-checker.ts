@@ -1,5 +1,6 @@
-// Checks the rate limits. It follows each key's window through the log, and counts the requests that the processes
-// admit. Only the keys that a client announces are checked, so a flood of other keys doesn't slow the checker down.
+// Checks that the processes admit no more requests than the rate limits allow. It tracks each key's time window from
+// the log entries. Only keys that a client has registered with the checker are checked, so a flood of other keys
+// doesn't slow the checker down.
 import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Counter } from '../../../../dist/cluster/state/rates.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
@@ -11,7 +12,10 @@ interface Account extends RateKey {
   readonly limit: number
   /** The key's current rate-limit window, with the number of requests that the log has counted in that window. */
   window: { readonly id: number; readonly endsAt: number; drawn: number } | null
-  /** How many requests may have been admitted so far: at most `limit` for each window, plus the refunded ones. */
+  /**
+   * The most requests that the processes may admit up to now: at most `limit` for each window, plus the refunded
+   * requests.
+   */
   allowance: number
   admitted: number
 }

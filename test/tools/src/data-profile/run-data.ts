@@ -24,7 +24,10 @@ import { expectDrainedQueues } from './drain.js'
 import type { DataProcess } from './tasks.js'
 import { drawTinyLimits } from './tiny-limits.js'
 
-/** Fraction of the incarnations that ask for other limits than the rest, so that limits rise and fall during a run. */
+/**
+ * Fraction of process starts that use different limits from the other processes, so that the cluster's limits rise and
+ * fall during a run.
+ */
 const OTHER_LIMITS_RATIO = 0.2
 
 /** Runs one seed, and returns the cluster with the checkers' findings. Runs in one thread must not overlap. */
@@ -96,7 +99,7 @@ class DataRun {
     await stopAll(cluster)
   }
 
-  /** Restarts the processes with this release, one after the other, once the older one has stored some data. */
+  /** Schedules a rolling upgrade to the current release, late enough for the older release to have stored some data. */
   #scheduleUpgrade(): void {
     const { cluster } = this
     const { aliveMs } = this.#settings

@@ -1,5 +1,5 @@
-// Checks each write that a full budget refuses, from state version 4 on: sessions, caches and rate limits must not have
-// caused the refusal, and one full queue must not block another.
+// Checks each write that is refused because a storage budget is full. From state version 4 on, the space used by
+// sessions, caches and rate limits must not cause such a refusal, and one full queue must not block another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
@@ -17,8 +17,8 @@ export class StarvationChecker {
   /** The maps that have been written to. */
   readonly #maps = new Set<string>()
   /**
-   * The last map version of the session and cache maps below state version 4. Entries up to that map version may count
-   * as the application's.
+   * For the session map and the cache map, the map's version counter just before the upgrade to state version 4.
+   * Entries written up to then may be counted as the application's own data.
    */
   readonly #oldVersions = new Map<string, number>()
 

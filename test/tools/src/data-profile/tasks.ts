@@ -1,5 +1,5 @@
-// Runs the tasks of one process incarnation on its virtual clock. They end with the process, because a dead process
-// receives no events.
+// Runs the tasks of one process on the process's virtual clock. The tasks end when the process dies, because a dead
+// process receives no events.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import type { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { isRaftError, textOf } from '../../../../dist/errors.js'
@@ -7,7 +7,7 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { DataCheckers } from './data-checkers.js'
 
-/** What the workloads of one process incarnation share. */
+/** The context that the workloads of one running process share. */
 export interface DataProcess {
   readonly world: Pick<LayerCluster, 'coverage' | 'invariants'>
   readonly cluster: LocalCluster
@@ -28,7 +28,9 @@ export async function work(process: DataProcess): Promise<void> {
   if (!isOver()) await pause(process, random.between(0, engine.aliveMs * random.pick([0.02, 0.02, 0.1, 0.1, 0.3, 2])))
 }
 
-/** Repeats an action until the fault phase ends, `perLease` times in `aliveMs` on average. */
+/**
+ * Repeats an action at random intervals until the fault phase ends. On average, it runs `perLease` times per `aliveMs`.
+ */
 export async function repeat(
   process: DataProcess,
   { what, perLease }: { readonly what: string; readonly perLease: number },
@@ -56,8 +58,8 @@ export async function attempt<T>(process: DataProcess, what: string, call: () =>
 }
 
 /**
- * Returns whether an error comes from BullMQ. Its errors carry the numeric code of its Lua script, except when
- * `obliterate` finds that another process has resumed the queue.
+ * Returns whether an error comes from BullMQ. BullMQ's errors have a numeric `code` from its Lua scripts. The exception
+ * is the error that `obliterate` throws if another process has resumed the queue.
  */
 function isBullmqError(error: unknown): boolean {
   if (textOf(error) === 'Cannot obliterate non-paused queue') return true

@@ -1,7 +1,7 @@
-// A clone: a second machine that starts from a copy of a running process's disk (H19). It runs a production node and
-// handshakes with production nodes. No member may accept it, so that its vote is never counted in addition to the
-// original's. That works only if some node can reach the original, so a clone that can't reach its original connects
-// only to members that can: see "A cloned machine" in docs/explanation/failure-model.md.
+// Simulates a clone: a second machine that starts from a copy of a running process's disk (H19). The clone runs a
+// production node and handshakes with production nodes. No member may accept the clone, or the original's vote could
+// count twice. A clone is detected only if some node can reach the original. So a clone that can't reach the original
+// itself connects only to members that can: see "A cloned machine" in docs/explanation/failure-model.md.
 import { findMember } from '../../../../dist/core/configuration.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'
@@ -120,7 +120,8 @@ export class Clone implements Transport {
 
   #knowsOriginal({ id, reached }: VirtualTransport): boolean {
     const { cluster } = this.#fleet
-    // A removed process has no vote to protect, and no address at which a peer could probe for it.
+    // If the original was removed from the cluster, it has no vote to protect, and no address at which a peer could
+    // check whether it is running.
     const configuration = cluster.process(id)?.current?.observer.configuration?.configuration ?? null
     if (findMember(configuration, this.#options.id) === null) return false
     return reached.has(this.#options.id) && cluster.network.areConnected(id, this.#options.id)

@@ -1,5 +1,6 @@
-// Checks durability against the cluster size that the operator asked for. The current configuration can't serve as that
-// size: a cluster that wrongly shrank to one voter still has every write on a majority of its voters.
+// Checks that each write is on enough disks for the cluster size that the operator asked for. The size of the current
+// configuration would hide bugs: a cluster that wrongly shrank to one voter still has every write on a majority of its
+// voters.
 import type { Configuration, LogIndex } from '../../../../dist/core/types.js'
 import type { Fleet } from './fleet.js'
 import { hasResigned, type Pod } from './pod.js'
@@ -21,8 +22,8 @@ export class DurabilityChecker {
   }
 
   /**
-   * Checks that enough disks hold the entry. Called when the entry is first applied, the earliest time that its write
-   * is confirmed.
+   * Checks that enough disks hold the entry. Called when the first node applies the entry, because a client can't get a
+   * confirmation any earlier.
    */
   check(index: LogIndex): void {
     const { cluster, pods } = this.#fleet
@@ -42,7 +43,8 @@ export class DurabilityChecker {
   #updateSize(): void {
     const fleet = this.#fleet
     const voters = [...fleet.pods.values()].filter((pod) => fleet.votes(pod))
-    // A voter with a lost disk must be removed before it is replaced, but that never justifies keeping only one copy.
+    // A voter that lost its disk is removed before it is replaced. That may lower the expected cluster size, but never
+    // so far that one copy of a write would be enough.
     const isReleased = (pod: Pod): boolean =>
       pod.leaves || hasResigned(pod, fleet.settings) || (this.#size > 3 && !fleet.hasStore(pod))
     const kept = voters.filter((pod) => !isReleased(pod)).length

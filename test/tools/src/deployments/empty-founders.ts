@@ -8,7 +8,10 @@ import { isReady, mayVote, type Pod } from './pod.js'
 import { MAX_PROCESSES } from './settings.js'
 import { unsettled } from './settled.js'
 
-/** How long the survivors stay hidden, in ms: well beyond the time that an initial member waits to be dialled. */
+/**
+ * How long the surviving processes can't be found, in ms. This is much longer than an initial member waits for an
+ * existing cluster to contact it.
+ */
 const HIDDEN_MS = 3_000
 /** Time allowed for the initial members to rejoin, as a multiple of `aliveMs`. */
 const REJOINED = 30

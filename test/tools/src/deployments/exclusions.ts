@@ -7,8 +7,8 @@ import type { Fleet } from './fleet.js'
 /** Time allowed for each call, and for a restarted process to learn of its exclusion, as a multiple of `aliveMs`. */
 const STEP = 10
 /**
- * How often an excluded process may join: a join request whose response was lost is retried, and may add the process
- * again after it has left.
+ * The maximum number of times that an excluded process may join. If the response to its join request is lost, the retry
+ * may add the process a second time after it has left.
  */
 const MAX_JOINS = 2
 

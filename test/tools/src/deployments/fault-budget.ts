@@ -75,7 +75,7 @@ export class FaultBudget {
     const isKnown = (pod: Pod): boolean => this.#serves(pod) || (!fleet.votes(pod) && !this.#failedRecently(pod))
     if (this.#isChanging || ![...fleet.pods.values()].every(isKnown)) return 0
     const others = fleet.running.filter((pod) => mayVote(pod) && !fleet.votes(pod) && !pods.includes(pod))
-    // A sole voter doesn't hand its vote to a tiebreaker.
+    // A sole voter doesn't hand its vote to a tiebreaker (a member with `leadership: 'avoid'`).
     const isSole = fleet.running.filter((pod) => fleet.votes(pod)).length === 1 && fleet.settings.voters !== 1
     const mayTakeOver = ({ tags }: Pod): boolean => !isSole || tags.leadership !== 'avoid'
     return others.filter((pod) => this.#serves(pod) && isReady(pod) && mayTakeOver(pod)).length

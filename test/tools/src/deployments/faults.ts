@@ -49,7 +49,10 @@ export class DeploymentFaults {
     this.#later(async () => this.#fleet.isolate(pod, null), pod === chosen ? 2 : 0.5)
   }
 
-  /** Kills or cuts off every process in a zone whose loss the voters survive. */
+  /**
+   * Picks a zone that the cluster can lose without losing its quorum, and kills or partitions every process in that
+   * zone.
+   */
   async loseZone(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await fleet.poll(TURN, () => this.areOver && this.#budget.isCalm))) return

@@ -5,7 +5,10 @@ import type { Fleet } from './fleet.js'
 import { isReady, mayVote, type Pod } from './pod.js'
 import { GONE, MAX_PROCESSES } from './settings.js'
 
-/** Time within which a stalled follower is declared dead, and then named by `health()`, as multiples of `aliveMs`. */
+/**
+ * The time allowed for a stalled follower to be declared dead, and the further time for `health()` to list it, both as
+ * multiples of `aliveMs`.
+ */
 const DECLARED_DEAD = 3
 const NAMED = 1
 /** Additional time for a stalled leader to notice its stall and be replaced, in election timeouts. */
@@ -27,7 +30,7 @@ export async function watchHang(fleet: Fleet, budget: FaultBudget, random: Simul
     if (!(await fleet.poll(alives, holds)) && !fleet.hasFailed)
       cluster.invariants.fail('stalled-is-replaced', `${pod.id} has a ${hang}, and ${what}`)
   }
-  // A preferred voter may be given leadership before its stall shows.
+  // A voter that is preferred as leader may become the leader before its stall is detected.
   const mayLead = pod === leader || settings.leadership.length > 1
   const leaderMs = mayLead ? LEADER_REPLACED * settings.shape.options.electionTimeoutMs : 0
   fleet.isolate(pod, hang)

@@ -1,5 +1,6 @@
-// The only member of another cluster that has the id of the run's cluster. It runs outside the checkers, which know only
-// one history, and exchanges nothing but hellos and refusals with other nodes.
+// The only member of a second cluster that has the same cluster id as the simulated cluster. The checkers ignore this
+// node, because they can follow only one cluster's history. It exchanges only handshakes (hellos and their refusals)
+// with other nodes.
 import { isRaftError } from '../../../../dist/errors.js'
 import { createStateMachine } from '../../../../dist/index.js'
 import type { TransportLocal } from '../../../../dist/interfaces/transport.js'
@@ -22,7 +23,7 @@ interface Incarnation {
 }
 
 export class LoneNode {
-  /** The running node's side of the transport; null until it has started. */
+  /** The interface through which the transport calls the running node; null until the node has started. */
   local: TransportLocal | null = null
   readonly #fleet: Fleet
   readonly #clusterId: string
@@ -91,7 +92,8 @@ export class LoneNode {
 }
 
 /**
- * Delivers a hello as a transport would. Returns the refusal hint for the sender, if the receiver refuses with a hint.
+ * Delivers a handshake message (hello) as a transport would. If the receiver refuses it with a hint that explains why,
+ * returns that hint.
  */
 export function greet(receiver: TransportLocal | null, hello: Uint8Array): string | undefined {
   try {
@@ -103,7 +105,7 @@ export function greet(receiver: TransportLocal | null, hello: Uint8Array): strin
   }
 }
 
-/** Makes `from` dial `to`, and passes any refusal hint back to `from`. */
+/** Makes `from` connect to `to`. If `to` refuses with a hint that explains why, passes the hint back to `from`. */
 export function dial({ from, to }: Readonly<Record<'from' | 'to', TransportLocal | null>>): void {
   const hint = from === null ? undefined : greet(to, from.hello)
   if (hint !== undefined) from?.receiveRefusalHint?.(hint)

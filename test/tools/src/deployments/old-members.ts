@@ -1,14 +1,17 @@
-// The final phase of some runs: the run's cluster is given up, and its first process starts a new cluster alone on an
-// empty disk. Once the new cluster is established, old members return with their disks. The new cluster must keep
-// serving its writes (H49).
+// The final phase of some runs: the cluster is abandoned, and its first process starts a new cluster alone on an empty
+// disk. Once the new cluster is old enough to count as established, members of the old cluster return with their disks.
+// The new cluster must keep running and keep its data (H49).
 import { encodeHint } from '../../../../dist/node/identity/refusal-hint.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import { CREATOR, dial, LoneNode } from './lone-node.js'
 
-/** The documented time after which a cluster is established, in ms, with a margin for slow clocks. */
+/** The documented age at which a cluster counts as established, in ms, with a margin for slow clocks. */
 const ESTABLISHED_MS = 1.2 * 300_000
-/** How long a diskless process hears only an old member, as a multiple of `aliveMs`: several join attempts. */
+/**
+ * How long a diskless process gets answers only from a member of an older cluster, as a multiple of `aliveMs`. This
+ * covers several join attempts.
+ */
 const TEMPTED = 10
 
 export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): Promise<void> {
@@ -49,8 +52,8 @@ export async function returnOldMembers(fleet: Fleet, random: SimulationRandom): 
 }
 
 /**
- * Cuts a diskless process off, while the last voter of an even older cluster answers at every address that it probes.
- * The process must keep running, or `unexpected-end` fails.
+ * Partitions a diskless process, and answers all its connection attempts as the last voter of an even older cluster
+ * would. The process must keep running, or the `unexpected-end` check fails.
  */
 async function temptDiskless(fleet: Fleet): Promise<void> {
   const pod = fleet.running.find(({ tags }) => tags.votes === 'diskless')

@@ -127,8 +127,8 @@ export class Operator {
   }
 
   /**
-   * Kills or closes the largest minority of the voters, and much later closes one more, as a reboot would. A voter that kept
-   * running then loses its disk, which must lose no confirmed write.
+   * Kills or closes as many voters as the quorum allows, and much later closes one more, as a reboot would. A voter
+   * that kept running then loses its disk. No confirmed write may be lost.
    */
   async restartInOutage(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
@@ -138,7 +138,8 @@ export class Operator {
     if (rebooted === undefined || wiped === undefined || voters.length < fleet.running.filter(mayVote).length) return
     const absent = others.slice(0, Math.floor((voters.length - 1) / 2))
     this.#checker.isExcused = true
-    // With `shrinkOnClose`, the voters are killed instead, because closing them would declare that one disk is enough.
+    // With `shrinkOnClose`, kill the voters instead of closing them. Closing them would allow the cluster to shrink
+    // until writes are stored on only one disk.
     const areClosed = !fleet.settings.shrinkOnClose && random.fork('maintenance').chance(0.4)
     for (const pod of absent) {
       if (areClosed) fleet.close(pod)
@@ -211,7 +212,8 @@ export class Operator {
     for (const pod of pods) fleet.close(pod)
     if (!(await this.closed(pods))) return false
     if (voting().length <= mayKeep) return true
-    // A cluster that was still growing has promoted every spare, so no spare is left to take over the last vote.
+    // If the cluster was still growing, it may have promoted all its non-voters, leaving none to take over the vote of
+    // a closing voter.
     if (countVoters() - votersBefore >= spares) return true
     const kept = voting().map(({ id }) => id)
     fleet.cluster.invariants.fail(

@@ -4,7 +4,10 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import { CREATOR, dial, greet, LoneNode } from './lone-node.js'
 
-/** Delivers a hello from a node of an earlier cluster to a process. Returns false if that process isn't running. */
+/**
+ * Delivers a handshake message (hello) from a node of an earlier cluster to a process. Returns false if that process
+ * isn't running.
+ */
 export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean {
   const local = cluster.network.listenerAt(id)?.local ?? null
   if (local === null) return false
@@ -14,8 +17,9 @@ export function greetFromEarlierCluster({ cluster }: Fleet, id: string): boolean
 }
 
 /**
- * Makes the run's cluster meet a second cluster, if the run began with one process and has grown. The run's cluster
- * must keep serving. The second cluster, which the first process creates on an empty disk, must stop and stay stopped.
+ * Makes the simulated cluster meet a second cluster, created on an empty disk by a node with the first process's id.
+ * The original cluster must keep serving, and the second must stop and stay stopped. Applies only to runs that began
+ * with one process and have grown.
  */
 export async function meetSecondCluster(fleet: Fleet, random: SimulationRandom): Promise<void> {
   const { cluster, settings } = fleet

@@ -1,12 +1,15 @@
-// Checks that a process that joins two voters doesn't report ready before it has its vote. A process that joins a
-// single voter stays a spare.
+// Checks that a process that joins a cluster of two voters doesn't report ready before it has been promoted to voter. A
+// process that joins a single voter is exempt, because it stays a non-voter.
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { Fleet } from './fleet.js'
 import { isReady, mayVote } from './pod.js'
 
 export class ReadinessChecker {
   readonly #fleet: Fleet
-  /** The started processes that have been a voter or a spare. Such a process may stay ready when the voters change. */
+  /**
+   * The processes that are exempt from the check, because since their start they have been a voter, or a non-voter that
+   * expected no promotion. Such a process may stay ready when the voters change.
+   */
   readonly #entitled = new WeakSet<Cluster>()
 
   constructor(fleet: Fleet) {

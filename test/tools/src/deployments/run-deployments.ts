@@ -38,15 +38,21 @@ const LONG_REST_RATIO = 0.1
 /** Fraction of runs that end with the loss of all initial members' disks. */
 const TOTAL_LOSS_RATIO = 0.15
 /**
- * Fraction of the runs without a total loss that end with wiped initial members, while processes that joined later
- * survive.
+ * Of the runs that don't end with a total loss, the fraction that end by wiping the initial members' disks while
+ * processes that joined later survive.
  */
 const EMPTY_FOUNDERS_RATIO = 0.25
-/** Fraction of the runs without an earlier final fault that end with a damaged old entry on the leader. */
+/**
+ * Of the runs that draw none of the final faults above, the fraction that end with a corrupt old log entry on the
+ * leader.
+ */
 const COVERED_DAMAGE_RATIO = 0.15
-/** Fraction of the runs without an earlier final fault that end with old members returning to a new cluster. */
+/**
+ * Of the runs that draw none of the final faults above, the fraction in which members of an abandoned cluster return
+ * and meet a new cluster.
+ */
 const OLD_MEMBERS_RATIO = 0.2
-/** Fraction of runs in which a node of an earlier cluster greets an initial member during the bootstrap. */
+/** Fraction of runs in which a node of an earlier cluster contacts an initial member during the bootstrap. */
 const BYSTANDER_RATIO = 0.1
 
 /** Runs one seed, and returns the cluster with the checkers' findings. */
@@ -94,7 +100,7 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   return fleet.cluster
 }
 
-/** Ends some runs with a fault that the checks of the earlier phases don't allow for. */
+/** Ends some runs with a fault that is too severe for the checks of the earlier phases. */
 async function injectFinalFault(fleet: Fleet, random: SimulationRandom): Promise<void> {
   if (random.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, random)
   else if (random.chance(EMPTY_FOUNDERS_RATIO)) await emptyFounders(fleet, random)
@@ -105,7 +111,7 @@ async function injectFinalFault(fleet: Fleet, random: SimulationRandom): Promise
 
 async function bootstrapFleet(fleet: Fleet, random: SimulationRandom): Promise<void> {
   while (fleet.pods.size < fleet.settings.shape.voters) await fleet.add('may')
-  // Never greet the first member: if it hears of an earlier cluster, it correctly refuses to create a cluster.
+  // Never contact the first member: if it learns of an earlier cluster, it correctly refuses to create a new cluster.
   if (fleet.pods.size > 1 && random.chance(BYSTANDER_RATIO)) {
     await fleet.run(1, () => greetFromEarlierCluster(fleet, `n${fleet.pods.size}`))
     fleet.cluster.coverage.count('deployments.bystander')
@@ -175,7 +181,7 @@ async function settle(fleet: Fleet): Promise<void> {
       cluster.invariants.configurations.newest?.index ?? 0,
     )?.committedAtMs
     const heardAt = fleet.running.map(({ heardAtMs }) => heardAtMs ?? cluster.nowMs)
-    // A new leader can't choose voters before the spares have answered it.
+    // A new leader can't choose the voters until the non-voters have responded, so wait from the election too.
     const lastMs = Math.max(changedAtMs ?? 0, fleet.electedAtMs, ...heardAt)
     return cluster.nowMs - lastMs >= AT_REST * settings.aliveMs
   }

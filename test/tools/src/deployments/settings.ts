@@ -102,11 +102,11 @@ const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...FAULTS]
 /** Fractions of runs that wait for the `GONE` and `LONG_GONE` thresholds. */
 const PATIENT_RATIO = 0.25
 const VERY_PATIENT_RATIO = 0.01
-/** Fraction of the runs with one or two initial members that stay at three processes or fewer. */
+/** Of the runs that start with one or two members, the fraction in which the cluster never exceeds three processes. */
 const SMALL_RATIO = 0.5
-/** Fraction of runs that set `shrinkOnClose`, for small clusters and for all other clusters. */
+/** Fraction of runs that set `shrinkOnClose`: one value for clusters of up to three processes, and one for the rest. */
 const SHRINKING_RATIOS = { small: 0.5, other: 0.15 }
-/** Fraction of runs that end with a fault that reveals whether the cluster changed its size without being asked. */
+/** Fraction of runs that end with a fault that would expose an unrequested change in the number of voters. */
 const SIZE_FAULT_RATIO = 0.15
 /** Fraction of runs in which one process gets a wrong `voters` option for a while. */
 const MISTAKE_RATIO = 0.08

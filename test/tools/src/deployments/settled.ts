@@ -41,14 +41,14 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
     : null
 }
 
-/** Returns whether the voters that are gone lose their votes although no spare replaces them. */
+/** Returns whether the leader may demote the voters in `gone` even though no non-voter replaces them. */
 function mayDrop(fleet: Fleet, voters: readonly Pod[], gone: readonly Pod[]): boolean {
   const { settings, requestedVoters } = fleet
   const isAllowed = settings.shrinkOnClose || voters.length - gone.length >= requestedVoters
   return isAllowed && gone.every((pod) => isKnownAsClosed(fleet, pod) && isGivenUp(fleet, pod))
 }
 
-/** Returns whether some two spares can get votes without making the cluster depend on a zone. */
+/** Returns whether two of the non-voters can be promoted without making the quorum depend on a single zone. */
 function mayGrow(fleet: Fleet, voters: readonly Pod[]): boolean {
   const spares = fleet.running.filter((pod) => mayVote(pod) && !voters.includes(pod))
   const listed = fleet.configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? []).filter(mayVote)
@@ -69,14 +69,14 @@ function zoneProblemOf({ configuration, running, pods }: Fleet, voters: readonly
   return mistaken === undefined ? null : `health() of ${mistaken.id} doesn't report ${zone} as the majority zone`
 }
 
-/** Returns whether the run waits long enough for the leader to give up on this pod. */
+/** Returns whether the run waits long enough at its end for the leader to treat this process as permanently gone. */
 function isGivenUp(fleet: Fleet, pod: Pod): boolean {
   return fleet.settings.patience >= (pod.tags.votes === 'diskless' || isKnownAsClosed(fleet, pod) ? GONE : LONG_GONE)
 }
 
 /**
- * Returns whether every leader knows that the process closed. Snapshots don't record `bye` commands, so with snapshots
- * a leader may mistake a clean close for silence.
+ * Returns whether any leader is sure to know that the process closed cleanly. Snapshots don't record the `bye` command
+ * that a closing process sends, so in runs with snapshots a leader may mistake a close for a crash.
  */
 function isKnownAsClosed({ settings }: Fleet, { byeIndex }: Pod): boolean {
   return byeIndex !== null && settings.shape.options.snapshot === undefined

@@ -1,5 +1,6 @@
-// Operations on clusters of up to three voting processes, which only start, close or kill processes and wait for
-// readiness. The `majority-alive` check verifies that the remaining processes can continue after each step.
+// Operator actions for clusters of up to three processes that can vote. The actions only start, close or kill processes
+// and wait for readiness. The `majority-alive` check verifies that the remaining processes can continue after each
+// step.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import type { Operator } from './operator.js'
@@ -57,7 +58,10 @@ export class SmallClusters {
     if (await this.#expectReady(pod)) this.#count('restarted')
   }
 
-  /** Closes all voting processes but one: with `leave`, unless `shrinkOnClose` is set. */
+  /**
+   * Closes all but one of the processes that can vote. They close with `leave`, unless the run can rely on
+   * `shrinkOnClose` to remove their votes.
+   */
   async shrink(): Promise<void> {
     const { settings } = this.#fleet
     const able = this.#able

@@ -41,8 +41,8 @@ export class VotesChecker {
   }
 
   /**
-   * Reports an unrequested shrink. Called at the end of the run, so that the `copies-as-asked` check can first show the
-   * durability that the shrink costs.
+   * Reports a shrink that the operator didn't request. Called only at the end of the run, so that the durability check
+   * (`copies-as-asked`) can fail first and show the harm that the shrink causes.
    */
   finish(): void {
     if (this.#unaskedShrink !== null) this.#fleet.cluster.invariants.fail('shrink-is-due', this.#unaskedShrink)
@@ -86,7 +86,7 @@ export class VotesChecker {
     coverage.count('deployments.votersChanged')
     if (moved.some(({ leaves }) => leaves)) return
     this.#checkChange({ old, next, index }, before)
-    // A member whose disk is lost is removed, and added again.
+    // A drop to two voters is allowed during a repair: a member that lost its disk is removed, and then added again.
     const isRepair = removed.length > 0 && next.length === 2
     if (next.length < Math.min(old.length, 3) && !isRepair) this.#checkShrink(old, next)
   }

@@ -1,12 +1,13 @@
-// The expected state of each part of the state machine at each log index, recorded from the first node that applies a
-// command. A node that skips or repeats a command differs from this model, or makes the other nodes differ.
+// The expected state of each sub-state machine (part) at each log index, recorded from the first node that applies each
+// command. If that node skips or repeats a command, the other nodes differ from this model. If a later node does, that
+// node differs.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import { ChainMachine, type ChainState } from '../swarm/chain-machine.js'
 
 const INITIAL = new ChainMachine().state
 
 export class ChainModel {
-  /** For each part, its state after each of its commands, in log order. */
+  /** For each sub-state machine, its state after each of its commands, in log order. */
   readonly #parts: ReadonlyMap<string, { readonly index: LogIndex; readonly state: ChainState }[]>
 
   constructor(names: readonly string[]) {
@@ -18,7 +19,7 @@ export class ChainModel {
     if (index > (steps.at(-1)?.index ?? 0)) steps.push({ index, state })
   }
 
-  /** Returns whether the given state is the expected state of the part `name` at `index`. */
+  /** Returns whether the given state is the expected state of the sub-state machine `name` at `index`. */
   isAt(name: string, index: LogIndex, { hash, count }: ChainState): boolean {
     const due = this.#partAt(name, index)
     return due.hash === hash && due.count === count
@@ -34,7 +35,7 @@ export class ChainModel {
   }
 }
 
-/** Combines the states of all parts into a single state. */
+/** Combines the states of all sub-state machines into a single state. */
 export function joinStates(states: readonly ChainState[]): ChainState {
   return states.reduce((all, { hash, count }) => ({
     hash: (Math.imul(all.hash, 31) + hash) >>> 0,

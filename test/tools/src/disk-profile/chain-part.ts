@@ -1,6 +1,6 @@
-// One part of the state machine in a run with states on disk: a hash chain, kept in memory or on the simulated disk. It
-// checks every call against the model and the contract of `StateDisk`. `CheckedStateMachine` can't do that, because
-// after a restart a state on disk skips the commands that it already holds.
+// One sub-state machine (part) for runs that keep application state on disk: a hash chain, stored in memory or on the
+// simulated disk. It checks every call against the model and the contract of `StateDisk`. `CheckedStateMachine` can't
+// do that, because after a restart a state on disk skips the commands that it already holds.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../../../dist/interfaces/state-disk.js'
 import type {
@@ -23,7 +23,7 @@ import type { VirtualStates } from './virtual-states.js'
 
 type Chunks = AsyncIterable<Uint8Array>
 
-/** The context that all state machine parts of one incarnation share. */
+/** The context that all sub-state machines of one running process share. */
 export interface PartContext {
   readonly settings: DiskSettings
   readonly model: ChainModel
@@ -46,9 +46,12 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   readonly #context: PartContext
   /** The log index up to which the state includes every command. */
   #position: LogIndex = 0
-  /** The log index of the last commit, or of a snapshot that was restored after that commit. */
+  /** The log index of the state's last commit to disk, or of the restored snapshot if a restore came later. */
   #after: LogIndex = 0
-  /** The size of the commands applied since the last commit began, counted as the library counts it. */
+  /**
+   * The size in bytes of the commands applied since the last commit to disk began, computed in the same way as in the
+   * library.
+   */
   #uncommittedBytes = 0
   #phase: 'closed' | 'idle' | 'applying' | 'restoring' | 'restored'
   #isCommitting = false

@@ -1,5 +1,5 @@
-// Tracks one incarnation's commits, snapshots and restores, so that a crash can be counted under the crash points that
-// it hit.
+// Tracks the state commits, snapshots and restores of one running process, so that the coverage report can count which
+// of these steps a crash interrupted (the crash points).
 import type { CoreView } from '../../../../dist/core/state.js'
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { SnapshotOrigin } from '../../../../dist/testing/disk/states-on-disk.js'
@@ -21,14 +21,14 @@ export class CrashPoints {
   landedIndex: LogIndex = 0
 
   /**
-   * Returns the crash points that a crash would hit now.
+   * Returns the names of the steps that a crash would interrupt now.
    * @param inFlight - the indexes of the commits in progress
    */
   at(disk: VirtualDisk, inFlight: readonly LogIndex[]): readonly string[] {
     const { core, landedIndex } = this
     const open = [...this.open]
     const local = open.find(({ isReceived }) => !isReceived)
-    // Until its first chunk is written, a snapshot's kind is unknown.
+    // Until a snapshot's first chunk is written, it isn't known whether it is a full snapshot or a checkpoint.
     const isCheckpoint = local !== undefined && local.omitted.length > 0
     const isCompactionDue =
       core !== null && (core.snapshotIndex < disk.snapshots.latestIndex || core.log.baseIndex > disk.baseIndex)

@@ -1,5 +1,6 @@
-// The state machine of a run with states on disk. The workload uses it as a `ChainMachine`. It delegates either to one
-// hash chain on disk, or to a `combine` of three chains: one on disk, one nested on disk, and one in memory.
+// The state machine for runs that keep application state on disk. The workload uses it as a `ChainMachine`. It
+// delegates either to one hash chain on disk, or to a `combine` of three chains: one on disk, one in memory, and one on
+// disk inside a nested `combine`.
 import type { StateDisk } from '../../../../dist/interfaces/state-disk.js'
 import type {
   ApplyContext,
@@ -16,7 +17,7 @@ import type { DiskSettings } from './disk-settings.js'
 type Chunks = AsyncIterable<Uint8Array>
 type Machine = StateMachine<Uint8Array, ChainState>
 
-/** Returns the names that the library gives the parts of the state machine. */
+/** Returns the names that the library gives to the sub-state machines. */
 export function partNames({ isCombined }: DiskSettings): readonly string[] {
   return isCombined ? ['first', MEMORY_PART, 'nested/second'] : ['main']
 }
@@ -65,8 +66,8 @@ export class DiskMachine extends ChainMachine {
 }
 
 /**
- * Combines the parts, and routes each command to a part by the command's number. The log holds only the command's
- * bytes, as in every other run.
+ * Combines the sub-state machines, and routes each command to one of them by the number in the command. So the log
+ * needs no routing information, and holds the same bytes as in other runs.
  */
 function combined(parts: readonly ChainPart[], { firstOfSecondPart }: DiskSettings): Machine {
   const [first, memory, second] = parts as readonly [ChainPart, ChainPart, ChainPart]

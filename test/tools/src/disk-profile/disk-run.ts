@@ -1,4 +1,5 @@
-// Adds states on disk to a run: their state machines, thresholds, faults and checks.
+// Makes a run keep application state on disk, and provides the state machines, commit thresholds, faults and checks for
+// that.
 import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
 import type { DiskRules } from '../../../../dist/node/rules/disk-rules.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -17,7 +18,9 @@ type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
 export class DiskRun {
   readonly settings: DiskSettings
-  /** The library's thresholds for states on disk, scaled down to the size of a run. */
+  /**
+   * Replacements for the library's thresholds, such as when to commit a state to disk, scaled down to suit a short run.
+   */
   readonly rules: Partial<DiskRules>
   readonly #random: SimulationRandom
   readonly #model: ChainModel
@@ -41,8 +44,8 @@ export class DiskRun {
   }
 
   /**
-   * Connects the faults and checks to the cluster that was created with `rules`. Must be called before any process
-   * starts.
+   * Attaches the faults and checks to the cluster, which must have been created with this object's `rules`. Must be
+   * called before any process starts.
    */
   attach(cluster: ChainCluster): void {
     const faults = new StateFaults(cluster, this.#states, this.settings, this.#random.fork('faults'))
@@ -59,7 +62,7 @@ export class DiskRun {
     }
   }
 
-  /** Creates the state machine of an incarnation. */
+  /** Creates the state machine for one start of a process. */
   machine(host: MachineHost, process: MachineProcess, makeChain: () => ChainMachine): ChainMachine {
     const { invariants } = this.#run.cluster
     const shared = { settings: this.settings, model: this.#model, invariants, states: this.#statesOf(process) }

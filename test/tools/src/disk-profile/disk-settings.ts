@@ -4,7 +4,10 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
 import type { SessionSettings } from '../swarm/session-clients.js'
 
-/** The default profile has no states on disk up to this seed. The corpus, tests and seeded bugs rely on those runs. */
+/**
+ * In the default profile, seeds up to this one never keep state on disk. The regression seeds, tests and deliberately
+ * injected bugs rely on those runs staying the same.
+ */
 export const LAST_SEED_WITHOUT_STATES = 1_000n
 /** Fraction of the default profile's seeds above `LAST_SEED_WITHOUT_STATES` that have states on disk. */
 export const STATES_RATIO = 0.2
@@ -30,16 +33,25 @@ export type StateFault = (typeof STATE_FAULTS)[number]
 export interface DiskSettings {
   /** The election timeout, in ms. */
   readonly unitMs: number
-  /** Whether two parts on disk and one in memory are combined. Otherwise there is one state, on disk. */
+  /**
+   * Whether the state machine combines two sub-state machines on disk and one in memory. Otherwise it is a single state
+   * on disk.
+   */
   readonly isCombined: boolean
-  /** The lowest command number that is routed to the second part on disk, which is therefore unused for a while. */
+  /**
+   * Commands with a lower number are never routed to the second on-disk state machine, so it is unused early in the
+   * run.
+   */
   readonly firstOfSecondPart: number
   /** Whether the first incarnation of each node keeps everything in memory. */
   readonly upgrades: boolean
   /** The commit thresholds that replace the library's defaults. */
   readonly commitIntervalMs: number
   readonly commitBytes: number
-  /** Whether, during the faults, only the snapshot's size limits the log that is kept for lagging peers. */
+  /**
+   * Whether the minimum amount of log that is kept for lagging peers drops to zero during the faults, so that the
+   * amount depends only on the snapshot's size.
+   */
   readonly limitsLogForPeers: boolean
   /** The padding that each state on disk adds to a full snapshot, in bytes. */
   readonly paddingBytes: number
@@ -47,7 +59,7 @@ export interface DiskSettings {
   readonly commitWrites: number
   readonly faults: readonly StateFault[]
   readonly intervalMs: readonly [min: number, max: number]
-  /** The settings of the session clients to add if the run would otherwise have none. */
+  /** Settings for session clients, used only if the run's other settings include no such clients. */
   readonly sessions: SessionSettings | undefined
 }
 
@@ -76,7 +88,7 @@ export function drawDiskSettings(random: SimulationRandom, unitMs: number): Disk
   }
 }
 
-/** Buckets that a long run of the `disk` profile must hit. */
+/** The coverage counters that a long run of the `disk` profile must hit. */
 export const DISK_BUCKETS: readonly string[] = [
   // Crash points
   'state.crash.beforeCommit',
@@ -115,7 +127,7 @@ export const DISK_BUCKETS: readonly string[] = [
   'state.damage.commit',
   'state.damage.query',
   'state.damage.snapshot',
-  // Snapshots that leave a node
+  // Snapshots that are sent to a peer or to a backup
   'state.backup.done',
   'state.copyReplaced',
   'state.logKeptForPeer',

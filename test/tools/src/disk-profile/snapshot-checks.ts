@@ -1,5 +1,6 @@
-// Checks on full snapshots and checkpoints: only a full snapshot leaves a node, the log after it is kept for the peer
-// that receives it, and a checkpoint replaces it once it is no longer needed.
+// Checks on full snapshots and checkpoints (snapshots that omit the states on disk). A node must send only full
+// snapshots, keep the log that follows a full snapshot for the receiving peer, and replace a full snapshot with a
+// checkpoint once the full snapshot is no longer needed.
 import type { CoreEvent, CoreView } from '../../../../dist/core/index.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
@@ -53,7 +54,8 @@ export function checkBackup(
 }
 
 /**
- * Checks that a peer that receives a full snapshot can continue from the log, unless the log has outgrown the snapshot.
+ * Checks that a node keeps the log entries after a full snapshot, so that a peer that receives the snapshot can catch
+ * up. The node may drop the entries once they are larger than the snapshot.
  */
 export class LogForPeersChecker {
   readonly #cluster: ChainCluster
@@ -67,7 +69,8 @@ export class LogForPeersChecker {
   /** Called after each step of the core of a node that has states on disk. */
   onStep({ id, disk }: VirtualStates, event: CoreEvent, state: CoreView): void {
     if (event.type === 'snapshotInstalled') this.#full.delete(state)
-    // A repair discards damaged entries, which are of no use to a peer.
+    // Skip a node that has read a damaged log entry: its repair discards entries early, and they are of no use to a
+    // peer.
     if (event.type !== 'snapshotTaken' || disk.isDamageRead) return
     const { invariants, coverage } = this.#cluster
     const { lastIncludedIndex: index, expendableIndex = 0 } = event

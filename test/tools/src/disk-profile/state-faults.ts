@@ -1,6 +1,6 @@
-// Injects faults into states on disk, in addition to the nemesis's faults, and acts as the operator who restarts or
-// repairs a node afterwards. These faults are drawn from the seed even when a plan runs, so they bypass `inject` and
-// its recorder.
+// Injects faults into the states on disk, in addition to the general fault injector (nemesis), and acts as the operator
+// who restarts or repairs a node afterwards. These faults are drawn from the seed even when the run follows a fault
+// script, so they bypass `inject` and aren't recorded by it.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { CHUNK_TIMEOUT_MS } from '../../../../dist/node/snapshots/snapshotter.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -16,7 +16,10 @@ type Process = ChainCluster['processes'][number]
 
 /** A delay that is long enough to end the current event, and too short for any disk operation, in ms. */
 const INSTANT_MS = 0.001
-/** Fraction of the wipes and rollbacks of a log that leave the states on disk unchanged, in runs that swap states. */
+/**
+ * Of the wipes and rollbacks of a log, the fraction that leave the states on disk unchanged. Applies only to runs with
+ * the `swap` fault.
+ */
 const LEFT_BEHIND_RATIO = 0.4
 
 export class StateFaults {
@@ -24,7 +27,7 @@ export class StateFaults {
   readonly #states: ReadonlyMap<NodeId, VirtualStates>
   readonly #settings: DiskSettings
   readonly #random: SimulationRandom
-  /** The armed crash triggers: the next node that reaches one of these moments crashes. */
+  /** The pending crash triggers: the next node that reaches one of these moments crashes. */
   readonly #armed = new Set<Moment>()
   /** An earlier version of each node's states. */
   readonly #copies = new Map<NodeId, StoredStates>()
@@ -65,7 +68,7 @@ export class StateFaults {
     if (!this.#armed.delete(moment)) return
     const process = this.#cluster.process(id)
     if (process === null) return
-    // A snapshot has several writes, and each is a crash point.
+    // Writing a snapshot takes several disk writes, and a crash may hit any of them.
     const writes = moment === 'snapshotBegun' ? this.#random.between(0, 6) : 0
     this.#later(INSTANT_MS + writes * process.disk.speed.writeMs[1], () => this.#crash(process, 0.5))
   }
@@ -84,8 +87,8 @@ export class StateFaults {
   }
 
   /**
-   * Restarts a node that a fault in its states has stopped. The states are repaired only after the node has refused to
-   * start on them.
+   * Restarts a node that stopped because of a fault in its states on disk. The states are repaired only after the node
+   * has refused to start with them.
    */
   #operate(process: Process): void {
     const states = this.#states.get(process.id)
@@ -120,7 +123,8 @@ export class StateFaults {
         return
       case 'swap':
         this.#crash(process, 0.5)
-        // A snapshot that the crash interrupted may still reach the disk in this event.
+        // Swap the states after the current simulator event, because a snapshot that the crash interrupted may still
+        // reach the disk until then.
         return this.#later(INSTANT_MS, () => this.#swap(process, states))
     }
   }

@@ -1,5 +1,6 @@
 // The durable contents of the states on one simulated disk, and whether a starting node must accept or refuse them.
-// That verdict is derived from the simulator's own records, never from the bytes of a receipt.
+// That verdict is derived from the simulator's own records, never from the metadata (receipt) that the library stores
+// with each commit.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { CommittedLog } from '../../../../dist/testing/checkers/committed-log.js'
 import { ORIGINS } from '../../../../dist/testing/disk/states-on-disk.js'
@@ -7,7 +8,7 @@ import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { ChainState } from '../swarm/chain-machine.js'
 
 interface StoredCommit {
-  /** The log index of the previous commit, or of a snapshot that was restored after that commit. */
+  /** The log index of the previous commit to disk, or of the restored snapshot if a restore came later. */
   readonly after: LogIndex
   readonly index: LogIndex
   readonly receipt: Uint8Array
@@ -15,9 +16,9 @@ interface StoredCommit {
 
 export interface StoredState {
   readonly state: ChainState
-  /** The id of the log store next to which the state was written. */
+  /** The id of the log store that the node was using when it wrote this state. */
   readonly storeId: string | undefined
-  /** The commits whose receipts are kept, oldest first. Never empty. */
+  /** The commits whose metadata (receipt) is still stored, oldest first. Never empty. */
   readonly commits: readonly StoredCommit[]
 }
 
@@ -33,14 +34,14 @@ export function indexOf(stored: StoredState | undefined): LogIndex {
   return stored?.commits.at(-1)?.index ?? 0
 }
 
-/** Returns the states that the disk's latest snapshot omits. Only a checkpoint omits any. */
+/** Returns the names of the states that the disk's latest snapshot omits. A full snapshot omits none. */
 export function omittedOn({ snapshots: { latest } }: VirtualDisk): readonly string[] {
   return (latest === null ? undefined : ORIGINS.get(latest)?.omitted) ?? []
 }
 
 /**
- * Returns the error code with which a node on this disk must refuse to start on these states, or null if it must catch
- * them up.
+ * Returns the error code with which a node must refuse to start on this disk with these states, or null if the node
+ * must start and bring the states up to date.
  */
 export function refusalOf(states: StoredStates, disk: VirtualDisk, committed: CommittedLog): RefusalCode | null {
   const all = [...states.values()]

@@ -1,6 +1,7 @@
-// The states on one simulated disk, which survive crashes of their node. A commit takes time, and may fail or hang,
-// together with the disk or on its own. A failed or interrupted commit may or may not take effect. An operator's
-// mistake is undone once the node has refused to start, which shows that the refusal changed nothing.
+// The application states on one simulated disk, which survive crashes of their node. A commit takes time, and may fail
+// or hang, either alone or because the whole disk does. A failed or interrupted commit may or may not take effect. If a
+// simulated operator mistake makes the node refuse to start, the mistake is then undone, to show that the refused start
+// changed nothing.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { RaftError } from '../../../../dist/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -62,12 +63,12 @@ export class VirtualStates implements StatesOnDisk {
   nextCommit: 'fails' | number | null = null
   /** The kind of call that will find a state damaged. */
   damagedFor: DamagePlace | null = null
-  /** Whether a fault of the states has hit this incarnation, which must then stop. */
+  /** Whether a state on disk has failed since the process started. If so, the node must stop. */
   hasFailed = false
   isDamageFound = false
   /** Whether a snapshot of this incarnation has failed or was abandoned. */
   hasLostSnapshot = false
-  /** The crash points of the running incarnation. */
+  /** Tracks which steps of the running process a crash would interrupt. */
   points: CrashPoints = new CrashPoints()
   readonly id: NodeId
   readonly disk: VirtualDisk
@@ -144,7 +145,10 @@ export class VirtualStates implements StatesOnDisk {
     this.stored = wrong
   }
 
-  /** Restores the states that match the log of a stopped node, and deletes the marker of a damaged state. */
+  /**
+   * Repairs a stopped node: puts back the states that match its log, and deletes the marker that records a damaged
+   * state.
+   */
   repair(): void {
     if (this.#refusal?.reason !== 'damaged') this.stored = this.#refusal?.proper ?? this.stored
     this.#refusal = null
@@ -234,7 +238,10 @@ export class VirtualStates implements StatesOnDisk {
     this.reach('snapshotBegun')
   }
 
-  /** @param isLive - false if the snapshot reached the disk as its process died */
+  /**
+   * Checks that the states that a newly stored checkpoint omits are durable, and tracks the snapshot's installation.
+   * @param isLive - false if the process died while the snapshot was reaching the disk
+   */
   #onSnapshotStored(
     { meta: { lastIncludedIndex: index }, isReceived, omitted }: SnapshotOrigin,
     isLive: boolean,

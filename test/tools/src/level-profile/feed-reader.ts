@@ -1,5 +1,5 @@
-// Follows the change feed of one database on one process. After a gap it reads a snapshot and
-// continues from there. Every change and every snapshot is compared with the ledger.
+// Follows the change feed of one database on one process. If the feed reports missed changes (a gap), the reader reads
+// a snapshot and continues from there. Every change and snapshot is compared with the expected contents in the ledger.
 import type { ReplicatedLevel } from '../../../../dist/abstract-level/index.js'
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -52,7 +52,7 @@ export class FeedReader {
     }
   }
 
-  /** Compares the whole database with the ledger, as soon as it can be read. */
+  /** Waits until the database can be read, and compares all its contents with the expected contents in the ledger. */
   async checkContents(): Promise<void> {
     for (;;) {
       try {

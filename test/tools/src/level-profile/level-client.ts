@@ -1,5 +1,5 @@
-// One client of the `level` profile. It makes one call at a time, except while a slow iterator is open and when it
-// checks the order of two calls.
+// One client of the `level` profile. It makes one call at a time, with two exceptions: a slow iterator stays open
+// during later calls, and the check of call order makes two calls concurrently.
 import type { ReplicatedLevel, WriteCondition } from '../../../../dist/abstract-level/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { hasCode } from '../../../../dist/values.js'
@@ -59,7 +59,8 @@ export class LevelClient {
   }
 
   /**
-   * Opens an iterator, and resolves once its view is fixed. A separate task reads the remaining entries.
+   * Opens an iterator, and resolves once later writes can no longer affect its results. A background task reads the
+   * remaining entries.
    * @param pauseTimeouts - the longest pause of that task, in election timeouts
    */
   iterate(range: KeyRange, pauseTimeouts: number): Promise<void> {
@@ -128,8 +129,8 @@ export class LevelClient {
   }
 
   /**
-   * Checks abstract-level's promise that a read doesn't see a later write on the same database object, even if the read
-   * isn't awaited.
+   * Checks abstract-level's guarantee that a read doesn't return the value of a later write on the same database
+   * object, even if the read isn't awaited.
    */
   async #readThenWrite(): Promise<void> {
     const [key, value] = this.#put()

@@ -1,5 +1,5 @@
-// Records the calls of all clients and the commands in the log, and checks that they match. The log is replayed on the
-// model, so the contents that a node must hold at an index never come from a LevelState.
+// Records the calls of all clients and the commands in the log, and checks that they match. The expected contents at
+// each log index come from replaying the log on an independent model, never from the LevelState under test.
 import {
   type Batch,
   decodeBatches,
@@ -50,7 +50,7 @@ interface Change {
   readonly contents: Contents
 }
 
-/** A write or a command in the log. */
+/** The log index, time and output of a write or command that was applied. */
 interface Applied {
   readonly index: LogIndex
   readonly atMs: number
@@ -60,17 +60,17 @@ interface Applied {
 export class LevelLedger {
   readonly #world: LevelWorld
   readonly #readCalls: Call[] = []
-  /** The calls of writes and commands, by `signatureOf`. */
+  /** The clients' calls that write or run a command, keyed by `signatureOf`. */
   readonly #changeCalls = new Map<string, Call[]>()
   readonly #changes = new Map<string, Change[]>()
   /**
-   * The steps in the log, by database. Unlike `#changes`, this has every batch of an entry, even a batch whose
-   * conditions failed.
+   * The writes and commands in the log, by database. Unlike `#changes`, this lists each batch of an entry, even a batch
+   * whose conditions failed.
    */
   readonly #steps = new Map<string, LogStep[]>()
   /** The applied writes and commands, keyed by `signatureOf`. */
   readonly #applied = new Map<string, Applied[]>()
-  /** The outputs of each entry's command, or of its batches. */
+  /** The expected outputs by log index: one for a command, or one for each batch in the entry. */
   readonly #outputs = new Map<LogIndex, readonly Output[]>()
   /** For each write call, its database object and its position in call order. */
   readonly #turns = new Map<Call, { readonly object: string; readonly turn: number }>()
@@ -142,8 +142,8 @@ export class LevelLedger {
   }
 
   /**
-   * Returns the write that a logged batch stands for. Its conditions come from the client's call, because the log holds
-   * only their fingerprints.
+   * Returns the client's write that produced a batch in the log. The write's conditions are taken from the client's
+   * call, because the log holds only their fingerprints.
    */
   #writeOf(batch: Batch): Write {
     const split = (stored: string): string[] => Buffer.from(stored, 'latin1').toString().split('\0')

@@ -1,5 +1,5 @@
-// A sequential model of one named database, for the linearizability checker and the ledger. The model shares no code
-// with the library.
+// A sequential model of one named database, used by the linearizability checker and to compute the expected contents.
+// The model shares no code with the library.
 import type { LinearizabilityModel } from '../../../../dist/testing/linearizability/model.js'
 
 export type Contents = Readonly<Record<string, string>>
@@ -51,9 +51,9 @@ export interface LogStep {
 }
 
 /**
- * Returns a model that accepts each database's writes and commands only in log order. Its state is the number of steps
- * taken. A history that this model accepts is linearizable, and the search need not try every order of concurrent
- * writes, which would take factorial time.
+ * Returns a model that accepts each database's writes and commands only in log order. The model's state is the number
+ * of writes and commands accepted so far. Any history that this model accepts is linearizable. Fixing the order spares
+ * the checker from trying every order of concurrent writes, which would take factorial time.
  */
 export function logOrderModel(
   stepsByDatabase: ReadonlyMap<string, readonly LogStep[]>,

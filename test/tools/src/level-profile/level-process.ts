@@ -1,5 +1,5 @@
-// The context that the clients and feed readers of one incarnation share: its databases, its virtual time, and the
-// recording of calls. Their tasks end with the process, because a dead process receives no events.
+// The context that the clients and feed readers of one running process share: its databases, its virtual time, and the
+// recording of calls. Their tasks end when the process dies, because a dead process receives no events.
 import { LevelError, type LevelSource, ReplicatedLevel } from '../../../../dist/abstract-level/index.js'
 import { isRaftError, textOf } from '../../../../dist/errors.js'
 import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
@@ -46,7 +46,8 @@ export class LevelProcess {
 
   /**
    * Makes a call and records it. Returns the call's output, or undefined if it failed.
-   * @param run - makes the call, and calls `onPinned` if the state that it reads is fixed before it returns
+   * @param run - makes the call. It may call `onPinned` as soon as the data to be read is fixed, which records that
+   * moment as the end of the call.
    */
   async call<T extends Output>(
     client: number,

@@ -4,7 +4,9 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
 import type { NemesisKind } from '../swarm/nemesis-kinds.js'
 
-/** The kinds of writes to a simulated LevelDB. `switch` makes a restored database the current one. */
+/**
+ * The kinds of writes to a simulated LevelDB. The kind `switch` replaces the current database with a restored database.
+ */
 const WRITE_KINDS = ['commit', 'restore', 'restoreCommit', 'switch'] as const
 
 export type WriteKind = (typeof WRITE_KINDS)[number]
@@ -13,7 +15,7 @@ export interface LevelSettings
   extends Pick<LayerSettings, 'shape' | 'links' | 'disk' | 'nemesis' | 'durationMs' | 'maxEvents'> {
   /** The election timeout, in ms. */
   readonly unitMs: number
-  /** The commit thresholds that replace the library's defaults. */
+  /** The time and size thresholds for committing to LevelDB, which replace the library's defaults. */
   readonly commitIntervalMs: number
   readonly commitBytes: number
   /** The maximum duration of a write to LevelDB, as a multiple of the duration of a log write. */
@@ -22,7 +24,7 @@ export interface LevelSettings
   readonly cutRatios: Readonly<Record<WriteKind, number>>
   /** Fraction of the reads from LevelDB that let other events happen before they return. */
   readonly slowReadRatio: number
-  /** Whether nodes are also isolated in turn, for long enough to need a snapshot. */
+  /** Whether the run also isolates one node after another, each for so long that it needs a snapshot. */
   readonly hasLaggards: boolean
   readonly feedBytes: number
   readonly databases: readonly string[]
@@ -36,7 +38,7 @@ export interface LevelSettings
 /** The maximum number of events in the fault phase. */
 const MAX_EVENTS = 1_600
 
-/** A feed of this size holds every change of a run. */
+/** A change feed buffer of this size is large enough to hold every change of a run. */
 export const AMPLE_FEED_BYTES = 16 * 1024 * 1024
 
 /** The database names. One name is a prefix of the other, which exposes a range that reads beyond its database. */
@@ -57,7 +59,8 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
   const unitMs = shape.options.electionTimeoutMs
   const snapshot = { everyEntries: random.pick([3, 3, 8, 40]), trailingEntries: random.pick([0, 0, 0, 5]) }
   const cutRatio = (): number => random.pick([0, 0.2, 0.6])
-  // The key counts matter because an iterator's first page has 16 entries, and a write buffer sorts its keys above 64.
+  // The number of keys matters, because an iterator's first page has 16 entries, and a write buffer sorts its keys once
+  // more than 64 are unsorted.
   const keyCount = random.pick([3, 10, 45])
   return {
     ...{ links, disk, unitMs },
@@ -85,7 +88,7 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
   }
 }
 
-/** Buckets that a long run of the `level` profile must hit. */
+/** The coverage counters that a long run of the `level` profile must hit. */
 export const LEVEL_BUCKETS: readonly string[] = [
   // Crashes and failures of the disk
   ...WRITE_KINDS.flatMap((kind) => [`level.crash.${kind}.kept`, `level.crash.${kind}.lost`]),

@@ -58,7 +58,7 @@ class LevelRun {
     const rules: Partial<DiskRules> = {
       isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
       awaitsCommit: ({ bytes }) => bytes >= commitBytes,
-      // Keep no log for lagging peers during the faults, or they would rarely need a snapshot.
+      // Keep no log entries for lagging peers during the faults. Otherwise those peers would rarely need a snapshot.
       leastBytesForPeers: (defaultBytes) => (this.#phase === 'faults' ? 0 : defaultBytes),
       snapshotBytesForPeers: (sizes) => (this.#phase === 'faults' ? 0 : DISK_RULES.snapshotBytesForPeers(sizes)),
     }
@@ -200,8 +200,8 @@ class LevelRun {
       process.spawn(() => client.run(() => this.#phase === 'recovery'))
       return client
     })
-    // Each feed reader continues from the cursor of a random node's reader, which may be ahead of this node or far
-    // behind.
+    // Start each feed reader at the cursor of a reader on a random node. That cursor may be ahead of this node's state,
+    // or far behind.
     const others = [...this.#members.values()]
     const feeds = databases.map((database, at) => {
       const after = (others.length === 0 ? undefined : random.pick(others).feeds[at]?.cursor) ?? '0-0'

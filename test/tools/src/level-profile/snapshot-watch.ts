@@ -1,7 +1,11 @@
-// Checks that no snapshot of a database spans two writes, which is what exposes real LevelDB to google/leveldb#320.
+// Checks that no LevelDB snapshot stays open across two writes. In real LevelDB, that can trigger a compaction bug that
+// brings back old values (google/leveldb#320).
 import type { Database, Reader } from '../../../../dist/abstract-level/state/database.js'
 
-/** Wraps a database. As in classic-level, `getMany` and iterators count as snapshots unless they are given one. */
+/**
+ * Wraps a database with the check. As in classic-level, `getMany` and iterators take an implicit snapshot unless the
+ * caller passes a snapshot.
+ */
 export function watchSnapshots(database: Database, fail: (problem: string) => void): Database {
   const { reader } = database
   /** The open snapshots, each with the number of writes that had ended when it was taken. */

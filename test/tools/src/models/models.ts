@@ -102,7 +102,10 @@ const ROLLED_BACK = {
   sendsEagerly: true,
 } as const
 
-/** Base for the models of ReadIndex requests. Heartbeats are lost, so no round confirms a read. */
+/**
+ * Shared settings for the models of ReadIndex requests. Heartbeats are lost in these models, so no heartbeat round ever
+ * confirms a read.
+ */
 const REQUESTED = { ...COMMON, start: LED, reads: 1, candidates: [1], resends: false } as const
 
 /** Models explored on every push, slowest first. */

@@ -44,8 +44,9 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   const changes = invariants.leaderChanges - changesBefore
   // A delayed membership change may still replace or remove the leader.
   if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
-  // A delayed TimeoutNow or a transfer before a snapshot may also replace the leader: both bypass stickiness by design.
-  // The partition itself must not make the leader start a transfer.
+  // A leadership transfer may also replace the leader, through a delayed TimeoutNow or because the leader hands over
+  // before taking a snapshot. Transfers bypass leader stickiness by design. But the partition itself must not make the
+  // leader start a transfer.
   if (invariants.transfers.wasAccepted(term) && invariants.transfers.automaticCount(term) === automaticBefore)
     return cluster.network.heal()
   const trouble = `${outcast} was ${partitionKind}, and all others heard ${leader}`

@@ -394,7 +394,9 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
 
 const CONFLICT_BUCKETS = ['compacted', 'laterTerm', 'noticed', 'removed', 'sameTerm'].map((name) => `conflict.${name}`)
 
-/** Disk rollback buckets, required in every profile that survives a rollback. */
+/**
+ * The coverage counters for disk rollbacks. Every profile in which the cluster must survive a rollback has to hit them.
+ */
 const ROLLBACK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
 
 /** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */

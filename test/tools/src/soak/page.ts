@@ -1,11 +1,14 @@
-// The table on the `npm run soak` results page: one row per part of the search, and their sum. The page is itself the
-// record, so rows from other machines are kept even though their files aren't present.
+// The table on the results page of `npm run soak`: one row for each separately run share (part) of the soak test, and a
+// total. The page is the permanent record, so rows from other machines are kept even though their result files aren't
+// present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
 const BEGIN = '<!-- begin: npm run soak -->'
 const END = '<!-- end: npm run soak -->'
-/** Matches the table markers of a page that was written under the command's alias, `npm run years`. */
+/**
+ * Matches the comments that delimit the table, if the page was written by `npm run years`, an alias of `npm run soak`.
+ */
 const ALIAS_MARKERS = /<!-- (begin|end): npm run years -->/g
 const HEAD = [
   '| part | commit | runs | simulated hours | faults | operations | violations |',

@@ -35,13 +35,19 @@ export function fileOf(directory: string, { number, bug }: Pick<Part, 'number' |
   return join(directory, `part-${number}${bug === null ? '' : `-${bug}`}.ndjson`)
 }
 
-/** Returns the file in which the part is saved, or its file in the first directory if it is new. */
+/**
+ * Returns the path of the file that holds this part of the soak test. For a new part, returns a path in the first
+ * directory.
+ */
 export function findFile(directories: readonly [string, ...string[]], part: Pick<Part, 'number' | 'bug'>): string {
   const files = directories.map((directory) => fileOf(directory, part))
   return files.find((file) => existsSync(file)) ?? fileOf(directories[0], part)
 }
 
-/** Loads the directory's parts that have no seeded bug. A missing directory has none. */
+/**
+ * Loads the soak test results saved in a directory, except those of runs with an injected bug. Returns an empty list if
+ * the directory is missing.
+ */
 export function partsIn(directory: string): readonly Part[] {
   if (!existsSync(directory)) return []
   const names = readdirSync(directory).filter((name) => /^part-\d+\.ndjson$/.test(name))

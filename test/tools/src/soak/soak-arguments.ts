@@ -5,20 +5,22 @@ import { bugNames } from '../bugs/index.js'
 import { SEEDS_PER_PART } from './part.js'
 
 export interface SoakArguments {
-  /** The number of the part of the search to run, or null to only write the results page. */
+  /** Which numbered share (part) of the soak test to run, or null to only write the results page. */
   readonly number: number | null
   readonly forMs: number
   readonly maxRuns: number
   readonly threadCount: number
   readonly bug: string | null
-  /** The directories that are searched for saved parts. A new part is saved in the first directory. */
+  /**
+   * The directories that are searched for saved results. The results of a new part are saved in the first directory.
+   */
   readonly directories: readonly [string, ...string[]]
   readonly pageFile: string
   readonly wantsHelp: boolean
 }
 
 const DIRECTORY = 'data/soak'
-/** The directory in which `npm run years`, an alias of `npm run soak`, saves its parts. */
+/** The directory in which `npm run years`, an alias of `npm run soak`, saves its results. */
 const ALIAS_DIRECTORY = 'data/years'
 const PAGE = 'test/tools/soak.md'
 const MAX_PART = 1_000_000

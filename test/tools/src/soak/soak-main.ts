@@ -1,6 +1,6 @@
-// `npm run soak`: runs one part of the soak search until it is stopped, saves it after each batch, and writes its
-// totals to the page. Ends with one key=value line on stdout. Exits with 0 if the part has no violation, 1 if it has
-// one, and 2 if the search can't start.
+// `npm run soak`: runs one numbered share (part) of the soak test until stopped, saves the results after each batch,
+// and writes the totals to the results page. Ends with one key=value line on stdout. Exits with 0 if the part found no
+// violation, 1 if it found one, and 2 if the test can't start.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { textOf } from '../../../../dist/errors.js'

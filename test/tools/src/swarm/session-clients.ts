@@ -150,8 +150,8 @@ export class SessionClients {
   }
 
   /**
-   * Checks that at least as many disks hold the entry as the node reports, counting disks that held it before a
-   * rollback or a wipe.
+   * Checks that `node.replicas` reports no more copies of the entry than there are disks that hold it. A disk that held
+   * the entry before a rollback or a wipe still counts.
    */
   async #countReplicas(node: RaftNode<Uint8Array, ChainState>, index: number, timeoutMs: number): Promise<void> {
     const wanted = this.#random.integer(1, this.#cluster.processes.length)
@@ -196,7 +196,8 @@ export class SessionClients {
     if (client.pending?.number !== pending.number) return
     const { coverage } = this.#cluster
     coverage.count(`session.${error.outcome}.${error.code}`)
-    // A `rejected` outcome covers this attempt and all earlier ones, but not a retry that was sent meanwhile.
+    // A `rejected` outcome proves that neither this attempt nor an earlier one was applied, but says nothing about a
+    // retry that was sent meanwhile.
     const isRejected = error.outcome === 'rejected' && attempt === pending.attempts
     if (error.code === 'RAFT_SESSION_EXPIRED') {
       if (isRejected) this.#checker.rejected(pending.number)

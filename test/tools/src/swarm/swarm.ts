@@ -16,8 +16,8 @@ const MAX_EVENTS = 4_000
 export type SwarmProfile = 'default' | Bias
 
 /**
- * Profiles with a runner of their own, most of them for a layer above the node. They don't support plans; see
- * `cluster-profile/`, `data-profile/`, `deployments/`, `level-profile/` and `conflict-profile/`.
+ * Profiles that have their own runner. Most test a layer above the Raft node. They don't support fault scripts (plans);
+ * see `cluster-profile/`, `data-profile/`, `deployments/`, `level-profile/` and `conflict-profile/`.
  */
 const LAYER_PROFILES = ['cluster', 'data', 'deployments', 'churn', 'level', 'conflicts'] as const
 

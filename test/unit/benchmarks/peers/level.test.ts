@@ -26,8 +26,8 @@ describe('runLoad', () => {
   afterEach(() => void vi.restoreAllMocks())
 
   /**
-   * Fills a database, applies `change`, and runs a load that always reads the first key, on a clock that advances with
-   * each reading.
+   * Fills a database, applies `change`, and runs a benchmark load that always reads the first key. The mocked clock
+   * advances by 1 ms on each call.
    */
   async function run(operation: LevelLoad['operation'], change: (db: MemoryLevel<string, Buffer>) => Promise<unknown>) {
     const db = new MemoryLevel<string, Buffer>({ valueEncoding: 'buffer' })
@@ -74,7 +74,7 @@ describe('levelTables', () => {
     expect(levelTables(taken).tables[1]?.rows).toContainEqual(row)
   })
 
-  it("the Level benchmark's targets compare separate calls with etcd's servers, excluding etcd's client", () => {
+  it("the Level benchmark's target figures use calls made in separate macrotasks, and exclude the CPU time of etcd's client", () => {
     expect(levelTables(taken).figures).toEqual({
       'replicated-level-in-etcd-put-at-64': 1.5,
       'processor-time-replicated-level-in-etcd-put-at-64': 0.4,

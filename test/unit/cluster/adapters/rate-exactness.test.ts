@@ -24,7 +24,7 @@ async function hitsOf(count: number, storeAt: (at: number) => RateLimitStore, is
 }
 
 it.each([() => 5, 100])(
-  "a rate limiter's count stays at 1 if every request is refunded, with the limit %s",
+  'a rate limiter with the limit %s reports a count of 1 for each request if every request is refunded',
   async (limit) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })
     const hits = await sim.settled(hitsOf(120, (at) => stores[at % 3]!, true))

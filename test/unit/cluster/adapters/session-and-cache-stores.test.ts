@@ -65,7 +65,7 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
   })
 
   it.each([0, 1_000])(
-    "a destroyed session's id can be saved again once a logoutMs of %i has passed",
+    "with a logoutMs of %i, a destroyed session's id can be saved again after that time",
     async (logoutMs) => {
       const { here, there } = await twoStores({ logoutMs })
       await here('destroy', 'id')

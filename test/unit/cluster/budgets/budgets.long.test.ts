@@ -53,7 +53,7 @@ function sessionsOf(cluster: Cluster, options = {}) {
 describe('the option limits', () => {
   const inForce = (): unknown[] => [...all.running.values()].map((cluster) => cluster.usage().jobs.maxItems)
 
-  it('the lowest limit of any member applies to the whole cluster, even while that member is down, and rises once every member has raised it', async () => {
+  it('the cluster uses the lowest storage limit of any member, even of a stopped member, until every member has a higher limit', async () => {
     await all.bootstrap(IDS, (id) => ({ limits: { jobs: id === 'c' ? 10 : 20 } }))
     await all.run(3 * ALIVE_MS)
     expect(inForce()).toEqual([10, 10, 10])
@@ -155,7 +155,7 @@ describe('entries of an older release', () => {
     old = await open('a', undefined, { maxVersion: 2 })
   })
 
-  it("returning users' sessions from an older release survive an upgrade to a lower budget and a flood of visitors, while unused sessions are evicted", async () => {
+  it("after an upgrade to a lower session budget, a flood of visitors evicts an older release's unused sessions, but not those of returning users", async () => {
     const users = namesOf('user', 30)
     await inTurn(users, (id) => old.map('sessions').set(id, SESSION))
     await inTurn(namesOf('visitor', 30), (id) => old.map('sessions').set(id, { ...SESSION, isNew: true }))
@@ -173,7 +173,7 @@ describe('entries of an older release', () => {
     ['a namespace', 'keyv', 1],
     ['no namespace', undefined, 0],
   ])(
-    "a Keyv store with %s evicts neither its entries from an older release nor the application's keys in the same map",
+    "a Keyv store with %s evicts neither the entries that an older release cached nor the application's keys in the same map",
     async (_, namespace, ownKeys) => {
       const keys = ['own', ...namesOf('keyv:old', 30)]
       await inTurn(keys, (key) => old.map('cache').set(key, TEXT))
@@ -207,7 +207,7 @@ describe('entries of an older release', () => {
   })
 })
 
-it("a member with little memory evicts no returning user's session by joining, and a warning names it when the data nears its limit", async () => {
+it("when a member with little memory joins, no returning user's session is evicted, and a warning names the member as the data nears its memory limit", async () => {
   await all.bootstrap(['a'])
   const store = sessionsOf(all.of('a'))
   await all.run(3 * ALIVE_MS)
@@ -223,7 +223,7 @@ it.each([
   ['bytes', { sessionBytes: 20_000 }, {}],
   ['number', {}, { maxSessions: 20 }],
 ])(
-  "when logins exceed the limit on the %s of sessions, an idle user's session is evicted, but not that of a user who keeps reading",
+  "when logins exceed the limit on the %s of sessions, an idle user's session is evicted, but not a session that is still being read",
   async (_, limits, options) => {
     await all.bootstrap(['a'], () => ({ limits }))
     const store = sessionsOf(all.of('a'), options)

@@ -4,8 +4,8 @@ import type { ChannelBatch } from '../../../../src/core/channel-messages.js'
 import { Link } from '../../../../src/node/channels/link.js'
 
 /**
- * Queues 200 messages of 500 kB, and returns how many are sent if the peer acknowledges every `ticksPerWindow` ticks
- * until `readingTicks`.
+ * Queues 200 messages of 500 kB, and returns how many are sent rather than dropped. The peer acknowledges once every
+ * `ticksPerWindow` ticks, and pauses after tick `readingTicks`.
  */
 function sentWith(readingTicks: number, ticksPerWindow: number): number {
   const batches: ChannelBatch[] = []

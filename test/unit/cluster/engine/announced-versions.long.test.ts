@@ -66,16 +66,19 @@ it.each(Object.keys(FEATURES).flatMap((feature) => ['leader', 'follower'].map((r
 it.each([
   ['learner', { votes: false }],
   ['process without a disk', { storage: undefined }],
-])("the version upgrade for a cluster's first job does not wait until a killed %s is removed", async (_, options) => {
-  const older = await bootstrapOlder(['a'])
-  await sim.add('d', options)
-  await sim.kill('d')
-  older.clear()
-  await addJob(sim.leader)
-  expect(sim.members).toContain('d')
-})
+])(
+  "the state version upgrade that a cluster's first job needs does not wait until a killed %s is removed",
+  async (_, options) => {
+    const older = await bootstrapOlder(['a'])
+    await sim.add('d', options)
+    await sim.kill('d')
+    older.clear()
+    await addJob(sim.leader)
+    expect(sim.members).toContain('d')
+  },
+)
 
-it("the version upgrade for a cluster's first job succeeds while one member is down and the others have restarted from snapshots, and that member catches up later", async () => {
+it('the state version upgrade for the first job succeeds with one member down and the others restarted from snapshots, and the stopped member catches up later', async () => {
   const older = await bootstrapOlder(['a'])
   await kill('c')
   await sim.run(2 * ALIVE_MS)
@@ -88,7 +91,7 @@ it("the version upgrade for a cluster's first job succeeds while one member is d
   await sim.until(() => returned.queue('mails').counts.waiting === 1)
 })
 
-it("the version upgrades for the first job and for the application's state machine succeed while a member is down", async () => {
+it("the state version upgrades that the first job and the application's state machine need both succeed while a member is down", async () => {
   const older = await bootstrapOlder(['a'], withOrders(2))
   await kill('c')
   older.clear()
@@ -115,7 +118,7 @@ it("a cluster's first job fails with RAFT_VERSION if a stopped member has a maxV
   })
 })
 
-it("a stopped member that last ran a release without version announcements blocks the upgrade for a cluster's first job", async () => {
+it('a stopped member whose release never announced its supported versions blocks the state version upgrade that the first job needs', async () => {
   const older = await bootstrapOlder(['a'])
   older.add('c')
   await restart('c')
@@ -128,7 +131,7 @@ it("a stopped member that last ran a release without version announcements block
   })
 })
 
-it('a member that was removed and added again does not inherit its earlier version announcement', async () => {
+it('a member that was removed and added again is not assumed to support the state versions that it announced before', async () => {
   const older = await bootstrapOlder(['a'])
   await sim.add('d', { votes: false })
   await sim.kill('d')
@@ -138,7 +141,7 @@ it('a member that was removed and added again does not inherit its earlier versi
   await expect(addJob(sim.leader)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
 })
 
-it('a member that was rolled back while it was down stops with RAFT_VERSION if the cluster has upgraded meanwhile', async () => {
+it("a member that was downgraded while it was down stops with RAFT_VERSION if the cluster's state version has risen meanwhile", async () => {
   await sim.bootstrap(IDS, () => ({ ...withOrders(1), maxVersion: 3 }))
   for (const id of ['b', 'c']) await restart(id, withOrders(2))
   await sim.run(ALIVE_MS)

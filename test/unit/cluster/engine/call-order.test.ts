@@ -17,8 +17,8 @@ async function start(maxVersion?: number): Promise<void> {
 }
 
 /**
- * Gets the process declared dead without its knowledge. It makes one call before it finds out, and then one call per
- * millisecond.
+ * Partitions the process until the cluster declares it dead. The process makes one call before it learns of that, and
+ * then one call per millisecond.
  */
 async function callsAcrossRegistrations<T>(call: (step: number) => Promise<T>): Promise<T[]> {
   sim.cutOff(own)

@@ -16,7 +16,8 @@ beforeEach(async () => {
   await sim.bootstrap(['a', 'b', 'c'], optionsOf)
   await sim.add('spare', optionsOf('spare'))
   await compactLog()
-  // Wait until a checkpoint has replaced the first full snapshot, which a peer could otherwise receive without waiting.
+  // Wait until a checkpoint (a snapshot without the states on disk) has replaced the first full snapshot. Otherwise a
+  // peer could receive that full snapshot instead of waiting for a new one.
   await sim.until(() => sim.leader.node.status().snapshotBytes < CHUNK_BYTES)
 })
 afterEach(() => sim.stop())

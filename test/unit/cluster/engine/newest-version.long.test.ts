@@ -1,4 +1,4 @@
-// When a cluster moves to the newest state version, and what happens while that version is held back.
+// Tests when a cluster upgrades to the newest state version, and what happens while that upgrade is blocked.
 import type { StateMachine, StateMachineParts } from 'helios-raft'
 import { type Cluster, keyvStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -59,14 +59,14 @@ function delayRegistration(id: string): () => void {
   return release
 }
 
-/** Options with an application state whose commands return the version in force. */
+/** Options with an application state machine whose commands return the version under which they were applied. */
 function withOrders(version: number): ProcessOptions {
   const orders: StateMachine = { version, apply: (_, entry) => entry.version, async *snapshot() {}, async restore() {} }
   return { states: { orders } }
 }
 
 describe('a new cluster of three processes', () => {
-  it('a new cluster upgrades to the newest state version without using any feature, and logs no warning about its limits', async () => {
+  it('a new cluster upgrades to the newest state version even if no feature needs it, and logs no warning about unenforced limits', async () => {
     await sim.bootstrap(IDS, () => LIMITS)
     await sim.run(ALIVE_MS)
     expect([versions(), logged(NOT_ENFORCED)]).toEqual([[4], []])
@@ -76,7 +76,7 @@ describe('a new cluster of three processes', () => {
     ['map writes', 10, (cluster: Cluster, key: string) => cluster.map('m').set(key, TEXT)],
     ['jobs', 5, (cluster: Cluster, key: string) => cluster.queue('q').add(key)],
   ])(
-    "a new cluster's first %s stay within the limits, even if they are submitted before every member has announced its versions",
+    "a new cluster's first %s obey the storage limits, even if they are submitted before every member has announced its supported versions",
     async (_, limit, call) => {
       const register = delayRegistration('c')
       await sim.openAll(IDS, () => LIMITS)
@@ -92,7 +92,7 @@ describe('a new cluster of three processes', () => {
     },
   )
 
-  it("a member that dies before it registers delays only a new cluster's first writes, and a warning says that the limits aren't enforced", async () => {
+  it("if a member of a new cluster dies before it registers, only the first writes are delayed, and a warning says that the storage limits aren't enforced", async () => {
     delayRegistration('c')
     await sim.openAll(IDS, () => LIMITS)
     await sim.until(() => sim.of('c').node.status().ready)
@@ -103,7 +103,7 @@ describe('a new cluster of three processes', () => {
     expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
   })
 
-  it('a member that has never registered delays no write of a process that restarts', async () => {
+  it("a restarted process's first write is not delayed by another member that has never registered", async () => {
     delayRegistration('c')
     await sim.openAll(IDS, () => ({}))
     await sim.run(3 * ALIVE_MS)
@@ -111,8 +111,9 @@ describe('a new cluster of three processes', () => {
     expect(await firstWriteMs(await sim.open('a'))).toBeLessThan(50)
   })
 
-  it("node.propose accepts the first command for the application's state while the newest version is pending", async () => {
-    // Send each command without the versions, as a process does that registers before the first negotiation.
+  it("node.propose accepts the first command for the application's state while an upgrade to the newest state version is requested but not yet active", async () => {
+    // Strip the state machine versions from each command. A process sends such commands if it registers before the
+    // cluster has first agreed on versions.
     const { beforePropose } = CombinedStateMachine.prototype
     const spy = vi.spyOn(CombinedStateMachine.prototype, 'beforePropose')
     spy.mockImplementation(function (this: CombinedStateMachine<StateMachineParts>, given, context) {
@@ -147,7 +148,7 @@ describe('while the newest version is held back', () => {
   }
 
   it.each(Object.keys(HOLDS))(
-    'a member that blocks the upgrade with %s delays no write, whether running or down, and the unenforced limits are logged once',
+    "a running or stopped member that blocks the state version upgrade with %s delays no write, and one warning says that the storage limits aren't enforced",
     async (hold) => {
       const ofC = HOLDS[hold]!()
       await sim.bootstrap(IDS, (id) => (id === 'c' ? ofC : LIMITS))
@@ -162,7 +163,7 @@ describe('while the newest version is held back', () => {
     },
   )
 
-  it("a process without the option limits warns that budgets aren't enforced only once it opens a cache", async () => {
+  it("a process that doesn't set the option limits gives no warning about unenforced storage budgets until it opens a cache", async () => {
     await sim.bootstrap(['a'], () => ({ maxVersion: 2 }))
     await sim.run(ALIVE_MS)
     expect(logged(NOT_ENFORCED)).toEqual([])
@@ -171,7 +172,7 @@ describe('while the newest version is held back', () => {
     expect(logged(NOT_ENFORCED)).toHaveLength(1)
   })
 
-  it("a cluster that can't request an upgrade because cluster.once is full keeps accepting writes, and upgrades once a key is free", async () => {
+  it("a cluster that can't request a state version upgrade because cluster.once has no free key keeps accepting writes, and upgrades when a key is freed", async () => {
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
     onTestFinished(() => full.mockRestore())
     await sim.openAll(IDS, () => LIMITS)
@@ -197,14 +198,14 @@ describe('while the newest version is held back', () => {
     expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
   })
 
-  it('a state that every member has just added stays unusable while maxVersion is the version from before', async () => {
+  it('a newly added application state rejects commands with RAFT_VERSION while maxVersion pins the cluster to its previous state version', async () => {
     await sim.bootstrap(['a'])
     await sim.run(ALIVE_MS)
     const cluster = await restart('a', { ...withOrders(1), maxVersion: 5 })
     await expect(sim.settled(cluster.state('orders').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
 
-  it("a maxVersion below the cluster's version is logged once, and only if it holds an upgrade back", async () => {
+  it("a maxVersion below the cluster's state version is logged once, and only if it blocks an upgrade", async () => {
     await sim.bootstrap(['a'], () => withOrders(1))
     await sim.run(ALIVE_MS)
     const counts: number[] = []
@@ -220,7 +221,7 @@ describe('while the newest version is held back', () => {
     expect(counts).toEqual([0, 0, 1])
   })
 
-  it("the first job activates no version of the application's state that a stopped member lacks", async () => {
+  it("adding the first job doesn't upgrade the application's state machine to a version that a stopped member lacks", async () => {
     const older = poseAsOlderRelease(['a'])
     await sim.bootstrap(IDS, () => withOrders(1))
     for (const id of ['a', 'b']) await restart(id, withOrders(2))
@@ -233,7 +234,7 @@ describe('while the newest version is held back', () => {
     expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
   })
 
-  it("if maxVersion is too low for all upgrades, the application's state machine is upgraded before the cluster's own state", async () => {
+  it("if maxVersion allows only some of the pending upgrades, the application's state machine is upgraded before the cluster's own state", async () => {
     await sim.bootstrap(['a'], () => ({ ...withOrders(1), maxVersion: 3 }))
     await restart('a', { ...withOrders(2), maxVersion: 3 })
     const seen: unknown[] = []
@@ -269,7 +270,7 @@ describe('a rolling upgrade', () => {
     expect([await deploy('a', 'older'), await deploy('a', 'newer')]).toEqual([[1], [4]])
   })
 
-  it("the state version doesn't rise after the last member is upgraded until every member's maxVersion is removed", async () => {
+  it("the state version doesn't rise until every member's maxVersion is removed, even if all members are upgraded", async () => {
     const older = poseAsOlderRelease(IDS)
     await sim.bootstrap(IDS)
     for (const id of IDS) {
@@ -289,7 +290,7 @@ describe('a rolling upgrade', () => {
     ['without a disk', { storage: undefined }],
     ['with a disk', { votes: false }],
   ])(
-    "the state version doesn't rise while an older process %s is out of the configuration for a restart",
+    "the state version doesn't rise while a process of an older release %s has left the configuration to restart",
     async (_, options) => {
       const older = poseAsOlderRelease([...IDS, 'worker'])
       await sim.bootstrap(IDS)
@@ -310,13 +311,14 @@ describe('a rolling upgrade', () => {
   )
 
   it.each(['its log', 'a snapshot', 'a snapshot of an older release'])(
-    'an upgraded member that starts from %s delays the version upgrade for an older process that has just left, but only for a limited time',
+    'an upgraded member that starts from %s postpones the newest state version for a limited time, in case an older process that just left returns',
     async (source) => {
       const older = poseAsOlderRelease(['a', 'worker'])
       await sim.bootstrap(['a'])
       await sim.add('worker', { storage: undefined })
       await sim.close('worker')
-      // An older release's snapshot records no heartbeats. This release's does, once any process has announced.
+      // A snapshot of an older release records no heartbeats. A snapshot of the current release records them once any
+      // process has announced its supported versions.
       if (source === 'a snapshot') {
         older.delete('a')
         await sim.run(ALIVE_MS)
@@ -334,7 +336,7 @@ describe('a rolling upgrade', () => {
     },
   )
 
-  it('a sole member that restarts from a recent snapshot without its maxVersion upgrades immediately', async () => {
+  it('a sole member that restarts from a recent snapshot with maxVersion removed upgrades to the newest state version immediately', async () => {
     await sim.bootstrap(['a'], () => ({ maxVersion: 2 }))
     await sim.run(RESTART_MS + ALIVE_MS)
     await sim.settled(sim.of('a').node.takeSnapshot())
@@ -343,7 +345,7 @@ describe('a rolling upgrade', () => {
   })
 
   it.each(['its log', 'a snapshot'])(
-    "a member that starts from %s with a newer application state waits for the old program's diskless process, but not forever",
+    'a member that restarts from %s with a newer application state machine postpones its upgrade for a limited time, in case an older diskless process returns',
     async (source) => {
       const worker = { ...withOrders(1), storage: undefined }
       const ordersVersion = (id: string) => sim.settled(sim.of(id).state('orders').propose(1))
@@ -363,7 +365,7 @@ describe('a rolling upgrade', () => {
     },
   )
 
-  it('a sole member with a newer application state raises no version while it replays its log', async () => {
+  it("a sole member that restarts with a newer application state machine doesn't raise the state version while it replays its log", async () => {
     await sim.bootstrap(['a'], () => withOrders(1))
     await sim.run(ALIVE_MS)
     await sim.settled(sim.of('a').node.takeSnapshot())

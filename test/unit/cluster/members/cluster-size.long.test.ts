@@ -51,7 +51,7 @@ describe('without shrinkOnClose', () => {
   )
 
   it.each(['members', 'voters'])(
-    'a cluster with five voters set by the option %s is stopped one process at a time, and can restart without the last two',
+    'a cluster whose option %s sets five voters can restart without the last two processes after being stopped one process at a time',
     async (option) => {
       const options = option === 'voters' ? { voters: 5 } : {}
       await (option === 'voters' ? sim.grow([...'abcde'], options) : sim.bootstrap([...'abcde']))
@@ -101,17 +101,18 @@ describe('without shrinkOnClose', () => {
     expect(sim.warnings).toContainEqual(expect.stringMatching(/^a: .*nothing can be written until 'a' is back/))
   })
 
-  it('a demoted member of a two-entry members list is promoted again after a restart, so that writes are stored on two disks', async () => {
+  it('if the option members lists two processes, a demoted one is promoted again after its restart, so that writes are stored on two disks', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.makeLeader('a')
-    // Earlier releases demote one of two voters when it closes, so every rolling upgrade passes through this state.
+    // Demote 'b' as an earlier release would when one of two voters closes. Every rolling upgrade from such a release
+    // leads to this configuration.
     await sim.settled(sim.of('a').node.demote('b'))
     await sim.close('b')
     await sim.add('b')
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('a process that replaces one of two listed members stays a non-voter until the remaining voter closes', async () => {
+  it('a process that replaces one of the two processes in the option members stays a non-voter until the remaining voter closes', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('b', { leave: true })
     await sim.add('c', { members: { a: 'a', b: 'b' } })
@@ -133,7 +134,7 @@ describe('without shrinkOnClose', () => {
     expect(sizeWarnings()).toContainEqual(expect.stringContaining('writes stop if either is down'))
   })
 
-  it('`voters: 1` takes effect only once every process has it', async () => {
+  it('the option `voters: 1` takes effect only once it is set on every process', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const id of ['a', 'b', 'c']) {
       expect(sim.voters).toHaveLength(3)

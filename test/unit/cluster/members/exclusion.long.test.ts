@@ -70,7 +70,7 @@ describe('exclude', () => {
     },
   )
 
-  it('an excluded process that was just added as a member gets aliveMs to respond before the leader removes it', async () => {
+  it('if an excluded process is added as a member again, the leader waits up to aliveMs for it to respond before removing it', async () => {
     await sim.kill('c')
     await sim.settled(sim.of('a').exclude('c'))
     const { node } = sim.leader

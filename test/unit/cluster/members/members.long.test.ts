@@ -182,7 +182,7 @@ describe('voters', () => {
     await sim.until(() => sim.members.includes(id))
   })
 
-  it('a cluster that grew from three listed members to five voters returns to three after two have closed', async () => {
+  it('a cluster that grew from three initial members to five voters returns to three voters after the two added processes close', async () => {
     await sim.bootstrap([...'abc'])
     for (const id of ['d', 'e']) await sim.add(id)
     for (const id of ['d', 'e']) await sim.close(id)

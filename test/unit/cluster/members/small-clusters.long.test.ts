@@ -68,7 +68,7 @@ describe('a sole voter and its spare', () => {
     },
   )
 
-  it('a sole voter does not hand its vote to a tiebreaker when it closes, and may not leave if only a tiebreaker remains', async () => {
+  it("a closing sole voter does not hand its vote to a tiebreaker (leadership: 'avoid'), and may not leave if only a tiebreaker remains", async () => {
     await sim.bootstrap(['a'])
     await sim.add('vote', { leadership: 'avoid' })
     await expect(sim.close('a', { leave: true })).rejects.toThrow('it is the last voter')
@@ -90,7 +90,7 @@ describe('a sole voter and its spare', () => {
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('the member metadata tells older releases to keep one voter only while the cluster has a sole voter and one non-voter', async () => {
+  it('the member metadata that limits older releases to one voter is set for a sole voter with one non-voter, and removed when a third process joins', async () => {
     const recorded = (): string | undefined =>
       sim.of('a').node.status().configuration.members[0]?.metadata?.['helios.voters']
     await sim.grow(['a', 'b'])

@@ -61,8 +61,8 @@ async function inject(id: string, fault: Fault): Promise<void> {
   faults.set(id, fault)
   const other = [...sim.running.values()].find(({ node }) => node.id !== id)!
   await sim.settled(other.state('app').propose('x'.repeat(2_000)))
-  // Start a write that never completes. It blocks the process's session, so that the process can't release its role
-  // itself.
+  // Start a write that never completes. The process's later commands queue up after it, so the process can't release
+  // its lead() role itself.
   void sim
     .of(id)
     .map('m')
@@ -163,7 +163,7 @@ describe('a process that makes no progress', () => {
     ).toEqual([])
   })
 
-  it('a preferred leader that stalls whenever it leads waits longer each time before it leads again', async () => {
+  it('a process that is preferred as leader, but stalls whenever it leads, waits longer each time before it leads again', async () => {
     await sim.bootstrap(['a', 'b', 'c'], (id) => ({ ...faulty(id), ...(id === 'c' && { leadership: 'prefer' }) }))
     const waits: number[] = []
     for (let round = 0; round < 3; round++) {

@@ -36,8 +36,9 @@ function member(
 }
 
 /**
- * Parses a cluster in which capital letters are voters. Suffixes: `~` lagging, `?` silent, `!` gone, `#` long gone,
- * `-` closed, `=` closed long ago.
+ * Parses a cluster description with one letter per member, in which capitals are voters. A suffix gives the member's
+ * health: `~` lagging, `?` not responding, `!` considered gone, `#` gone for a long time, `-` closed, `=` closed long
+ * ago.
  */
 function cluster(text: string, tags: Partial<MemberHealth['tags']> = {}): readonly MemberHealth[] {
   const states = {
