@@ -38,8 +38,8 @@ export async function runTiebreaker(options: ClusterOptions, print: (line: strin
     if (!ready || suffrage === 'none') continue
     const { text, voters } = cluster.health()
     const states = statesOfAllIn(configuration)
-    // The tiebreaker doesn't leave by itself if fewer than three voters would remain, because that is the operator's
-    // decision.
+    // If fewer than three voters would remain without the tiebreaker, it only prints advice. Whether it leaves is the
+    // operator's decision.
     const isNeeded = states !== undefined && suffrage === 'voter' && voters <= MIN_VOTERS
     const advice = isNeeded ? `. ${neededVoterAdvice(cluster.node.id, states)}` : ''
     const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${text}${advice}`

@@ -67,14 +67,15 @@ export interface Cluster extends AsyncDisposable {
   /** Returns the id of the process that holds the role according to the local state, or null if there is none. */
   leaderOf(role: string): string | null
   /**
-   * Runs the task in the first process that claims `key`, and in no other until `forMs` has passed, even if the task
-   * fails or its process ends. The task's signal also aborts after `forMs`. Until then no other process gets the job,
-   * even if the cluster's replicated clock jumps. Resolves when the task has ended, with true if it ran in this process. Use a `forMs` of at least 5 s:
-   * a call may wait that long for the cluster, and would then find the key free and run the job again.
-   * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the time of the call
-   * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER (no majority responded within `forMs`, 5 s at least and 30 s at
-   *   most), RAFT_OVERLOADED (too many jobs are retained, or the memory is full), RAFT_STOPPED, RAFT_INVALID_OPTION: it didn't run here.
-   *   Also rethrows the task's error
+   * Runs the task in the first process that claims `key`. No other process runs it until `forMs` has passed, even if
+   * the task fails, its process ends, or the cluster's replicated clock jumps. The task's signal aborts after `forMs`.
+   * Resolves when the task has ended, with true if it ran in this process. Use a `forMs` of at least 5 s: a call may
+   * wait that long for the cluster, and with a shorter `forMs` it could find the key free and run the task again.
+   * @param key - the same in all processes. For a job on a schedule: its name and the time at which it was due, not the
+   *   time of the call
+   * @throws RaftError, in which case the task didn't run here: RAFT_TIMEOUT or RAFT_NO_LEADER (no majority responded
+   *   within `forMs`, 5 s at least and 30 s at most), RAFT_OVERLOADED (too many jobs are retained, or the memory is
+   *   full), RAFT_STOPPED, RAFT_INVALID_OPTION. Also rethrows the task's error
    * @example
    * import { MemoryNetwork, memoryStorage } from 'helios-raft'
    * import { openCluster } from 'helios-raft/cluster'
@@ -174,11 +175,11 @@ export interface Cluster extends AsyncDisposable {
    */
   readmit(id: string, options?: CallOptions): Promise<void>
   /**
-   * Closes this process's part in the cluster. It first waits for running queue jobs to finish, for up to their
-   * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, lets a non-voting
-   * member replace it as a voter if there is one, and stops the node. Otherwise it stays a voter, unless `leave` or
-   * `shrinkOnClose` is set. Aborted tasks get one second to finish; after
-   * that, other processes may take over even if the tasks are still running. Pending calls reject with RAFT_STOPPED.
+   * Disconnects this process from the cluster. It first waits for running queue jobs to finish, for up to their
+   * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, hands its vote to a
+   * non-voting member, and stops the node. If there is no such member, this process stays a voter, unless `leave` or
+   * `shrinkOnClose` is set. Aborted tasks get one second to finish; after that, other processes may take over even if
+   * the tasks are still running. Pending calls reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the remaining members could not continue, and
    * nothing was closed. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was already
    * closed without `leave`
@@ -229,10 +230,10 @@ export interface Health {
   /** The ids of the processes that were excluded with `exclude`. Absent if there are none. */
   readonly excluded?: readonly string[]
   /**
-   * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up and, if it is
-   * eligible to vote, has been promoted if a promotion is expected, and the cluster can tolerate another failure. A
-   * rolling deployment therefore stops the next process only when that is safe. It then stays true as long as the
-   * cluster acknowledges this process's heartbeats.
+   * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up. A process
+   * that is eligible to vote also waits for any expected promotion to voter and, with three or more voters, until the
+   * cluster can tolerate another failure. A rolling deployment therefore stops the next process only when that is safe.
+   * Once true, it stays true as long as the cluster acknowledges this process's heartbeats.
    */
   readonly ready: boolean
   /** Present once `close` has been called. This process is then not `ready`. */

@@ -28,13 +28,16 @@ export const jsonCodec: Codec<any> = Object.freeze({
   },
 })
 
-/** The JSON codec for session results. Unlike `jsonCodec`, it encodes -0 as 0, so that sizes match earlier releases. */
+/**
+ * The JSON codec for the command results that sessions store. Unlike `jsonCodec`, it encodes -0 as 0, so that encoded
+ * sizes match earlier releases.
+ */
 export const jsonResultCodec: Codec<unknown> = {
   encode: (value) => encoder.encode(JSON.stringify(plainValue(value, JSON_RULES).value)),
   decode: jsonCodec.decode,
 }
 
-/** Like `JSON.stringify` for a plain value, but keeps the sign of -0, which `JSON.parse` reads. */
+/** Like `JSON.stringify` for a plain value, but writes -0 as `-0`, which `JSON.parse` decodes correctly. */
 function exactJson(value: unknown): string {
   if (typeof value !== 'object' || value === null) return Object.is(value, -0) ? '-0' : JSON.stringify(value)
   if (Array.isArray(value)) return `[${value.map(exactJson).join(',')}]`

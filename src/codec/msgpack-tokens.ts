@@ -3,8 +3,8 @@
 import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
 
 /**
- * Stands in for -0, which msgpackr would write as 0. It encodes as an int 64, which no other value does, and is then
- * patched to a float 64.
+ * Stands in for -0, which msgpackr would write as 0. The placeholder is the only value that is encoded as an int 64, so
+ * it can be found in the output and replaced with a float 64.
  */
 export const NEGATIVE_ZERO_PLACEHOLDER = 0n
 

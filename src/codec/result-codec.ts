@@ -6,11 +6,12 @@ import { MSGPACK_RULES, msgpackCodec, msgpackResultCodec } from './msgpack.js'
 import { plainResult } from './plain-result.js'
 
 /**
- * Wraps a built-in codec so that it accepts any result by converting it to a plain value. Returns a custom codec
- * unchanged.
+ * Wraps a built-in codec so that it accepts any command result by converting it to a plain value. Returns a custom
+ * codec unchanged.
  *
- * A result must have the same size in every release: each node encodes it, and the total decides whether a session's
- * next command runs. So the built-in codecs don't write the longer forms for -0 and a leading U+FEFF here.
+ * An encoded result must have the same size in every release, because each node sums the sizes of a session's stored
+ * results to decide whether the session's next command runs. So here the built-in codecs don't use the longer encodings
+ * that preserve -0 and a leading U+FEFF.
  */
 export function resultCodecOf<Result>(codec: Codec<Result>): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>

@@ -1,12 +1,13 @@
-// Tracks a state machine that makes progress, but needs a long time for the committed entries that are waiting. Such a
-// node makes a poor leader: its leadership tasks start, and its calls return, only once it has caught up. This file
-// decides when a node counts as behind; apply-stall.ts declines and offers leadership accordingly.
+// Tracks a state machine that makes progress, but needs a long time to apply the committed entries that are waiting.
+// Such a node makes a poor leader: until it has caught up, the application's leader-only tasks don't start and calls
+// don't return. This file decides when a node counts as behind; apply-stall.ts declines and offers leadership
+// accordingly.
 import type { Core } from './core.js'
 import type { ApplyBacklog, CoreView } from './state.js'
 
 /**
- * A node counts as behind once its apply backlog reaches this many election timeouts, until it falls below
- * `CAUGHT_UP_TIMEOUTS`.
+ * A node counts as behind once applying its backlog would take this many election timeouts. It stays behind until that
+ * estimate falls below `CAUGHT_UP_TIMEOUTS`.
  */
 const BEHIND_TIMEOUTS = 2
 const CAUGHT_UP_TIMEOUTS = 1
@@ -48,15 +49,15 @@ export function isBehind({ applyStall }: Pick<CoreView, 'applyStall'>): boolean 
   return applyStall.backlog?.isBehind === true
 }
 
-/** Returns whether the node has kept up with its log for long enough to reset its backlog state. */
+/** Returns whether the node has had no apply backlog for long enough that `ApplyBacklog` can be reset. */
 export function isBacklogOver(backlog: ApplyBacklog, now: number): boolean {
   return !backlog.isBehind && now - backlog.lateAt >= HEALTHY_AFTER_FACTOR * backlog.patienceMs
 }
 
 /**
  * Leader only: if a round of leadership offers is due, returns the backlog state with its next backoff; otherwise null.
- * A leader that was already behind when elected waits only until its peers have measured their own backlogs, because
- * its leadership tasks can't start until it has caught up.
+ * A leader that was already behind when elected skips the first backoff, because the application's leader-only tasks
+ * can't start until it has caught up. It only gives its peers time to measure their own backlogs.
  */
 export function backlogAfterOffer({ state, options, rules }: Core): ApplyBacklog | null {
   const { backlog, askedAt, askedIn } = state.applyStall

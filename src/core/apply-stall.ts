@@ -74,9 +74,9 @@ export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' |
 }
 
 /**
- * Returns whether this node declines a TimeoutNow because its own state machine is slow or behind. It declines only
- * the first one: a leader that is just offering leadership sends TimeoutNow once, while a leader that must step down,
- * or was told to by its user, repeats it, and this node obeys the repeat.
+ * Returns whether this node declines a TimeoutNow because its own state machine is slow or behind. It declines the
+ * first TimeoutNow, but obeys a repeated one. A leader that merely offers leadership sends TimeoutNow once. It repeats
+ * the message only if it must step down or the application has requested the transfer.
  */
 export function declinesTransfer({ state, options }: Core): boolean {
   if (!isSlowToApply(state) && !isBehind(state)) return false

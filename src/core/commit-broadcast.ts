@@ -8,8 +8,8 @@ import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
- * A burst of entries counts as over after this long without a commit, in ms. A caller that writes in a loop proposes
- * again sooner, even through a follower.
+ * A burst of entries counts as over after this long without a commit, in ms. A client that writes in a loop sends its
+ * next proposal within this time, even through a follower.
  */
 const BURST_GAP_MS = 2
 

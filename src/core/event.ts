@@ -199,7 +199,10 @@ export interface TransferEvent {
    * @defaultValue false
    */
   readonly isOffer?: boolean | undefined
-  /** When the transfer's timeout began, in ms; set when retrying after another voter declined. @defaultValue `now` */
+  /**
+   * When the transfer's timeout began, in ms. Set when the previous target declined and another voter is tried.
+   * @defaultValue `now`
+   */
   readonly startedAt?: number | undefined
 }
 

@@ -30,7 +30,7 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
   const fresh = (): ForwardOrigin => ({ boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() })
   const origin = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
   if (origin === null) return null
-  // Drop the cached responses of the node's earlier incarnations, to bound memory.
+  // Drop the responses cached for the sender's earlier runs (incarnations), to bound memory.
   for (const other of origin.earlier ?? []) dropResponses(other)
   state.forwardOrigins.set(from, origin)
   return origin

@@ -1,7 +1,7 @@
 // Checks what a leader sends against this node's committed log (H131). Raft takes two things for granted that a
 // rolled-back disk can break: that every leader has all committed entries (§5.4), and that a term has one leader, so
-// that an index and a term identify an entry (§5.3). A contradicted node stops before it changes or acknowledges
-// anything, because it may hold the last copy of those entries.
+// that an index and a term identify an entry (§5.3). If the leader contradicts a committed entry, this node stops
+// before it changes or acknowledges anything, because it may hold the last copy of that entry.
 import { assertSameHistory } from './assert.js'
 import { termAt } from './log-trail.js'
 import type { AppendEntries } from './messages.js'
@@ -9,7 +9,7 @@ import type { CoreState, CoreView } from './state.js'
 import { termInHistory, termStartOf } from './term-history.js'
 import type { LogIndex, SnapshotMeta, Term } from './types.js'
 
-/** Checks that an AppendEntries contradicts no committed entry of this log, in `prevLogIndex` or in its entries. */
+/** Checks that neither the `prevLogTerm` nor the entries of an AppendEntries contradict a committed local entry. */
 export function checkAppend(state: CoreView, message: AppendEntries): void {
   const { prevLogIndex, prevLogTerm, prevTermTimestamp, entries } = message
   checkLeaderEntry(state, prevLogIndex, prevLogTerm)
@@ -67,8 +67,9 @@ export function recordLeaderMatch(state: CoreState, index: LogIndex): void {
 }
 
 /**
- * Returns whether an index from the current leader refers to the same entry in this node's log. An index above
- * commitIndex always does, because this node commits it only after matching that leader's log.
+ * Returns whether it is safe to assume that `index` means the same entry in the current leader's log and in this
+ * node's. That is always safe above commitIndex, because this node commits such an entry only after matching the
+ * leader's log.
  */
 export function isIndexVerified({ commitIndex, matchedTerm, currentTerm }: CoreView, index: LogIndex): boolean {
   return index > commitIndex || matchedTerm === currentTerm

@@ -1,19 +1,20 @@
 // Decides which incarnation (run of a process) of a node sent a forwarded request, so that the leader can deduplicate
-// it (H66, H115). Boot numbers are ordered only within one store: they start from the wall clock at the store's
-// creation, so a replacement store may have lower ones than its predecessor.
+// the request (H66, H115). A boot number identifies an incarnation. Boot numbers are ordered only within one store:
+// they start from the wall clock at the store's creation, so a replacement store may have lower ones than its
+// predecessor.
 import type { Origin } from './state.js'
 
 /**
- * Number of earlier incarnations that a leader remembers per node and term; the oldest is evicted. Requests from an
- * evicted incarnation are still ignored as long as the node keeps its store.
+ * Number of a node's earlier runs (incarnations) that a leader remembers per term; the oldest is evicted. Requests from
+ * an evicted run are still ignored, unless the node has since replaced its store.
  */
 export const MAX_EARLIER_INCARNATIONS = 64
 
 type Sender = Pick<Origin<unknown>, 'boot' | 'storeId'>
 
 /**
- * Returns the deduplication record for a request, which replaces `held` in the leader's table. Returns null if the
- * request was sent before a restart, so that no client awaits the response.
+ * Returns the deduplication record for a request; the caller stores it in place of `held`. Returns null if the sender
+ * has restarted since it sent the request, because no client awaits that response.
  * @param sender - the request's boot number, and the store with which its node last connected
  * @param fresh - returns the record for an incarnation that has sent no request yet
  */

@@ -43,8 +43,8 @@ export function recordStoreId({ state }: Core, peer: NodeId, storeId: string): v
   // again unnoticed (H19).
   if (!stores.has(peer) && stores.size >= MAX_STORES) evictNonMemberStore(state)
   const progress = state.progress.get(peer)
-  // Reset the boot number when the peer connects with a new store, because boot numbers of different stores aren't
-  // comparable.
+  // Clear the peer's recorded boot number (which identifies its current run) when it connects with a new store, because
+  // boot numbers of different stores aren't comparable.
   if (progress !== undefined && (stores.get(peer) ?? storeId) !== storeId) progress.peerBoot = 0
   stores.set(peer, storeId)
 }

@@ -88,8 +88,8 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   const known = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
   if (known === null || number < known.number) return
   if (known.number === number) {
-    // Ignore a request from the sender's earlier incarnation, which must not cancel or answer the latest incarnation's
-    // change.
+    // Ignore a request from before the sender's restart, which must not cancel or answer a membership change that the
+    // sender has requested since.
     if (known !== held) return
     if (asked === null) cancelChange(core, number, from)
     else if (known.answer !== null) send(core, from, known.answer)

@@ -121,8 +121,8 @@ export function continueMembership(core: Core): boolean {
   if (state.transfer !== null && state.transfer.toldAt !== null) {
     if (isLeaving && configuration.votersOutgoing.length === 0) {
       dropRemovedPeers(core)
-      // Finish only a membership change that needs no further entry. The client of any other change retries with the
-      // next leader.
+      // Report the membership change as finished only if it needs no further log entry. Otherwise its client retries
+      // with the next leader.
       if (state.change !== null && isComplete(state.change, configuration)) finishChange(core, state.change)
     }
     return isLeaving && transferBeforeLeaving(core)

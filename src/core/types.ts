@@ -123,6 +123,9 @@ export interface AnnouncedVersion {
   /** The member's `addedAt`, which distinguishes it from a later member with the same id. */
   readonly addedAt: LogIndex
   readonly version: number
-  /** The boot number of the process that announced the version, if it has closed or was declared dead; otherwise 0. */
+  /**
+   * The boot number (run id) of the process that announced the version, if that process has closed or was declared
+   * dead; otherwise 0.
+   */
   readonly endedBoot: number
 }

@@ -94,8 +94,9 @@ export interface LogOpenOptions {
   /** Leaves the stored data unchanged; the caller only reads and closes. Implies `mustExist`. @defaultValue false */
   readonly readOnly?: boolean | undefined
   /**
-   * Called, with the store locked, for damage that affects only entries up to `index`. If it resolves to true, an
-   * intact snapshot covers them, and the store compacts them instead of rejecting with `damage`.
+   * Called, with the store locked, when the store finds damage that affects only entries up to `index`. Resolves to
+   * true if an intact snapshot covers those entries. The store then compacts them instead of rejecting `open` with
+   * `damage`.
    */
   readonly mayDiscard?: ((index: LogIndex, damage: Error) => Promise<boolean>) | undefined
 }
@@ -114,7 +115,7 @@ export interface LogMarkers {
   describe(name: string): string
 }
 
-/** The folders in which state machines with a `disk` keep their state. */
+/** Provides a folder for each state machine that keeps its state on disk (see `StateMachine.disk`). */
 export interface StateFolders {
   /**
    * Resolves to the path of a state's folder, after creating it durably if needed. Called while the log is open. `name`
@@ -163,8 +164,9 @@ export interface LogStore {
   /** Information about the store's location, valid while it is open. Omitted if there is nothing to report. */
   readonly storePlace?: StorePlace | undefined
   /**
-   * Storage for two facts: that the cluster has lost committed entries, which keeps this node from starting, and a
-   * commit index that blocks an election. If omitted, a restart loses both.
+   * Stores two facts across restarts. One is that the cluster has lost committed entries, which keeps this node from
+   * starting. The other is a commit index beyond this node's log, which keeps it from voting for a candidate without
+   * those entries. If omitted, a restart loses both.
    */
   readonly markers?: LogMarkers | undefined
   /** Folders for states on disk, guarded by the log's lock. If omitted, such a state must choose its own location. */

@@ -1,12 +1,12 @@
-// The contract of a state machine that keeps its state on disk. The node decides when to commit and tracks the index,
-// so the application never computes, compares or skips one.
+// The contract of a state machine that keeps its state on disk. The node decides when to commit the state and tracks
+// the applied index, so the application never has to compute or compare log indexes, or skip entries.
 import type { LogIndex } from '../core/types.js'
 
 /** The argument of `StateDisk.open`. */
 export interface StateOpenContext {
   /**
-   * An existing folder for this state alone, next to the log and under its lock. Undefined if the log store has no
-   * directory, as with `memoryStorage()`; a state that needs a folder throws then.
+   * An existing folder for this state alone, next to the log and protected by the log's lock. Undefined if the log
+   * store has no directory, as with `memoryStorage()`. In that case, `open` should throw if it needs a folder.
    */
   readonly folder: string | undefined
   /**
@@ -23,30 +23,32 @@ export interface StateCommit {
   /** The library's record of this commit, including the results of session commands. Store it unchanged under `index`. */
   readonly receipt: Uint8Array
   /**
-   * Receipts up to and including this index should be deleted, because startup reads all stored receipts. Always below
-   * `index`.
+   * The stored commit records (receipts) up to and including this index should be deleted, because startup reads all of
+   * them. Always below `index`.
    */
   readonly keepAfter: LogIndex
 }
 
 /**
- * Keeps a state machine's state on disk. Nothing that `apply` or `restore` does may survive a crash before `commit`, so
- * they change a write buffer or an open transaction. Queries must see those changes. Each method may be synchronous.
+ * Keeps a state machine's state on disk. Changes made by `apply` or `restore` must not survive a crash until `commit`
+ * is called, so keep them in a write buffer or an open transaction. Queries must see those changes. Each method may be
+ * synchronous.
  *
- * Uncommitted changes are acknowledged commands. If they may have been lost, as when SQLite rolls back after an error in
- * a query, then `apply`, queries and `commit` must throw, and store nothing, until the next `open`. The node can't
- * detect that loss: it trusts a stored receipt to cover every change before it.
+ * Changes that aren't yet committed to disk come from commands that were already acknowledged to clients. If such
+ * changes may have been lost, as when SQLite rolls back after an error in a query, then `apply`, queries and `commit`
+ * must throw, and store nothing, until the next `open`. The node can't detect that loss: it assumes that a stored
+ * commit record (receipt) covers every earlier change.
  */
 export interface StateDisk {
   /**
-   * Opens the state of the last commit, and returns all stored receipts, in any order; none for a new state. Called
-   * before any other method of the state machine, and possibly again after `close`.
+   * Opens the state as of the last commit, and returns all stored commit records (receipts), in any order; none for a
+   * new state. Called before any other method of the state machine, and possibly again after `close`.
    */
   open(context: StateOpenContext): readonly Uint8Array[] | Promise<readonly Uint8Array[]>
   /**
-   * Stores the receipt and all changes up to this call atomically, and resolves once they would survive a power cut.
-   * One runs at a time, about every 100 ms while commands arrive. Applies and queries continue in the meantime, and
-   * their changes belong to the next commit. A rejection stops the node, and is never retried.
+   * Atomically stores `commit.receipt` and all changes up to this call, and resolves once they would survive a power
+   * cut. Only one commit runs at a time, about every 100 ms while commands arrive. Applies and queries continue in the
+   * meantime, and their changes belong to the next commit. A failed commit stops the node, and is never retried.
    */
   commit(commit: StateCommit): void | Promise<void>
   /** Drops uncommitted changes and releases the state. Also called after a failed `open`. */

@@ -60,8 +60,9 @@ export interface Transport {
    */
   readonly address?: string | undefined
   /**
-   * Whether the system chooses the listen port, so that no earlier cluster can know the address. Otherwise, if the
-   * transport has `answersAt`, a node with an empty store waits 1.5 s to be dialled before it creates a cluster.
+   * Whether the operating system chooses the listen port, so that no earlier cluster can know this node's address. If
+   * not, and the transport implements `answersAt`, a node with an empty store waits 1.5 s for an existing cluster to
+   * dial it before it creates a new one.
    */
   readonly hasEphemeralPort?: boolean | undefined
   /**
@@ -90,11 +91,14 @@ export interface Transport {
    */
   answersAt?(id: NodeId, address: string): Promise<boolean>
   /**
-   * Resolves to the id of the node at `address`, taken from its handshake; no messages are exchanged. Rejects with a
-   * human-readable reason if there is no response or either side refuses the other; the text includes the refusal's
-   * code. The error must be a RaftError RAFT_TIMEOUT if a node may be there all the same, as after a timeout or a
-   * temporary DNS failure, because an initial member takes other errors as proof that no cluster is. A node needs this to join a cluster when it knows only an address. It must also work if the remote node has
-   * this node's id, because a node started from a cloned disk uses it to detect that the original is still running.
+   * Resolves to the id of the node at `address`, taken from its handshake; no Raft messages are exchanged. A node needs
+   * this method to join a cluster when it knows only an address. It must also work if the remote node has this node's
+   * id, because a node started from a cloned disk uses it to detect that the original is still running.
+   *
+   * Rejects with a human-readable reason if there is no response or either side refuses the other; the text includes
+   * the refusal's code. If a node may exist at the address despite the failure, as after a timeout or a temporary DNS
+   * failure, the error must be a RaftError RAFT_TIMEOUT. A bootstrapping node takes other errors as proof that no
+   * cluster is there.
    */
   whoIsAt?(address: string): Promise<NodeId>
   /**

@@ -1,9 +1,12 @@
-// The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary map, so that members on every
-// state version can apply the commands. All ids share one key, so that concurrent calls conflict instead of excluding
-// every voter.
+// The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary replicated map, so that
+// members on every state version can apply the commands. All ids share one key, so that concurrent calls conflict.
+// Otherwise each call could pass its safety check, and together they could exclude every voter.
 import type { ClusterState } from './cluster-state.js'
 
-/** The name of the map of exclusions. It is padded beyond the limit on names, so that applications can't use it. */
+/**
+ * The name of the map of excluded ids. It is padded beyond the maximum length of a map name, so that applications can't
+ * use it.
+ */
 export const EXCLUDED_MAP: string = 'excluded'.padEnd(1_025)
 export const EXCLUDED_KEY = 'ids'
 

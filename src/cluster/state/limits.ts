@@ -1,5 +1,5 @@
-// Stores the cluster's current limits. They are replicated, because nodes with different limits would refuse different
-// commands. The processes compute them from the members' announcements (`budgets/limit-keeper.ts`).
+// Stores the cluster's current storage limits. They are replicated, because nodes with different limits would refuse
+// different commands. `budgets/limit-keeper.ts` computes them from the values that the members announce.
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from './budgets.js'
 import type { StatePart } from './part.js'
 

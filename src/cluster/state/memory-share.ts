@@ -15,7 +15,8 @@ export function fitsInShare({ heapBytes, historyBytes = 0 }: MemoryUse, bytes: n
 }
 
 /**
- * Returns a context whose memory check also allows this part its guaranteed share, even during another part's command.
+ * Returns a copy of `context` whose `fitsInMemory` also accepts growth within the guaranteed memory share of `part`.
+ * Used by commands such as `cluster.write`, which change other parts of the state (maps, queues) than their own.
  */
 export function withShareOf(part: MemoryUse, context: PartContext): PartContext {
   if (context.version < BUDGETS_VERSION) return context

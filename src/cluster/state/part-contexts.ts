@@ -9,7 +9,7 @@ import { BUDGETS_VERSION, FEATURES } from './versions.js'
 type AnyPart = StatePart<never, unknown>
 type ReusedContext = { -readonly [Key in keyof PartContext]: PartContext[Key] }
 
-/** The replicated values that all parts share. */
+/** The replicated values that all parts of the state (locks, maps and so on) share. */
 interface Shared {
   readonly heapBytes: () => number
   readonly nextToken: (timestamp: number) => number
@@ -40,8 +40,8 @@ export class PartContexts {
   }
 
   /**
-   * Returns whether the contexts are already set to this log entry. From state version 4, an entry can have several
-   * commands.
+   * Returns whether the contexts already describe this log entry, because an earlier command of the same entry was just
+   * applied. From state version 4, an entry can have several commands.
    */
   continues({ index, timestamp, version }: ApplyContext, limits: StateLimits): boolean {
     const last = this.all[0]?.context

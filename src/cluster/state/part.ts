@@ -16,7 +16,7 @@ export type Incarnation = number
 export interface PartContext extends ApplyContext {
   /** Returns a new fencing token, greater than all earlier tokens for locks, roles and `once` jobs. */
   nextToken(): number
-  /** The state version that is in force. An entry is always applied under the rules of its own version. */
+  /** The state version at this log entry. The entry is always applied under that version's rules, even on replay. */
   readonly version: number
   /** The replicated storage limits, which are enforced from state version 4. */
   readonly limits: StateLimits
@@ -51,13 +51,17 @@ export interface StatePart<Command, Answer> {
    */
   readonly digest: string
   /**
-   * The part's estimated memory, which counts toward `memoryBytes`. It must depend only on replicated data and take
-   * O(1) to compute. A part that defines it must be added to the sum in `ClusterState.heapBytes`.
+   * The estimated memory of this part of the state, which counts toward `memoryBytes`. It must depend only on
+   * replicated data and take O(1) to compute. A part that defines it must be added to the sum in
+   * `ClusterState.heapBytes`.
    */
   readonly heapBytes?: number
-  /** How much of `heapBytes` is a bounded record of past changes, which doesn't use up the part's guaranteed share. */
+  /**
+   * How much of `heapBytes` is a bounded history of past changes. This amount doesn't count against the share of
+   * `memoryBytes` that each part of the state is guaranteed.
+   */
   readonly historyBytes?: number
-  /** Returns how full the part's budgets are. */
+  /** Returns how full the budgets of this part of the state are. */
   usage?(limits: StateLimits): readonly BudgetUsage[]
   /**
    * Returns the state as of the call, as plain objects for `load`. They are encoded while later commands are being

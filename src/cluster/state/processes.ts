@@ -20,9 +20,10 @@ export type ProcessCommand =
       readonly supports?: Support | undefined
     }
   /**
-   * A process's heartbeat. While a version upgrade is pending, `knows` is the newest state machine version that the
-   * process supports; that field is only reported as an event, not stored. Every heartbeat repeats `supports`, because
-   * a node loses the announcements when it restores a snapshot that an older release wrote.
+   * A process's heartbeat. `knows` is the newest state version that the process supports. It is sent only while the
+   * cluster waits to upgrade its state version, and is emitted as an event, not stored. `supports` is the process's
+   * stored announcement of what it supports. Every heartbeat repeats it, because a node loses those announcements when
+   * it restores a snapshot that an older release wrote.
    */
   | {
       readonly type: 'beat'

@@ -9,9 +9,9 @@ interface Ranked {
 }
 
 /**
- * Eviction picks the oldest counter among those with the lowest counts, which make up this fraction of the limiter.
- * Always evicting the very lowest count would let each new key evict the previous new key, so that no new key would
- * ever be limited.
+ * The fraction of a limiter's counters that are candidates for eviction: those with the lowest counts. The oldest
+ * candidate is evicted. Always evicting the very lowest count would let each new key evict the previous new key, so
+ * that no new key would ever be rate-limited.
  */
 const LOW_SHARE = 0.1
 

@@ -9,11 +9,14 @@ import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
 import { RateRanks } from './rate-ranks.js'
 
-/** All nodes must enforce these limits identically, so changing one needs a new version of the state machine. */
+/**
+ * The capacity limits of the rate limiters. All nodes must enforce them identically, so changing one needs a new state
+ * version.
+ */
 export const RATE_LIMITS = {
   /** Maximum number of limiters that have counters. */
   names: 1_000,
-  /** Maximum number of counters across all limiters. From version 4, `rateLimitBytes` may allow fewer. */
+  /** Maximum number of counters across all limiters. From state version 4, `rateLimitBytes` may allow fewer. */
   counters: 100_000,
   keyLength: 64,
   /** Maximum count of request sequence numbers that one `draw` command can reserve. */
@@ -30,24 +33,27 @@ const COUNTER_BYTES = 335
  */
 const LIMITER_SHARE = 0.9
 /**
- * The difference between the ids of rate-limit windows that begin in the same log entry, which has at most 256
- * commands.
+ * Rate-limit windows that begin in the same log entry get ids this far apart. An entry has at most 256 commands, so the
+ * ids stay below the next log index.
  */
 const WINDOW_STEP = 1 / 256
 
-/** Returns how many counters all limiters together may hold, from version 4. */
+/** Returns how many counters all limiters together may hold, from state version 4. */
 export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
   return Math.min(RATE_LIMITS.counters, Math.floor(rateLimitBytes / COUNTER_BYTES))
 }
 
-/** Reserves `want` request sequence numbers from the key's counter. */
+/** Counts `want` requests against the key's counter, and reserves a sequence number for each of them. */
 interface Draw {
   readonly type: 'draw'
   readonly want: number
   /** The length of the rate-limit window, in ms. Used only if this command starts a new window. */
   readonly windowMs: number
   readonly limit?: number
-  /** If this draw is the first to exceed `limit`, the window ends this long after it. Ignored before version 4. */
+  /**
+   * If this command is the first to take the count above `limit`, the rate-limit window ends this many ms later.
+   * Ignored before state version 4.
+   */
   readonly blockMs?: number
 }
 
@@ -88,7 +94,10 @@ export interface Counter {
   /** When the rate-limit window ends, on the replicated clock. */
   readonly endsAt: number
   drawn: number
-  /** The limit of the last `draw`, if it was known. From version 4. The key is blocked once `drawn` reaches it. */
+  /**
+   * The `limit` of the last `draw` command, if it had one; from state version 4. The key is blocked once its count
+   * (`drawn`) reaches this limit.
+   */
   limit: number | undefined
 }
 
@@ -192,8 +201,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     }
     const isFull = version < BUDGETS_VERSION && this.#size >= RATE_LIMITS.counters
     const crowded = isFull ? { crowded: this.#evictFirstToEnd() } : {}
-    // Give each window a distinct id, although a batch's commands share a log index. Snapshots never split a batch, so
-    // they needn't include `#lastWindow`.
+    // Give each rate-limit window a distinct id, although the commands of a batch share one log index. A snapshot is
+    // never taken in the middle of a batch, so it needn't include `#lastWindow`.
     const window = Math.floor(this.#lastWindow) === index ? this.#lastWindow + WINDOW_STEP : index
     this.#lastWindow = window
     this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit })
@@ -213,8 +222,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   /**
-   * Evicts to make space for a new counter, and returns whether there is space. Above a lowered limit it evicts two, so
-   * that the total shrinks.
+   * Evicts a counter to make space for a new one, and returns whether there is space. If the total is above a lowered
+   * `maxCounters`, it evicts two, so that the total shrinks.
    */
   #makeSpace(name: string, maxCounters: number): boolean {
     const hasShare = (): boolean => (this.#limiters.get(name)?.byKey.size ?? 0) >= maxCounters * LIMITER_SHARE
@@ -225,8 +234,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
       if (isFull()) evict()
       return true
     }
-    // One limiter's blocked keys can exceed a lowered limit until they expire. The other limiters must still get their
-    // share of counters.
+    // After `maxCounters` was lowered, one limiter's blocked keys can exceed it until they expire. The other limiters
+    // must still get their share of counters.
     const ofOthers = this.#size - (this.#limiters.get(this.#largest())?.byKey.size ?? 0)
     return !hasShare() && this.#size > maxCounters && ofOthers + 1 <= maxCounters * (1 - LIMITER_SHARE)
   }
@@ -237,7 +246,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   /**
-   * Evicts the largest limiter's counter that expires first, which is the rule before state version 4. Returns that
+   * Evicts by the rule before state version 4: the largest limiter loses the counter that expires first. Returns that
    * limiter's name.
    */
   #evictFirstToEnd(): string {

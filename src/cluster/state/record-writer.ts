@@ -7,7 +7,7 @@ import { isBytes } from '../../values.js'
 export const LENGTH_BYTES = 4
 /** The largest MessagePack overhead of one field, in bytes. */
 const HEADER_BYTES = 9
-/** Longer strings are left to the codec, which copies them natively. */
+/** Strings longer than this are encoded by `msgpackCodec`, which copies them with native code. */
 const MAX_INLINE_CHARACTERS = 31
 const MAX_INLINE_FIELDS = 0xffff
 

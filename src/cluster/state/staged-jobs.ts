@@ -7,7 +7,7 @@ import { BULL_LIMITS } from './bullmq/limits.js'
 import { isListOfBullJobs } from './command-schema.js'
 import type { Maps } from './maps/maps.js'
 
-/** The name of the map that holds uploaded parts. It is empty, because applications can't use the empty name. */
+/** The name of the map that holds uploaded parts of flows: the empty string, which applications can't use as a name. */
 export const STAGING_MAP = ''
 
 /**

@@ -1,7 +1,7 @@
-// Determines which cluster a node with an empty store joins when a leader first contacts it. The cluster's nonce is
-// persisted, so it must come from that leader: any other peer may be left over from an earlier cluster. A hello is sent only once
-// per connection, and the leader's may be from before the cluster existed. The node then probes the leader for
-// a new hello.
+// Determines which cluster a node with an empty store joins when a leader first contacts it. The node persists the
+// cluster's nonce (a unique id chosen at bootstrap), so it must take the nonce from that leader: any other peer may be
+// left over from an earlier cluster. The nonce comes in the handshake message (hello), which is sent only once per
+// connection. If the leader's hello predates the cluster, the node repeats the handshake to get a current one.
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -25,25 +25,26 @@ export class Adoption {
     this.#addresses = addresses
   }
 
-  /** Returns the bootstrap nonce of the leader's cluster; '' if it isn't known yet. */
+  /** Returns the nonce (unique id) of the leader's cluster; '' if it isn't known yet. */
   nonceOf(leader: NodeId): string {
     const hello = this.#identity.heardOf(leader)
     if (hello === null) return ''
     if (hello.nonce !== '') return hello.nonce
     const others = this.#identity.peersInCluster
-    // A node that offers a nonce creates its cluster with it, unless it has lost its disk and was added to the existing
-    // cluster instead. A hello with the offer that was sent after it became leader rules out the second case.
+    // A node without a cluster announces the nonce that it would create one with (`offeredNonce`). That is not its
+    // cluster's nonce if the node had lost its disk and was added to an existing cluster instead. A hello that it sent
+    // as leader and that still has the offered nonce rules this out.
     const isNew = this.#asked?.leader === leader && this.#asked.before !== hello
     const { offeredNonce } = hello
     if (offeredNonce !== '' && (isNew || others.every(([, { nonce }]) => nonce === offeredNonce))) return offeredNonce
     return this.#askAgain(leader, hello) ? '' : this.#nonceOfInitialMembers(hello)
   }
 
-  /** Probes the leader, which delivers its current hello. Returns false if this node has no way to do so. */
+  /** Repeats the handshake with the leader to get its current hello. Returns false if this node can't dial it. */
   #askAgain(leader: NodeId, before: PeerHello): boolean {
     const { transport, bootstrap } = this.#runtime.options
     const member = findMember(bootstrap, leader)
-    // A node that joins by address is probed by the leader before it is added.
+    // A node that joins by address needs no new handshake, because the leader makes one before adding the node.
     if (member === null || transport.whoIsAt === undefined) return false
     const { address, otherAddresses = [] } = this.#addresses.candidatesOf(member)
     if (address === undefined) return false
@@ -58,7 +59,11 @@ export class Adoption {
     this.#isProbing = false
   }
 
-  /** Fallback without probes: returns the nonce on which the initial members agree, or else the offered nonce. */
+  /**
+   * Fallback when the handshake can't be repeated: returns the cluster nonce on which the initial members agree. If
+   * none of them has a cluster, returns the nonce with which the leader or the bootstrapping node offered to create
+   * one.
+   */
   #nonceOfInitialMembers({ offeredNonce }: PeerHello): string {
     const { bootstrap } = this.#runtime.options
     if (bootstrap === null) return ''

@@ -36,9 +36,12 @@ interface Context {
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
 const CONNECT_PROBE: PreVoteResponse = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
-/** The response to repeated probes. Its round distinguishes it from a probe, and it is a no-op for the core too. */
+/** The reply to repeated `CONNECT_PROBE` messages. Only `round` distinguishes the two, and the core ignores both. */
 const PROBE_RESPONSE: PreVoteResponse = { ...CONNECT_PROBE, round: 1 }
-/** Number of probes that a peer must send over one connection to get a response. The first few may just be delayed. */
+/**
+ * Number of `CONNECT_PROBE` messages that a peer must send over one connection to get a reply. The first few get none,
+ * because they may just have been delayed.
+ */
 const PROBES_PER_RESPONSE = 8
 /**
  * How long an initial member with an empty store waits to be dialled before it creates a cluster, in ms. A cluster that
@@ -47,7 +50,7 @@ const PROBES_PER_RESPONSE = 8
 const LISTEN_MS = 1_500
 /** Interval between probes of the `join` addresses, in ms. */
 const PROBE_INTERVAL_MS = 1_000
-/** Interval between new handshakes with connected initial members that had no cluster, in ms. */
+/** Interval at which the handshake is repeated with connected initial members that had no cluster yet, in ms. */
 const RECHECK_INTERVAL_MS = 10_000
 
 const IN_PROGRESS_TEXT =
@@ -57,11 +60,11 @@ export class Bootstrap {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
   readonly #context: Context
-  /** Number of probes from each peer since its connection last changed, or it last got a response. */
+  /** Number of `CONNECT_PROBE` messages from each peer since its connection last changed or it last got a reply. */
   readonly #probeCounts = new Map<NodeId, number>()
   #timer: Timer | undefined
   #hasBootstrapped = false
-  /** The outcomes of the last probe of the `join` addresses; null until the first probe has finished. */
+  /** What the last check of the `join` addresses found at each of them; null until the first check has finished. */
   #findings: readonly ProbeOutcome[] | null = null
   /** No cluster is created before this time, so that an existing cluster can dial this node first. */
   #listensUntil = 0
@@ -106,7 +109,10 @@ export class Bootstrap {
     if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
-  /** Counts connection probes, and records their responses as a sign of presence (see `PeerTable.isPresent`). */
+  /**
+   * Counts the `CONNECT_PROBE` messages of peers, and records a reply to this node's own as proof that the peer is
+   * reachable (see `PeerTable.isPresent`).
+   */
   onMessage(from: NodeId, message: Message): void {
     if (message.type !== 'preVoteResponse' || message.term !== 0) return
     if (message.round === PROBE_RESPONSE.round) this.#context.table.onProbeResponse(from)
@@ -233,7 +239,7 @@ export class Bootstrap {
     return bootstrap !== null && this.#identity.isUnattached ? bootstrap.members : null
   }
 
-  /** Whether the node is present and its store doesn't belong to a cluster yet. */
+  /** Whether the node `id` is reachable and its store doesn't belong to a cluster yet. */
   #isPresentAndEmpty(id: NodeId): boolean {
     if (id === this.#runtime.options.id) return true
     const heard = this.#identity.heardOf(id)
@@ -257,7 +263,10 @@ export class Bootstrap {
     if (!isListening) this.#onListened()
   }
 
-  /** Responds to a peer that keeps probing although it is connected. This needs no bootstrap list. */
+  /**
+   * Replies to a peer that keeps sending `CONNECT_PROBE` although it is connected. Works even if this node has no list
+   * of initial members.
+   */
   #onProbe(id: NodeId): void {
     const { clock, transport } = this.#runtime.options
     const count = ((this.#probeCounts.get(id) ?? 0) + 1) % PROBES_PER_RESPONSE
@@ -270,8 +279,9 @@ export class Bootstrap {
   }
 
   /**
-   * Probes the present initial members to refresh their hellos. A peer that has joined an existing cluster since its
-   * handshake still appears to have none, and if that cluster has removed this node, no member will dial this node.
+   * Repeats the handshake with the reachable initial members. One of them may have joined an existing cluster since its
+   * last handshake, and would still appear to have none. If that cluster has removed this node, no member will dial it,
+   * so this is the only way to find out.
    */
   #recheck(list: readonly Member[]): void {
     const { id: own, clock, transport } = this.#runtime.options
@@ -334,8 +344,8 @@ export class Bootstrap {
 }
 
 /**
- * Whether an earlier cluster may know this node's address. A transport without `answersAt` routes by node id, and runs
- * in the same process as its peers.
+ * Whether an earlier cluster may know this node's address. False for a transport without `answersAt`, because such a
+ * transport has no network addresses: it routes by node id within one process.
  */
 function mayBeDialled(transport: Transport): boolean {
   return transport.answersAt !== undefined && transport.hasEphemeralPort !== true

@@ -9,17 +9,17 @@ import type { PeerHello } from '../identity/peer-table.js'
 import { probe, type ProbeOutcome } from '../identity/probe.js'
 
 /**
- * How long a refusal, or the hello of a diskless process, counts as evidence, in ms. A running process repeats its
- * handshake at least every five seconds.
+ * How long a refused handshake, or the hello of a diskless process, counts as evidence of an existing cluster, in ms. A
+ * running process repeats its handshake at least every five seconds.
  */
 const FRESH_MS = 12_000
-/** Maximum number of peers with quarantined data that are tracked. Exceeds the maximum cluster size. */
+/** Maximum number of tracked peers that have quarantined damaged data. Exceeds the maximum cluster size. */
 const MAX_TRACKED = 128
 
 export class EarlierCluster {
   readonly #runtime: NodeRuntime
   readonly #identity: Identity
-  /** Peers that have quarantined the data of a cluster. An entry stays until that peer is accepted. */
+  /** Peers that have quarantined damaged data from an earlier cluster. Each stays until its handshake is accepted. */
   readonly #withLostData = new BoundedMap<NodeId, true>(MAX_TRACKED)
   #redirect: { readonly address: string; readonly at: number } | null = null
 
@@ -29,19 +29,23 @@ export class EarlierCluster {
   }
 
   /**
-   * The peers that belong to a cluster with this id, whether or not they are in the bootstrap list. One with a disk
-   * counts even after it has gone, because its store may be the only survivor. A diskless one counts while it runs.
+   * The peers that already belong to a cluster with this node's cluster id, whether or not they are in the bootstrap
+   * list. A peer with a disk counts even after it has disconnected, because its store may be the only surviving copy. A
+   * diskless peer counts only while it runs.
    */
   get members(): readonly NodeId[] {
     const { bootstrap } = this.#runtime.options
-    // A diskless process dials only when it has no leader. If this node was the only voter, that process would
-    // never get a leader, and would block the bootstrap forever.
+    // Ignore diskless peers if this node is the only initial member. They dial only when they have no leader, and would
+    // never get one if this node was the only voter, so they would block the bootstrap forever.
     const countsDiskless = (bootstrap?.members.length ?? 0) > 1
     const counts = ({ isDiskless, at }: PeerHello): boolean => !isDiskless || (countsDiskless && this.#isFresh(at))
     return this.#identity.peersInCluster.flatMap(([id, hello]) => (counts(hello) ? id : []))
   }
 
-  /** Where to ask to be added, according to a member that has recently refused this node's empty store; or null. */
+  /**
+   * The address to send a join request to, as given by a member that recently refused this node for having an empty
+   * store; null if there is none.
+   */
   get redirect(): string | null {
     return this.#redirect !== null && this.#isFresh(this.#redirect.at) ? this.#redirect.address : null
   }
@@ -67,7 +71,7 @@ export class EarlierCluster {
     this.#withLostData.delete(peer)
   }
 
-  /** Probes the addresses in `join`, each name at all of its addresses. Skips those of the initial members. */
+  /** Checks for a node at every address that the names in `join` resolve to, except the initial members' addresses. */
   async probeJoinAddresses(): Promise<readonly ProbeOutcome[]> {
     return (await Promise.all(this.unlistedJoinNames.map((name) => this.#probeName(name)))).flat()
   }
@@ -92,7 +96,8 @@ export class EarlierCluster {
       const addresses = await resolve()
       const findings = await probeAll(addresses)
       if (!addresses.includes(name)) return findings
-      // If the lookup was slow, the dial has resolved the name and tried only one address, perhaps this node's own.
+      // If the DNS lookup was too slow, the name itself was dialled, which tries only one of its addresses, perhaps
+      // this node's own. So resolve it again.
       return [...findings, ...(await probeAll((await resolve()).filter((each) => each !== name)))]
     } catch (error) {
       return [{ type: 'unknown', address: name, reason: textOf(error) }]

@@ -1,6 +1,7 @@
-// Repeats outdated handshakes. A node that offered to create a cluster, and then adopted an existing one, is still known
-// by its offered nonce on the connections from that time. If it becomes leader, a peer whose configuration doesn't list
-// its store mistakes it for the leader of a second cluster, and ignores it until the next handshake (H49).
+// Repeats outdated handshakes. A node without a cluster announces in its handshake the nonce (unique cluster id) with
+// which it offers to create one. If it then joins an existing cluster, peers on older connections still know it by that
+// nonce. Should it become leader, a peer whose configuration doesn't list the node's store mistakes it for the leader
+// of a second cluster, and ignores it until the next handshake (H49).
 import { findMember } from '../../core/configuration.js'
 import type { Envelope } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -21,7 +22,10 @@ export class HandshakeRenewal {
     this.#identity = identity
   }
 
-  /** Repeats the handshake with each peer that gets a heartbeat, if this node's last hello still had the offer. */
+  /**
+   * Repeats the handshake with each peer that is sent a heartbeat, if this node still offered to create a cluster in
+   * their last handshake.
+   */
   onSend(envelopes: readonly Envelope[]): void {
     const withdrawnAt = this.#identity.offerWithdrawnAt
     if (withdrawnAt === null) return
@@ -36,7 +40,7 @@ export class HandshakeRenewal {
     const address = findMember(configuration, peer)?.address
     if (address === undefined) return
     this.#inProgress.add(peer)
-    // The outcome doesn't matter: until a new hello arrives, each heartbeat starts another probe.
+    // Ignore the outcome: until a handshake succeeds, each heartbeat starts another attempt.
     await probe(options.transport, { address })
     this.#inProgress.delete(peer)
   }

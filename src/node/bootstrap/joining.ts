@@ -23,8 +23,8 @@ import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocatio
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
 /**
- * Longest pause between the join attempts of a member without a leader. A spare sends no vote requests, so only these
- * attempts dial a sole voter that has lost its disk, and one must arrive before that voter creates a new cluster (H49).
+ * Longest pause between the join attempts of a member without a leader. If the sole voter has lost its disk, a
+ * non-voter dials it only through these attempts, and one must arrive before that voter creates a new cluster (H49).
  */
 const LONGEST_MEMBER_PAUSE_MS = 500
 /** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
@@ -32,8 +32,8 @@ const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const REQUEST_TIMEOUTS = 15
 /**
- * Election timeouts after which a join request is abandoned if there is no sign that it has arrived. A redirect may name
- * a leader that has since exited.
+ * Election timeouts after which a join request is abandoned if there is no sign that it has arrived. The request may
+ * have been redirected to a leader that has since exited.
  */
 const FIRST_SIGN_TIMEOUTS = 3
 /** Every release with this protocol version or a later one redirects a non-member to the leader. */
@@ -85,12 +85,15 @@ export class Joining {
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isActive = false
-  /** The join address from the last refusal's hint. It never expires, because no member dials a removed node. */
+  /**
+   * The address to join at, as given by the last peer that refused this node's handshake. It never expires, because no
+   * member dials a removed node.
+   */
   #redirect: string | null = null
   #problem: string | null = null
   /** The addresses in `join` during the current attempt, with each name resolved. */
   #joinAddresses: readonly string[] = []
-  /** A `join` address at which a cluster that replaced this node's has answered and has a leader; null if none. */
+  /** A `join` address that now leads to another cluster, which has a leader and replaced this node's; or null. */
   #otherClusterAt: string | null = null
 
   constructor(runtime: NodeRuntime, { identity, earlier, boot }: Context) {
@@ -127,8 +130,8 @@ export class Joining {
   }
 
   /**
-   * Called when a member has refused this node's empty store and said where to ask. A node whose membership is managed
-   * automatically starts asking even without `join`.
+   * Called when a member has refused this node for having an empty store, and given an address to join at. A node whose
+   * membership is managed automatically then sends join requests even without the `join` option.
    */
   onRedirect(): void {
     const { options, configuration } = this.#runtime
@@ -143,7 +146,7 @@ export class Joining {
   /** Called when a node of another cluster, which has a leader, has refused this node at `address`. */
   onOtherCluster(address: string, peer: ForeignNode): void {
     const { configuration, rules } = this.#runtime
-    // The store of a diskless peer is as young as its process, whatever the age of its cluster.
+    // Ignore a diskless peer: its store was created when its process started, and so doesn't show its cluster's age.
     if (peer.isDiskless || !this.#joinAddresses.includes(address)) return
     const wasMember = findMember(configuration, peer.nodeId)?.storeId === peer.storeId
     const isLater = storeCreatedAt(peer) > storeCreatedAt(this.#identity)
@@ -229,8 +232,8 @@ export class Joining {
   }
 
   /**
-   * Fails a diskless process whose cluster was replaced, as by a restore. The process can't join the new cluster with the
-   * state that it holds, and loses nothing durable by exiting.
+   * Stops a diskless process with an error if its cluster was replaced, for example by restoring a backup. The process
+   * can't join the new cluster with the state that it holds, and loses nothing durable by exiting.
    */
   #endIfOrphaned(): void {
     const { options, state, clock, settings } = this.#runtime
@@ -298,8 +301,8 @@ export class Joining {
   }
 
   /**
-   * The addresses in `join`, with each name resolved to all its current addresses, the one that a refusal named, and
-   * those of the members that this node knows.
+   * Returns the addresses to try, except `own`: all that the names in `join` resolve to, the one that came with a
+   * refused handshake, and those of the known members.
    */
   async #addressesBesides(own: string): Promise<readonly string[]> {
     const { id, join, transport } = this.#runtime.options
@@ -315,7 +318,8 @@ export class Joining {
 
   async #probe(address: string): Promise<Endpoint | JoinFailure> {
     const { options, configuration } = this.#runtime
-    // A transport that can't probe routes by node id. Only `rejoin` gets here, with the addresses of known members.
+    // A transport without `whoIsAt` routes by node id. With such a transport only `rejoin` gets here, and it passes the
+    // addresses of known members.
     if (options.transport.whoIsAt === undefined)
       return { id: configuration?.members.find((member) => member.address === address)?.id ?? '', address }
     const found = await probe(options.transport, { address })
@@ -365,7 +369,10 @@ export class Joining {
     return failure('member', 'the leader changes: asking again')
   }
 
-  /** Returns the address to announce to the members that a redirect lists. They may not reach a loopback `own`. */
+  /**
+   * Returns the address that this node should announce to the members listed in a redirect. It differs from `own` if
+   * that is a loopback address which they can't reach.
+   */
   async #addressFor({ configuration, member: leader }: MembershipResponse, own: string): Promise<string> {
     const { id, transport, logger } = this.#runtime.options
     const relocation = relocationOf.get(transport)

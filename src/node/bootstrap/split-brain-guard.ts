@@ -1,7 +1,8 @@
-// Handles contact with another cluster that has the same id (H49). A hello can't show which of the two the operator
-// wants: the other cluster may be the real one, or a discarded one. So a node abandons its cluster, durably, and stops
-// only if this process created the cluster a moment ago and no other member has a disk. Nothing is deleted. Any other
-// cluster, including a recovered or restored one (H120), logs the conflict and keeps serving.
+// Handles contact with another cluster that has the same id (H49). A handshake can't show which of the two the operator
+// wants: the other cluster may be the real one, or a discarded one. So a node gives up its own cluster only if this
+// process created it a moment ago and no other member has a disk. The node then records that decision durably and
+// stops; nothing is deleted. In every other case, including a recovered or restored cluster (H120), the node logs the
+// conflict and keeps serving.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
@@ -35,7 +36,7 @@ interface Conflict {
 export class SplitBrainGuard {
   readonly #runtime: NodeRuntime
   readonly #context: Context
-  /** Keyed by the other cluster's nonce. */
+  /** The conflicts with other clusters, keyed by each cluster's unique id (nonce). */
   readonly #conflicts = new BoundedMap<string, Conflict>(MAX_TRACKED)
   /** When this run of the node created its cluster, on the monotonic clock; null if it didn't. */
   #createdAt: number | null = null
@@ -69,8 +70,8 @@ export class SplitBrainGuard {
   }
 
   /**
-   * Called when a peer that has quarantined its data connects. Returns whether this node abandons its own cluster,
-   * because that data is from an earlier one.
+   * Called when a peer connects that has quarantined damaged data, which shows that an earlier cluster exists. Returns
+   * whether this node therefore abandons the cluster that it created.
    */
   onLostData(peer: NodeId): boolean {
     if (this.#hadOthers || !this.#mayAbandon) return false
@@ -93,7 +94,10 @@ export class SplitBrainGuard {
     return rules.abandonsCluster({ isNew: this.#isNew, isAlone: !hasOtherDisks(configuration, options.id) })
   }
 
-  /** Whether this node loses the tie-break, which keeps the creators of two new clusters from both abandoning them. */
+  /**
+   * Whether this node loses the tie-break against `peer`. If two nodes have each just created a cluster, only the loser
+   * abandons its own.
+   */
   #ranksAfter(peer: ForeignNode): boolean {
     const { storeId: own } = this.#context.identity
     return !isCreatorOf(peer) || this.#runtime.rules.losesTieBreak({ own, other: peer.storeId })

@@ -10,7 +10,8 @@ import { ignore } from '../platform/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
 
 /**
- * The advice in the error for a proposal with an unknown outcome. Sessions replace it, because their retries are safe.
+ * The advice in the error message for a proposal with an unknown outcome. Sessions use different advice, because their
+ * retries are safe.
  */
 export const CHECK_ADVICE = 'check whether it took effect before you retry'
 

@@ -1,7 +1,7 @@
 // Calls to `transferLeadership`. Each resolves when another node becomes the leader, or rejects with the reason why
 // none did. The core decides when a transfer begins and ends; this file turns the outcomes into promises. It needs no
-// timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to each voter
-// in turn, because only a voter itself knows whether it has applied its log.
+// timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to one voter
+// after another, because the leader can't tell which of them have applied their logs.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import { mostUpToDate } from '../../core/transfer.js'
 import type { NodeId } from '../../core/types.js'
@@ -122,8 +122,9 @@ export class Transfers {
   }
 
   /**
-   * Offers leadership to the next voter after one has declined. A call with `insists` has one election timeout in
-   * total, and forces the transfer to `to` when no voter or time is left. Returns whether the call continues.
+   * Offers leadership to the next voter after one has declined. Returns whether the call continues. If `call.insists`
+   * is set, all offers share one election timeout; when no voter or no time is left, the voter that declined last is
+   * forced to take over.
    */
   #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
     const { state, settings } = this.#runtime

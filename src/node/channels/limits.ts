@@ -14,8 +14,8 @@ interface ChannelLimits {
   /** Maximum backlog for one peer or one listener, measured by `weightOf`. */
   readonly waitingBytes: number
   /**
-   * The higher byte limit that allows a burst, while the peer is connected or the listener had caught up before the
-   * burst.
+   * The byte limit of a message queue during a burst. It replaces the lower `waitingBytes` if the receiving peer is
+   * connected, or if the local listener had caught up before the burst.
    */
   readonly burstBytes: number
   readonly tickMs: number

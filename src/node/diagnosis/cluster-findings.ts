@@ -167,8 +167,8 @@ function marginText({ leader, member }: SeenPeer): string {
 function lag({ leader, peer, member: { suffrage }, own }: SeenPeer): CurrentFinding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
   if (isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
-  // Report a snapshot transfer immediately for an unready member, which can't know that the leader is writing a
-  // snapshot for it.
+  // If the member isn't ready, report its snapshot transfer without the usual delay, because the member itself can't
+  // know that the leader is writing a snapshot for it.
   const transfer = behindMs >= BEHIND_MS || own?.ready === false ? transferFinding(leader.id, peer, own) : null
   if (transfer !== null || behindMs < BEHIND_MS) return transfer
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`

@@ -1,6 +1,6 @@
-// The header of a checkpoint, a snapshot that omits the states on disk and never leaves its node. The header names
-// those states. It begins like version 2 of the session table, so that older releases refuse it with RAFT_VERSION
-// instead of restoring an empty state.
+// The header of a checkpoint. A checkpoint is a local-only snapshot that omits the state machines which keep their
+// state on disk; the header lists their names. Its first bytes are those of a session table in format version 2, so
+// that older releases refuse it with RAFT_VERSION instead of restoring an empty state.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
 import type { ChunkBuffer } from '../platform/chunk-buffer.js'

@@ -1,6 +1,6 @@
-// Wraps one state machine that has a `disk`. After a restart, that state may be ahead of the replayed log, so the
-// wrapper skips the commands and the snapshot that it already contains, and takes their results from the stored
-// receipts. The wrapper never decides when to commit.
+// Wraps one state machine that keeps its state on disk. After a restart, that state may be ahead of the log replay, so
+// the wrapper skips the commands and the snapshot that the state already contains. The results of skipped commands come
+// from the records stored with each commit (receipts). The wrapper never decides when to commit.
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -26,7 +26,7 @@ type Chunks = AsyncIterable<Uint8Array>
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
   readonly rules: DiskRules
-  /** Whether a state must be left out of the snapshot that `signal` identifies. */
+  /** Whether a state on disk must be left out of a snapshot. The snapshot is identified by its abort signal. */
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
   readonly logProgress?: ProgressLog
   /** Stops the node with a fatal error. */
@@ -53,9 +53,12 @@ export class DiskState implements Machine {
   #isDirty = false
   /** Index of the last command that was addressed to this state, whether or not it was skipped. */
   #addressedAt: LogIndex = 0
-  /** The session results that the next commit will store in its receipt. */
+  /** The results of session commands, which the next commit will store in its record (receipt). */
   #results: KeptResult[] = []
-  /** Session results from the receipts found at startup, kept until the log replay has passed their indexes. */
+  /**
+   * The results of session commands from the commit records (receipts) found at startup. Each is kept until the log
+   * replay has passed its index.
+   */
   #storedResults = new Map<LogIndex, KeptResult>()
 
   constructor(inner: Machine, disk: StateDisk) {
@@ -72,7 +75,7 @@ export class DiskState implements Machine {
     return this.#inner.wantedVersion
   }
 
-  /** The last index that the state contains: that of the latest commit that began, or of a snapshot restored since. */
+  /** The log index of the latest commit to disk, even if it is still in progress, or of a snapshot restored since. */
   get index(): LogIndex {
     return this.#index
   }
@@ -88,8 +91,8 @@ export class DiskState implements Machine {
   }
 
   /**
-   * Whether the state has ever received a command or a snapshot. Snapshots include an unused state, so that older
-   * programs can read them.
+   * Whether the state has ever received a command or a snapshot. Until it has, it isn't omitted from snapshots, so that
+   * older versions of the application can still read them.
    */
   get isUsed(): boolean {
     return this.#index > 0 || this.#isDirty
@@ -102,7 +105,10 @@ export class DiskState implements Machine {
     return this.#index <= index && (!this.#isDirty || this.#addressedAt <= index)
   }
 
-  /** Opens the state of the last commit, and returns its receipts, oldest first. @throws RaftError */
+  /**
+   * Opens the state as of its last commit, and returns its commit records (receipts), oldest first.
+   * @throws RaftError
+   */
   async open(name: string, folder: string | undefined, owner: DiskOwner): Promise<readonly Receipt[]> {
     if (this.#owner !== null) {
       const text = `the state '${name}' is open in another node: stop that node first, or give each node its own state machine`
@@ -130,8 +136,8 @@ export class DiskState implements Machine {
   beforePropose(command: unknown, context: { readonly version: number }): unknown {
     // Refuse a command for a state that was never opened, because the entry would stop every node that applies it.
     if (this.#name === '') throw notOpenError()
-    // A session can outlive its node. Skip the hook once the state is closed, so that the node reports the call's real
-    // outcome.
+    // A session can still propose after its node has stopped. Skip `beforePropose` once the state is closed, so that
+    // the node reports the call's real outcome.
     return this.#owner === null || this.#inner.beforePropose === undefined
       ? command
       : this.#inner.beforePropose(command, context)
@@ -146,9 +152,9 @@ export class DiskState implements Machine {
   }
 
   /**
-   * Returns the result that a session keeps for the command that was just applied: `result`, or the original one if
-   * this state skipped the command.
-   * @throws RaftError RAFT_CORRUPTION if no receipt has it
+   * Returns the result that a session should store for the command that was just applied. That is `result`, unless the
+   * state already contained the command and skipped it; then it is the result that was saved before the restart.
+   * @throws RaftError RAFT_CORRUPTION if no commit record (receipt) has the saved result
    */
   keep(result: KeptResult): KeptResult {
     if (this.#addressedAt !== result.index) return result
@@ -166,7 +172,7 @@ export class DiskState implements Machine {
   }
 
   /**
-   * Makes the state durable at `index`, where it must currently be. Calls `disk.commit` synchronously.
+   * Makes the state durable at `index`, which must be the last applied entry. Calls `disk.commit` synchronously.
    * @throws RaftError
    */
   async commit({ index, term, storeId, keepAfter }: CommitPlan): Promise<void> {
@@ -180,7 +186,7 @@ export class DiskState implements Machine {
     })
     this.#moveTo(index)
     try {
-      // Never delete the newest receipt, because it is the only record of the state's index.
+      // Never delete the newest commit record (receipt), because nothing else stores the state's log index.
       await this.#disk.commit({ index, receipt, keepAfter: Math.min(keepAfter, index - 1) })
     } catch (error) {
       throw commitError(this.#name, index, error)
@@ -196,13 +202,13 @@ export class DiskState implements Machine {
 
   async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
     if (this.#requireOwner().rules.holdsSnapshot(meta.lastIncludedIndex, this.#index)) {
-      // Read the skipped snapshot to its end, where damage is detected. Otherwise sessions and other parts would keep
-      // damaged data.
+      // Read the snapshot to its end although it is skipped, because damage is only detected there. Otherwise the
+      // sessions and other state machines that are restored from it would keep damaged data.
       for await (const _ of chunks);
       return
     }
-    // Update the index before restoring, so that a state whose restore fails is closed instead of being used or
-    // committed.
+    // Update the index before restoring, so that a failed restore leaves the state ahead of the applied index. It is
+    // then closed instead of being used or committed.
     this.#moveTo(meta.lastIncludedIndex)
     this.#isDirty = true
     await this.#inner.restore(chunks, meta)

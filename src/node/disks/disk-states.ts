@@ -27,15 +27,15 @@ interface Found {
 
 export class DiskStates implements DiskOwner {
   readonly rules: DiskRules
-  /** Id of the log store, which each receipt records. Set before the first commit. */
+  /** Id of the log store, which is saved with each commit of a state. Set before the first commit. */
   storeId = ''
-  /** Commit receipts up to this index may be deleted. */
+  /** The stored commit records (receipts) up to this log index may be deleted. */
   keepAfter: LogIndex = 0
   /** Set before `open` if there is a logger. */
   logProgress: ProgressLog = ignore
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
-  /** Each state's stored receipts, kept from `open` until `check` has verified them. */
+  /** Each state's stored commit records (receipts), kept from `open` until `check` has verified them. */
   readonly #receipts = new Map<string, readonly Receipt[]>()
   #committing: Promise<void> | null = null
   #failure: RaftError | null = null
@@ -58,7 +58,7 @@ export class DiskStates implements DiskOwner {
     return this.#all.some(isDirty)
   }
 
-  /** Total size of the session results in the receipts found at startup and written since, in bytes. */
+  /** Total size of the session results in all commit records (receipts) found at startup or written since, in bytes. */
   get resultBytes(): number {
     let sum = 0
     for (const state of this.#all) sum += state.resultBytes
@@ -89,7 +89,7 @@ export class DiskStates implements DiskOwner {
 
   /**
    * Opens all states. The caller must call `close` even if this rejects.
-   * @throws RaftError RAFT_IDENTITY if a state belongs to another log or part
+   * @throws RaftError RAFT_IDENTITY if a state's data belongs to another log, or to a state with another name
    */
   async open({ storeId, folders }: OwningLog): Promise<void> {
     for (const [name, state] of this.#named) {
@@ -103,7 +103,8 @@ export class DiskStates implements DiskOwner {
   }
 
   /**
-   * Checks that each state that a checkpoint omits exists on disk and has reached its index.
+   * Checks that each state that was left out of a local snapshot (checkpoint) exists on disk and has reached
+   * `checkpointIndex`.
    * @throws RaftError RAFT_VERSION, RAFT_CORRUPTION
    */
   require(names: readonly string[], checkpointIndex: LogIndex): void {
@@ -118,8 +119,8 @@ export class DiskStates implements DiskOwner {
   }
 
   /**
-   * Checks that the log contains every entry that a state has applied after the snapshot, and that none of those
-   * commits is missing, as when a database silently drops a damaged journal record.
+   * Checks each state's commits since the snapshot. The log must contain the entries that they cover, and no commit may
+   * be missing from the sequence, as happens when a database silently drops a damaged journal record.
    * @throws RaftError RAFT_CORRUPTION
    */
   check({ snapshotIndex, lastIndex, holds }: Found): void {
@@ -137,7 +138,10 @@ export class DiskStates implements DiskOwner {
     this.#receipts.clear()
   }
 
-  /** Returns the result that a session keeps for the command that was just applied. @throws RaftError RAFT_CORRUPTION */
+  /**
+   * Returns the result that a session should store for the command that was just applied (see `DiskState.keep`).
+   * @throws RaftError RAFT_CORRUPTION
+   */
   keep(result: KeptResult): KeptResult {
     return this.#all.reduce((kept, state) => state.keep(kept), result)
   }
@@ -147,21 +151,28 @@ export class DiskStates implements DiskOwner {
     return this.#commit(position, isDirty)
   }
 
-  /** Commits every used state at `position`, even if it hasn't changed. @throws RaftError if a commit fails */
+  /**
+   * Commits at `position` every state that has ever received a command or a snapshot, even if it hasn't changed since
+   * its last commit.
+   * @throws RaftError if a commit fails
+   */
   async commitAll(position: LogPosition): Promise<void> {
     await this.#commit(position, (state) => state.isDirty || (state.isUsed && state.index < position.index))
     if (this.#failure !== null) throw this.#failure
   }
 
-  /** Leaves the states in use out of the snapshot that `signal` identifies, and returns their names. */
+  /**
+   * Marks the snapshot with this abort signal as one that omits every state that has received a command or a snapshot.
+   * Returns the names of those states.
+   */
   omitFrom(signal: AbortSignal): readonly string[] {
     this.#checkpoint = signal
     return [...this.#named].filter(([, state]) => state.isUsed).map(([name]) => name)
   }
 
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean {
-    // During a restore, `combine` snapshots its parts for a rollback. States on disk are omitted: they roll back by not
-    // committing.
+    // Before a restore, `combine` snapshots each of its state machines so that it can roll back. States on disk are
+    // omitted, because they roll back by not committing.
     return this.#isRestoring || (isUsed && signal === this.#checkpoint)
   }
 

@@ -52,8 +52,8 @@ export function diskOfParts(states: NamedDiskStates): StateDisk {
       'the parts of a combined state machine commit separately: pass its `disk` on unchanged, or wrap the disk of a part'
     throw new RaftError('RAFT_INVALID_OPTION', text)
   }
-  // The list of states is not enumerable, so that a modified copy of this `disk` fails to open instead of being
-  // ignored.
+  // The list of states is not enumerable, so that `{ ...disk }` doesn't copy it. Such a copy then fails to open,
+  // instead of having its overridden methods silently ignored.
   return Object.defineProperty({ open: unsupported, commit: unsupported, close() {} }, STATES, { value: states })
 }
 

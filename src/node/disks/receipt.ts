@@ -1,6 +1,6 @@
 // The format of a receipt: the library's record of one commit of a state on disk. It says which entries the commit
-// covers and which log they came from, and carries the results that sessions keep. Those commands don't run again
-// after a restart, so their results can come from nowhere else.
+// covers and which log they came from. It also holds the results of the session commands among those entries, because
+// the commands aren't applied again after a restart, so their results can't be recomputed.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { LogIndex, Term } from '../../core/types.js'
@@ -31,7 +31,7 @@ export interface Receipt {
   readonly index: LogIndex
   readonly term: Term
   readonly storeId: string
-  /** The state's name, which detects swapped folders: all other fields can be equal for the states of one node. */
+  /** The state's name. It reveals two states whose folders were swapped, because all other fields may be equal. */
   readonly name: string
   readonly results: readonly KeptResult[]
 }

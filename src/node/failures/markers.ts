@@ -25,7 +25,8 @@ interface StoredMarkers {
 export type KnownCommit = NonNullable<RestoredState['knownCommit']>
 
 /**
- * Refuses to start a node with a recorded history conflict, because its cluster would overwrite its log.
+ * Refuses to start a node whose committed entries were found to conflict with its cluster's log, because the cluster
+ * would overwrite them.
  * @throws RaftError RAFT_INVARIANT, or what the store throws
  */
 export async function refuseAfterConflict(markers: StoredMarkers | undefined): Promise<void> {

@@ -35,7 +35,7 @@ export class CloneGuard {
     this.#table = table
   }
 
-  /** Clears any suspicion of `peer`: once its connection has ended, a new process no longer displaces anything. */
+  /** Stops treating a new process with the id `peer` as a possible clone, because the earlier one has disconnected. */
   onDisconnected(peer: NodeId): void {
     this.#suspects.delete(peer)
   }
@@ -75,8 +75,8 @@ export class CloneGuard {
   #challenge(peer: NodeId, address: string, { storeId, bootCount, run }: Run): Suspect {
     const suspect = { storeId, bootCount, run, since: this.#runtime.clock.now(), isCopy: false }
     this.#suspects.set(peer, suspect)
-    // Followers don't message each other, so silence alone proves nothing. If the earlier process responds to the probe,
-    // its hello reaches `check`.
+    // Followers don't message each other, so silence alone doesn't prove that the earlier process has ended. Dial it:
+    // if it responds, its handshake is passed to `check`.
     void probe(this.#runtime.options.transport, { address, expectedId: peer })
     return suspect
   }

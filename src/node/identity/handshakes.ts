@@ -1,6 +1,6 @@
-// Both directions of a refused handshake: records and logs the hellos that this node refuses, gives each refused peer a
-// hint, and decodes the hints that this node gets. The checks themselves are in `identity.ts`, and what a handshake
-// reveals about other clusters goes to a `HandshakeListener`.
+// Handles refused handshakes, whichever side refuses. Records and logs the handshake messages (hellos) that this node
+// refuses, sends each refused peer a hint that explains why, and decodes the hints that this node gets. The checks
+// themselves are in `identity.ts`, and what a handshake reveals about other clusters goes to a `HandshakeListener`.
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
@@ -17,17 +17,17 @@ import { LOST_DATA, nonceOf, traitsOf } from './store-identity.js'
 export interface HandshakeListener {
   /** Called when this node has accepted a peer's hello. */
   onAccepted(peer: NodeId): void
-  /** Called when a member has refused this node's empty store, and named the address at which to ask to be added. */
+  /** Called when a member has refused this node for having an empty store, and given an address to join at. */
   onRedirect(address: string): void
   /** Called when either side has refused a handshake because the two nodes belong to different clusters. */
   onForeignNode(peer: ForeignNode): void
   /** Called after `onForeignNode` if the foreign node refused this node at `address`, and its cluster has a leader. */
   onOtherCluster(address: string, peer: ForeignNode): void
-  /** Called when this node has refused a peer because that peer has quarantined the data of a cluster. */
+  /** Called when this node has refused a peer that has quarantined damaged data from an earlier cluster. */
   onLostData(peer: NodeId): void
   /**
-   * Called for an otherwise valid hello of a peer with quarantined data. Returns true if this node abandons its own
-   * cluster as a result, in which case the hello is refused.
+   * Called for an otherwise valid hello from a peer that has quarantined damaged data from an earlier cluster. Returns
+   * true if this node abandons its own cluster as a result, in which case the hello is refused.
    */
   abandonsClusterFor(peer: NodeId): boolean
 }
@@ -87,7 +87,10 @@ export class Handshakes {
     }
   }
 
-  /** @throws HelloRefusal if the peer's quarantined data shows that this node has created a second cluster */
+  /**
+   * @throws HelloRefusal if the peer has quarantined data from an earlier cluster, and this node therefore abandons the
+   * cluster that it created
+   */
   #checkLostData({ nodeId, bootstrapDigest }: Hello): void {
     if (bootstrapDigest !== LOST_DATA || !this.#context.listener.abandonsClusterFor(nodeId)) return
     throw new HelloRefusal('lostData', `peer '${nodeId}' has set aside damaged data from an older cluster`)
@@ -98,8 +101,9 @@ export class Handshakes {
     const { nodeId, storeId } = hello
     const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
     const why = error instanceof HelloRefusal ? error.why : null
-    // The leader evicts a member whose disk is lost. An empty store that is refused for any other reason, such as another
-    // cluster id, is a stranger with the same node id, and shows nothing about the member's disk.
+    // The leader removes a member that has lost its disk, so set `isEmpty` only for that cause. A peer with an empty
+    // store that is refused for another cause, such as a different cluster id, is an unrelated process with the same
+    // node id.
     const isEmpty = why === 'lostStore'
     table.onRefused(nodeId, { error, storeId, isEmpty })
     if (!(error instanceof HelloRefusal) || this.#runtime.isClosed) return
@@ -111,7 +115,10 @@ export class Handshakes {
     if (areTwoClusters) listener.onForeignNode({ nodeId, storeId, nonce, hasSameClusterId, isDiskless })
   }
 
-  /** Returns a hint with the leader's address. Without a leader, a node with a disk gives its own address instead. */
+  /**
+   * Returns a hint that tells a refused peer where to join: at the leader's address. If there is no leader, the hint
+   * has this node's own address, unless this node is diskless.
+   */
   #joinHint(): RefusalHint | null {
     const { state, configuration, options } = this.#runtime
     const { address } = findMember(configuration, state.leaderId ?? (this.#isDiskless ? '' : options.id)) ?? {}

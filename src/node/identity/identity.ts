@@ -31,7 +31,7 @@ const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object
 
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
-  /** When this node adopted another cluster than the one that it had offered to create; null if it hasn't. */
+  /** When this node joined an existing cluster after having offered to create a new one; null if it hasn't. */
   offerWithdrawnAt: number | null = null
   readonly #runtime: NodeRuntime
   readonly #table: PeerTable
@@ -170,7 +170,7 @@ export class Identity {
     const storeId = member?.storeId
     if (storeId === undefined || peerHello === null || !this.hasOtherStore(peer)) return false
     if (!mayReplace(member, peerHello)) return false
-    // A new store looks older if its machine's clock is behind.
+    // Creation times alone aren't enough, because a new store looks older if its machine's clock is behind.
     return peerHello.wasEmpty || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
   }
 
@@ -306,8 +306,9 @@ export class Identity {
   }
 
   /**
-   * Whether a member may have been added again with a new store, without this node knowing. The new store looks older
-   * if its clock was behind, and the member may now be the leader, the only node that can update this node's configuration.
+   * Whether a member may have been added again with a new store, without this node knowing. If so, its store must be
+   * accepted even if a slow clock makes it look older than the previous one. The member may now be the leader, and only
+   * the leader can update this node's configuration.
    */
   #mayHaveMissedReplacement(peer: NodeId): boolean {
     const { state, clock, settings } = this.#runtime
@@ -381,8 +382,8 @@ export function isVoteOrAck({ type }: Message): boolean {
 }
 
 /**
- * Whether a process with an empty store may take the place of the member whose id it has. One that can't vote never
- * replaces a voter, and one without a disk never replaces a member that has one.
+ * Whether a process with an empty store may replace the member with the same id. A process that can't vote never
+ * replaces a voter, and a diskless process never replaces a member with a disk.
  */
 function mayReplace(member: Member | null, { mayVote, isDiskless }: PeerTraits): boolean {
   return (mayVote || member?.suffrage !== 'voter') && (!isDiskless || tagsOf(member)?.votes === 'diskless')

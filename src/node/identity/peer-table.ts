@@ -1,6 +1,6 @@
-// What this node knows about each peer: whether it is connected, its latest hello, and why it was last refused. This is
-// the node's only such record, and it decides nothing. Each kind of fact has its own limit, so that refused strangers
-// can't displace what is known about accepted peers.
+// What this node knows about each peer: whether it is connected, its latest handshake message (hello), and why it was
+// last refused. This is the node's only such record, and it decides nothing. Each kind of fact has its own size limit,
+// so that many refused peers can't evict what is known about accepted ones.
 import type { NodeId } from '../../core/types.js'
 import type { Clock } from '../../interfaces/clock.js'
 import { BoundedMap } from '../platform/bounded-map.js'
@@ -25,7 +25,7 @@ export interface Run {
 
 /** The contents of a peer's latest hello. */
 export interface PeerHello extends Run, PeerTraits {
-  /** When it was received, on the monotonic clock. */
+  /** When the hello was received, on the monotonic clock. */
   readonly at: number
   readonly clusterId: string
   /** The bootstrap nonce of the peer's cluster; '' if it has none. */
@@ -46,9 +46,9 @@ export class PeerTable {
   readonly #clock: Clock
   /** When each connected peer's connection came up, in ms. */
   readonly #connectedSince = new BoundedMap<NodeId, number>(MAX_PEERS)
-  /** The peers whose connection has ended, with the value of `resetAt` for each. */
+  /** The peers whose connection has ended, each with the time at which it closed the connection (see `resetAt`). */
   readonly #unreachable = new BoundedMap<NodeId, number>(MAX_PEERS)
-  /** The peers that have answered a bootstrap probe since the transport last reported their status. */
+  /** The peers that have replied to a bootstrap `CONNECT_PROBE` since the transport last reported their status. */
   readonly #responding = new BoundedMap<NodeId, true>(MAX_PEERS)
   readonly #hellos = new BoundedMap<NodeId, PeerHello>(MAX_PEERS)
   readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REFUSALS)
@@ -69,7 +69,7 @@ export class PeerTable {
     }
   }
 
-  /** Records that the peer has answered a bootstrap probe. */
+  /** Records that the peer has replied to a bootstrap `CONNECT_PROBE` message. */
   onProbeResponse(peer: NodeId): void {
     this.#responding.set(peer, true)
   }
@@ -90,8 +90,9 @@ export class PeerTable {
   }
 
   /**
-   * Whether the peer is connected or has answered a bootstrap probe. A transport may report the end of an old connection
-   * after its replacement is up, and then never reports `up` again. Only a response shows that such a peer is present.
+   * Whether the peer is connected or has replied to a bootstrap `CONNECT_PROBE` message. A transport may report the end
+   * of an old connection after its replacement is up, and then never reports `up` again. Only a reply shows that such a
+   * peer is reachable.
    */
   isPresent(peer: NodeId): boolean {
     return this.isConnected(peer) || this.#responding.has(peer)
@@ -110,8 +111,9 @@ export class PeerTable {
   /** Records a hello that has passed the identity checks. */
   onHello(peer: NodeId, hello: PeerHello): void {
     if (this.#hellos.size >= MAX_PEERS && !this.#hellos.has(peer)) {
-      // A peer sends one hello per connection, so the oldest hello often belongs to a long-lived voter. Without it, this
-      // node could no longer check that voter's store, and would regard it as disconnected from the channels.
+      // Never evict the hello of a connected peer. A peer sends one hello per connection, so the oldest often belongs
+      // to a long-lived voter. Without that hello, this node couldn't check the voter's store id, and its channels
+      // would treat the voter as disconnected.
       const evicted = [...this.#hellos.keys()].find((id) => !this.isConnected(id))
       if (evicted !== undefined) this.#hellos.delete(evicted)
     }

@@ -17,15 +17,15 @@ export type ProbeOutcome =
 interface ProbeTarget {
   readonly address: string
   /**
-   * Asks only whether this node responds. `absent` then means no more than that it didn't, for whatever reason, and is
-   * no evidence that the address is unused (H49).
+   * If set, the probe only checks whether the node with this id responds. The outcome `absent` then means that it
+   * didn't respond, for whatever reason, and is no evidence that the address is unused (H49).
    */
   readonly expectedId?: NodeId
 }
 
 /**
- * Node's error codes for failures that say nothing about the other side. A custom transport may pass them on. After a
- * `query` of `dns.resolve`, ECONNREFUSED means that the DNS server is down.
+ * Node.js error codes that don't show whether a node exists at the address. A custom transport may pass them on.
+ * ECONNREFUSED is included only for a DNS query, where it means that the DNS server is down.
  */
 const INCONCLUSIVE =
   /\b(EAI_AGAIN|EAI_FAIL|ESERVFAIL|EREFUSED|query\w+ ECONNREFUSED|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
@@ -46,7 +46,7 @@ export async function probe(
     }
     return { type: 'unknown', address, reason: "the transport can't probe addresses" }
   } catch (error) {
-    // The transport contract forbids `answersAt` to reject, so its errors show nothing.
+    // The transport contract doesn't allow `answersAt` to reject, so an error from it says nothing about the address.
     return { type: id === undefined ? classify(error) : 'unknown', address, reason: textOf(error) }
   }
 }

@@ -8,7 +8,7 @@ import { RaftError } from '../../errors.js'
 export interface ForeignNode {
   readonly nodeId: NodeId
   readonly storeId: string
-  /** The bootstrap nonce of the foreign cluster. */
+  /** The foreign cluster's unique id (nonce), which was chosen when it was created. */
   readonly nonce: string
   /** Whether the foreign cluster has the same id as this node's, so that the two compete for the same clients. */
   readonly hasSameClusterId: boolean
@@ -26,7 +26,7 @@ const MAX_HINT_BYTES = 448
 /** Printable ASCII, because hints are written to logs. */
 const PRINTABLE = /^[ -~]*$/
 
-/** Why a hello was refused, where the refusal tells something about another cluster or a lost store. */
+/** Why a hello was refused. Covers only the causes that reveal another cluster, lost data or a node id in use. */
 export type RefusalCause = 'otherCluster' | 'lostStore' | 'lostData' | 'idTaken'
 
 /** A RAFT_IDENTITY error for a hello. The transport passes its `hint`, if any, to the refused node. */

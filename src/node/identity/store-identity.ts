@@ -17,10 +17,10 @@ export function makeStoreId(wallMs: number, random: string): string {
 }
 
 /**
- * Returns a number that identifies this run of the node, so that its forwarded proposals and reads aren't confused with
- * those from before a restart. It also differs when a new store replaces a lost one, even though the new store's boot
- * count restarts at 1 (H66). A new store's number is lower if its clock is behind, so boot numbers are ordered only
- * within one store.
+ * Returns the boot number, which identifies this run of the node, so that its forwarded proposals and reads aren't
+ * confused with those from before a restart. It also differs when a new store replaces a lost one, even though the new
+ * store's boot count restarts at 1 (H66). It is based on the store's creation time, and clocks may be behind, so boot
+ * numbers are ordered only within one store.
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return storeCreatedAt({ storeId }) + bootCount
@@ -37,16 +37,16 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
   return Math.max(identity.bootCount + 1, ageSeconds)
 }
 
-/** Position of the flags in an incarnation token, and their bits. Older releases send a token without flags. */
+/** Offset of the flags byte in the token from `makeIncarnationToken`, and its bits. Older releases send no flags. */
 const FLAGS_AT = 16
 const NEVER_VOTES = 1
 const DISKLESS = 2
 
 /**
- * Returns a token that distinguishes this process from a clone with the same boot count. It is made of the wall clock
- * and the monotonic clock, whose sub-microsecond resolution makes a collision unlikely. Random bytes would make
- * simulations nondeterministic. A byte of flags follows. They must not change while the process runs, because older
- * releases compare the whole token.
+ * Returns a token that distinguishes this process from a clone with the same boot count. The token holds readings of
+ * the wall clock and the monotonic clock, whose sub-microsecond resolution makes a collision unlikely. Random bytes
+ * would make simulations nondeterministic. The token ends with a byte of flags, which must not change while the process
+ * runs, because older releases compare the whole token.
  */
 export function makeIncarnationToken({ clock, joinAs }: Pick<FixedOptions, 'clock' | 'joinAs'>): Uint8Array {
   const { votes = 'may' } = tagsOf(joinAs) ?? {}
@@ -86,8 +86,8 @@ export function randomId(): string {
 }
 
 /**
- * Number of trailing digits that the nonce of a bootstrapped cluster shares with the store that created it. Two nodes
- * that each created a cluster recognize each other by these digits.
+ * Number of trailing digits that a bootstrapped cluster's unique id (nonce) shares with the id of the store that
+ * created the cluster. These digits show whether a peer is the creator of its cluster.
  */
 const CREATOR_DIGITS = 8
 
@@ -95,12 +95,18 @@ function makeNonce(storeId: string, random: string): string {
   return random.slice(0, 32 - CREATOR_DIGITS) + storeId.slice(-CREATOR_DIGITS)
 }
 
-/** Whether this store created its cluster by bootstrap. False after a recovery or a restore, which draw a new nonce. */
+/**
+ * Whether this store created its cluster by bootstrap. False after a recovery or a restore, because those give the
+ * cluster a new unique id (nonce).
+ */
 export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 'nonce'>): boolean {
   return nonce.endsWith(storeId.slice(-CREATOR_DIGITS))
 }
 
-/** Prefix of the stored nonce of an abandoned cluster. It is kept in the nonce because every log store persists that. */
+/**
+ * Marks a cluster as abandoned, as a prefix of its stored unique id (nonce). The mark is kept in that field because
+ * every log store persists it.
+ */
 export const ABANDONED = 'abandoned-'
 
 /** @throws RaftError RAFT_IDENTITY if the store's cluster was abandoned */

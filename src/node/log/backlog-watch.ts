@@ -1,6 +1,6 @@
-// Estimates how long the state machine needs for the entries that are waiting to be applied, from its recent speed, and
-// reports long backlogs to the core. It measures only while entries wait without a break, so it costs almost nothing on
-// a node that keeps up.
+// Estimates from the state machine's recent speed how long it will take to apply the waiting entries, and reports long
+// backlogs to the core. It measures only while entries are continuously waiting, so it costs almost nothing on a node
+// that keeps up.
 import type { LogIndex } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -23,7 +23,7 @@ export class BacklogWatch {
     this.#runtime = runtime
   }
 
-  /** Updates the backlog estimate. Called at the end of each turn in which an entry is waiting to be applied. */
+  /** Updates the backlog estimate. Called after each pass of the driver's loop that leaves an entry unapplied. */
   measure(now: number): void {
     const { appliedIndex, settings, state, rules } = this.#runtime
     const sampleMs = settings.electionTimeoutMs / SAMPLES_PER_TIMEOUT

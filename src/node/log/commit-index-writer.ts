@@ -1,6 +1,7 @@
 // Periodically records the commit index in the log store, so that after a restart the node can apply up to it without a
 // leader. The value recorded is the applied index: those entries are committed, durable locally, and known to apply
-// successfully. No other operation waits for this write. Also records that the cluster has contradicted those entries.
+// successfully. No other operation waits for this write. This file also writes the marker for a history conflict, in
+// which the leader's log contradicts this node's committed entries.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, type RaftError, textOf } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
@@ -55,8 +56,9 @@ export class CommitIndexWriter {
   }
 
   /**
-   * Writes the marker that keeps this node from starting, because the commit index alone wouldn't stop a snapshot from
-   * replacing the log. Then clears that index, so that an operator only has to delete the marker to rejoin the cluster.
+   * Writes the history conflict marker, which keeps this node from starting. The stored commit index alone wouldn't
+   * stop a leader's snapshot from replacing the log. Then clears the stored commit index, so that an operator only has
+   * to delete the marker to let the node rejoin the cluster.
    */
   async #recordConflict(failure: RaftError): Promise<void> {
     const { id, logger, logStore } = this.#runtime.options

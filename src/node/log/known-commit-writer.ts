@@ -25,7 +25,10 @@ export class KnownCommitWriter {
     this.#recorded = knownCommitOf(runtime.state)
   }
 
-  /** Writes or deletes the known-commit marker if needed. Called at the end of each turn. */
+  /**
+   * Writes the marker with the known commit index if the leader is silent and the log lacks committed entries. Deletes
+   * the marker once those entries are durable. Called after each pass of the driver's loop.
+   */
   renew(): void {
     const { state, settings } = this.#runtime
     if (this.#writeCount > 0 || (this.#retryAt !== null && state.now < this.#retryAt)) return
@@ -36,7 +39,7 @@ export class KnownCommitWriter {
     if (this.#recorded !== null && reaches(state, state.persistedIndex, this.#recorded)) this.#write(null)
   }
 
-  /** Writes the known-commit marker if the log lacks committed entries. Also called when the node stops. */
+  /** Persists the highest known commit index if the log doesn't reach it. Also called when the node stops. */
   record(): void {
     const { state } = this.#runtime
     const known = knownCommitOf(state)
@@ -67,7 +70,8 @@ export class KnownCommitWriter {
   #onFailed(error: unknown): void {
     const { options, state, settings, isClosed } = this.#runtime
     const failure = storeError(error)
-    // Don't stop on a full disk: that would lose the commit index in memory too, and cost the coming election a voter.
+    // Don't stop the node on a full disk: it would lose the commit index that it knows in memory, and the coming
+    // election would have one voter fewer.
     if (!isClosed && !FULL_DISK_CODES.includes(systemCodeOf(failure))) return this.#runtime.fail(failure)
     this.#retryAt = state.now + RETRY_TIMEOUTS * settings.electionTimeoutMs
     options.logger.error({ node: options.id, reason: textOf(error) }, 'Known commit index not recorded')

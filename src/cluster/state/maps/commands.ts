@@ -11,7 +11,7 @@ export interface SetCommand {
   readonly value: Uint8Array
   /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number
-  /** Writes only if the key exists. Ignored before version 4. */
+  /** Writes only if the key exists. Ignored before state version 4. */
   readonly ifExists?: true
   /** The key's time to live, in whole ms, measured on the replicated clock. */
   readonly ttlMs?: number
@@ -35,8 +35,8 @@ interface DeleteCommand {
 }
 
 /**
- * Changes the kind of map entries, which decides their budget, without changing their values or versions. `mayBecome`
- * defines the allowed changes. Requires state version 4.
+ * Changes the `EntryKind` of map entries, and so the budget that they count toward. Their values and versions stay the
+ * same. `mayBecome` defines the allowed changes. Requires state version 4.
  */
 export interface MarkCommand {
   readonly type: 'mark'
@@ -52,7 +52,7 @@ export type MapAnswer =
   | { readonly type: 'full'; readonly limit: MapLimit }
 
 /**
- * A limit that a map write can exceed. `sessions` and `cache` mean that the entry alone is larger than that whole
- * budget.
+ * A limit that a map write can exceed. `sessions` and `cache` mean that the written entry alone is larger than the
+ * whole budget for sessions or for caches.
  */
 export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess' | 'memory' | StoreBudget

@@ -14,8 +14,9 @@ export interface MapName {
 
 /**
  * Who owns a map entry: the application (`own`), a cache, or a session store. A `newSession` hasn't been used since the
- * request that created it. A `legacy` entry was written for a store by a release that never evicted, so it counts
- * toward no budget. Snapshots store the position in this list, so the order must not change.
+ * request that created it. A `legacy` entry was written for a session store or cache by an older release that had no
+ * eviction, and counts toward no budget. Snapshots store a kind as its position in this list, so the order must not
+ * change.
  */
 export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session', 'legacy'] as const
 export type EntryKind = (typeof ENTRY_KINDS)[number]
@@ -25,7 +26,7 @@ const ENTRY_BYTES = 320
 /** Measured extra memory of a value that is stored in its own Uint8Array instead of a string, in bytes. */
 const ARRAY_BYTES = 200
 const LONGEST_TEXT_BYTES = 256
-/** A cached decoded value is held only weakly if its objects and fields take this many bytes more than its encoding. */
+/** A decoded value is cached in a WeakRef if its objects and fields exceed its encoded size by more than this. */
 const DECODED_SLACK_BYTES = 512
 
 /** Returns the estimated memory of a session or cache entry. A character of a key takes up to two bytes. */
@@ -117,7 +118,8 @@ export class MapEntry implements EntryFields {
     const { value, isFrozen } = storedValue(bytesOfKept(this.#bytes))
     // Don't cache the decoded value of a session or cache entry, because their budgets don't account for that memory.
     if (!isFrozen || (this.kind ?? 'own') !== 'own') return value
-    // Cache a value with many tiny objects only weakly, because it takes far more memory than `ownBytesOf` estimates.
+    // If the value has many tiny objects, cache it in a WeakRef, because it takes far more memory than `ownBytesOf`
+    // estimates.
     const isBulky = structureBytesOf(value) > this.valueBytes + DECODED_SLACK_BYTES
     this.#value = isBulky ? new WeakRef(value as object) : value
     return value

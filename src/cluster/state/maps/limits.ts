@@ -4,9 +4,12 @@
 export interface MapLimits {
   /** Maximum number of maps that have ever been written to. */
   readonly maps: number
-  /** Maximum number of keys across all maps. From version 4, sessions and cache entries don't count. */
+  /** Maximum number of keys across all maps. From state version 4, sessions and cache entries don't count. */
   readonly keys: number
-  /** Maximum total size of the keys and values of all maps. From version 4, `mapBytes` may be lower. */
+  /**
+   * Maximum total size of the keys and values of all maps. From state version 4, the `mapBytes` limit also applies, and
+   * may be lower.
+   */
   readonly bytes: number
   /** Maximum number of `whileAlive` keys per process. */
   readonly keysOfProcess: number
@@ -23,7 +26,7 @@ export const MAP_LIMITS: MapLimits = {
 }
 
 /**
- * Maximum number of keys that one log entry expires, or evicts after a limit was lowered. Later entries handle the
- * rest, so that a million simultaneous expiries don't block the node.
+ * Maximum number of keys that are expired, or evicted to meet a lowered budget, while one log entry is applied. Later
+ * entries handle the rest, so that a million simultaneous expiries don't block the node.
  */
 export const MAX_EXPIRIES_PER_ENTRY: number = 1_000

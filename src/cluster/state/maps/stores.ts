@@ -11,7 +11,8 @@ export type StoreBudget = 'sessions' | 'cache'
  */
 const NEW_SESSION_SHARE = 0.1
 /**
- * Once used sessions fill `CROWDED_SHARE` of a store, the oldest `AT_RISK_SHARE` of them count as close to eviction.
+ * Once sessions that were used after their creation fill `CROWDED_SHARE` of a session store, the oldest `AT_RISK_SHARE`
+ * of them count as close to eviction.
  */
 const CROWDED_SHARE = 0.8
 const AT_RISK_SHARE = 0.5
@@ -42,13 +43,13 @@ interface Segments {
 }
 
 /**
- * A session or cache entry that needs space. `before` is the entry that it replaces, which must not be chosen for
- * eviction.
+ * A session or cache entry that is about to be written and needs space. `before` is the previous entry of the same key,
+ * which must not be evicted.
  */
 export interface Newcomer {
   readonly map: MapName
   readonly before: MapEntry | undefined
-  /** The entry's size if it is a new session, and otherwise 0. */
+  /** How many bytes the write adds to the entries that are evicted first: cache entries and new sessions. */
   readonly probationBytes: number
 }
 
@@ -94,8 +95,8 @@ export class StoreIndex {
   }
 
   /**
-   * Returns an entry to evict while the store is above a lowered limit. Sessions that were used again are never chosen,
-   * because a member with little memory lowers the limit just by joining.
+   * Returns an entry to evict while the store is over a lowered budget. Sessions that were used after their creation
+   * are never chosen, because a member with little memory lowers the budget just by joining.
    */
   surplus(maxBytes: number): MapEntry | undefined {
     const hasSurplus = this.bytes > maxBytes && this.#isProbationFull(maxBytes, 0)
@@ -103,8 +104,8 @@ export class StoreIndex {
   }
 
   /**
-   * Returns whether new logins could soon evict this used session. The result is only a local hint, and affects no
-   * replicated state.
+   * Returns whether new logins could soon evict this session, which has been used since its creation. The result is
+   * only a local hint, and affects no replicated state.
    */
   isAtRisk(entry: MapEntry, maxBytes: number, maxKeys: number): boolean {
     const used = this.#byMap.get(entry.map)?.protected.entries

@@ -67,13 +67,13 @@ export interface ScheduleCommand extends JobTemplate {
   readonly everyMs?: number | undefined
 }
 
-/** Retries or deletes a batch of a queue's failed jobs, oldest first. From version 4. */
+/** Retries or deletes a batch of a queue's failed jobs, oldest first. Requires state version 4. */
 export interface FailedJobsCommand {
   readonly type: 'retryFailed' | 'deleteFailed'
   readonly queue: string
   /**
-   * Only jobs that had failed by this sequence number are affected, so that a series of batches ends even if the jobs
-   * fail again. The first batch omits it, and its result supplies it.
+   * Only jobs that had failed by this sequence number are affected, so that a series of batches ends even if retried
+   * jobs fail again. The first batch omits this field; later batches use the value that the first one returned.
    */
   readonly upTo?: number | undefined
 }

@@ -10,7 +10,7 @@ import type { Jobs } from './jobs.js'
 import { QUEUE_LIMITS, RETENTION_MS } from './limits.js'
 import type { QueueBudget, QueuePressure } from './queue-budget.js'
 
-/** A job to remove, and the budget that it exceeds; null if it has expired. */
+/** A job to remove, and the budget that requires its removal. The budget is null if the job has simply expired. */
 type Victim = readonly [job: Job, budget: BudgetName | null]
 
 interface Contents {
@@ -64,8 +64,8 @@ export class Eviction {
   }
 
   /**
-   * Returns the job to evict before state version 4, when done and failed jobs share one limit. The larger of the two
-   * kinds loses a job.
+   * Returns the job to evict under the rule before state version 4, where done and failed jobs share one size limit.
+   * The job comes from whichever of the two groups takes more bytes.
    */
   #overFixedLimit(): Victim | null {
     const { jobs, budget } = this.#contents

@@ -10,8 +10,8 @@ export const QUEUE_HEAP_BYTES = 3_000
 /** Memory per job: its record, its boxed numbers, and its entries in the queue's map and in an index. */
 const JOB_BYTES = 300
 /**
- * Memory of a group's index. It is charged to every job with a group, because a delayed or failed job may need its own
- * index later.
+ * Memory of the index of one job group. It is charged to every job that belongs to a group, because a delayed or failed
+ * job may later be its group's only job and need a new index.
  */
 const GROUP_BYTES = 270
 const RUN_BYTES = 160
@@ -54,6 +54,6 @@ function heapOfText(text: string): number {
 }
 
 function heapOfKept({ length }: KeptBytes): number {
-  // `keptBytes` stores up to 256 bytes as a string.
+  // `keptBytes` stores a value of up to 256 bytes as a string, and a larger one as a Uint8Array.
   return length === 0 ? 0 : length + (length > 256 ? ARRAY_BYTES : STRING_BYTES)
 }

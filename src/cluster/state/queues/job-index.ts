@@ -22,7 +22,9 @@ export class JobIndex {
     return this.#queues.get(queue)?.first
   }
 
-  /** Returns the earliest job of each queue if it is due by `now`, earliest first, up to `limit` jobs. */
+  /**
+   * Returns at most one job per queue: the earliest, if it is due by `now`. Sorted by time, and at most `limit` jobs.
+   */
   dueHeads(now: number, limit: number): readonly Job[] {
     const due = this.#heads.countOf(({ at }) => at <= now)
     return this.#heads.slice(0, Math.min(due, limit))

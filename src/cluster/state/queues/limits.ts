@@ -18,8 +18,8 @@ export const QUEUE_LIMITS = {
   /** Maximum number of concurrent jobs per process, which bounds the cleanup work when a process ends. */
   jobsOfProcess: 1_000,
   /**
-   * Maximum number of delayed jobs, of due schedules, of evictions and of failed jobs to retry or delete that one log
-   * entry handles, counted separately. Later entries handle the rest.
+   * Maximum number of items that are handled while one log entry is applied; later entries handle the rest. It applies
+   * separately to delayed jobs, due schedules, evictions, and failed jobs to retry or delete.
    */
   dueAtOnce: 1_000,
   /** A job fails once its process has ended this many times while running it. */

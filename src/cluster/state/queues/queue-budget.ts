@@ -38,7 +38,7 @@ export class QueueBudget {
 
   /**
    * Returns the limit that keeps a queue from growing, or null if it may grow.
-   * @param growth - what the entry adds to this queue (`own`), and what it adds in total (`all`)
+   * @param growth - what the log entry adds to this queue (`own`), and what it adds in total (`all`)
    */
   limitOf(queue: string, growth: { readonly own: Amount; readonly all: Amount }, budgets: Budgets): QueueLimit | null {
     const { own, all } = growth
@@ -53,7 +53,9 @@ export class QueueBudget {
     return budgets.fitsInMemory(needed) ? null : 'memory'
   }
 
-  /** Returns the queue that must evict its oldest done job, and the budget that requires it; null if none must. */
+  /**
+   * Returns the queue whose oldest done job must be evicted, and the exceeded budget; null if no eviction is needed.
+   */
   nextEviction(budgets: Budgets): { readonly table: QueueTable; readonly budget: 'doneJobs' | 'memory' } | null {
     const { limits } = budgets
     if (this.done.jobs === 0) return null

@@ -44,7 +44,7 @@ export interface Schedule {
   readonly lastJob: string
 }
 
-/** The job count, size and memory that a set of jobs or schedules counts toward the budgets. */
+/** What a set of jobs or schedules uses of the budgets: job count, size in bytes, and memory. */
 export interface Amount {
   jobs: number
   bytes: number

@@ -26,8 +26,8 @@ export class ReadyQueue {
   #runningSuspects = 0
   readonly #groups = new Map<string, Group>()
   /**
-   * The groups with a job that is running or has run. Only their next job changes if `groupConcurrency` or `ordered`
-   * changes.
+   * The groups with a job that is running or has run. A change of `groupConcurrency` or `ordered` affects which job
+   * runs next only in these groups.
    */
   readonly #busy = new Set<Group>()
   #groupConcurrency = 0
@@ -103,8 +103,8 @@ export class ReadyQueue {
 }
 
 /**
- * Returns whether the job was interrupted, or is being retried in its original position. A failed job that the
- * application has retried gets a new position, and so doesn't count.
+ * Returns whether the job has already run: it was interrupted, or it failed and is being retried in its original queue
+ * position. Returns false for a failed job that the application has retried, because that job gets a new position.
  */
 function hasBegun({ stalls, failures, place, number }: Job): boolean {
   return stalls > 0 || (failures > 0 && place === number)

@@ -1,6 +1,6 @@
 // Decides how queues share a limit on jobs or bytes, for both `cluster.queue` and BullMQ. One queue may use the whole
-// limit. To keep that queue from starving the others, there is a reserve above the limit, which a queue may use only
-// while it is smaller than the remaining reserve.
+// limit. To keep that queue from starving the others, there is extra capacity above the limit: the reserve. A queue may
+// use the reserve only while the queue's size is below what is left of the reserve.
 import { QUEUE_RESERVE } from './limits.js'
 
 interface Demand {
@@ -8,7 +8,7 @@ interface Demand {
   readonly total: number
   /** The number of jobs or bytes that the log entry adds across all queues. */
   readonly more: number
-  /** The number of jobs or bytes that this queue would hold after the entry. */
+  /** The number of jobs or bytes that this queue would hold after the log entry is applied. */
   readonly own: number
   /** Returns the size of the largest queue. It visits every queue, so it is called only when the limit is exceeded. */
   readonly largest: () => number
@@ -18,8 +18,8 @@ export function fitsWithReserve({ total, more, own, largest }: Demand, limit: nu
   if (total + more <= limit) return true
   const reserve = Math.ceil(limit * QUEUE_RESERVE)
   if (own > reserve) return false
-  // If one queue is far above the limit, for example after the limit was lowered, its excess doesn't use up the other
-  // queues' reserve.
+  // One queue may be far above the shared limit, for example after the limit was lowered. Don't count its excess
+  // against the reserve, which the other queues need.
   const excess = Math.max(0, largest() - limit)
   return Math.max(own, more) <= limit + reserve - (total - excess)
 }
