@@ -1,5 +1,6 @@
-// The metrics of a cluster's budgets. A node that wasn't started by `openCluster` has no samples. Their only label is
-// the name of the budget, so no text of the application or its users reaches Prometheus.
+// The metrics of a cluster's budgets, which limit how much data of each kind it stores. A node that wasn't started by
+// `openCluster` has no samples. Their only label is the name of the budget, so no text of the application or its users
+// reaches Prometheus.
 import { Counter, Gauge } from 'prom-client'
 import { type BudgetReading, usageOfNode } from '../node/reporting/budget-usage.js'
 import type { Labels, Shape } from './shape.js'
@@ -21,7 +22,7 @@ const METRICS: readonly (readonly [name: string, field: keyof BudgetReading, hel
 
 /**
  * Creates the budget metrics.
- * @param shapeOf - returns the configuration of a metric with these labels besides the common ones
+ * @param shapeOf - returns the configuration of a metric, given its name, its help text and its extra labels
  */
 export function makeBudgetMetrics(
   shapeOf: (name: string, help: string, own: readonly string[]) => Shape,

@@ -11,15 +11,17 @@ import { fromTable, replaceFields, type StateTable, toTable } from './state-tabl
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {
   /**
-   * The state before the first command, the same on every node. It is copied. Use a plain object that holds primitives,
-   * plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and `Buffer`. A top-level field that you add in a later
-   * release gets its initial value when an older snapshot is restored. Change nothing else in it: a node that replays
-   * the log would see the change, and one that restores a snapshot would not.
+   * The state before the first command, the same on every node. The value is copied. Use a plain object that holds
+   * primitives, plain objects, arrays, `Map`, `Set`, `Date`, `Uint8Array` and `Buffer`. A top-level field that you add
+   * in a later release gets its initial value when an older snapshot is restored. Make no other change to
+   * `initialState` between releases: a node that replays the log would see the change, and one that restores a snapshot
+   * would not.
    */
   readonly initialState: State
   /**
-   * Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. Return no object
-   * of the state, and store no object that exists outside it, such as a constant: copy them.
+   * Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. Don't return an
+   * object that belongs to the state, and don't put an outside object, such as a constant, into the state. Use a copy
+   * in both cases.
    */
   readonly apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>
   /** Checks or converts a command before it is proposed, as `StateMachine.beforePropose` does. @defaultValue none */
@@ -50,8 +52,8 @@ const FORMAT = 'helios-raft/state/1'
 
 /**
  * Creates a state machine whose state is plain data in memory. A snapshot encodes the whole state in one step, which
- * blocks the event loop, so implement `StateMachine` yourself for a large state. If `apply` stores something else, such
- * as a class instance, snapshots fail with an error that names its path.
+ * blocks the event loop, so implement `StateMachine` yourself for a large state. If `apply` stores anything but plain
+ * data, such as a class instance, snapshots fail with an error that names the value's path.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { createStateMachine } from 'helios-raft'

@@ -17,7 +17,7 @@ const NEW = 0
 export class Part {
   readonly name: string
   readonly machine: StateMachine<unknown, unknown, SnapshotData>
-  /** The states on disk in this part. */
+  /** The states on disk in this sub-state machine. */
   readonly diskStates: NamedDiskStates
   /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW

@@ -9,9 +9,10 @@ import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
- * Maximum total size of the parts' previous states that are kept so that a failed restore can be rolled back. The limit
- * is enough because rollback matters only at startup, when the parts are empty and the node falls back from a damaged
- * snapshot to replaying its log. A running node can't continue after a failed restore in any case.
+ * Maximum total size of the copies of the sub-state machines' previous states, which are kept in order to roll back a
+ * failed restore. This is enough because rollback matters only at startup, when those states are empty and the node
+ * falls back from a damaged snapshot to replaying its log. A running node can't continue after a failed restore in any
+ * case.
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
@@ -45,8 +46,8 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       const isLast = at === sections.length - 1
       const reader = new SectionReader(pieces, isLast)
       const part = parts.get(section.name)
-      // Don't restore an unused part's initial state to disk: that would mark the part as used, and older programs
-      // could no longer start.
+      // Skip a sub-state machine on disk that has never been used. Restoring its initial state would mark it as used,
+      // and older programs that lack it could no longer start.
       if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
         const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
@@ -109,7 +110,7 @@ function keptBytesOf(replaced: readonly Replaced[]): number {
   return replaced.flatMap(({ before }) => before ?? []).reduce((sum, chunk) => sum + chunk.byteLength, 0)
 }
 
-/** Captures the part's current state for rollback; null if it is larger than `maxBytes`. */
+/** Captures a sub-state machine's current state for rollback; null if it is larger than `maxBytes`. */
 async function keep(part: Part, meta: SnapshotMeta, maxBytes: number): Promise<Uint8Array[] | null> {
   const controller = new AbortController()
   const context = { index: meta.lastIncludedIndex, term: meta.lastIncludedTerm, signal: controller.signal }

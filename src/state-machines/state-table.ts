@@ -34,7 +34,7 @@ interface Found {
 /**
  * Flattens a state. The table shares byte arrays with the state, so encode it before the state changes.
  * @param name - what error messages call the state
- * @throws RaftError RAFT_INVALID_OPTION with the path of a part that a snapshot would lose
+ * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
 export function toTable(state: object, name: string): StateTable {
   const queue: Found[] = [{ value: state, parent: null, at: 0 }]
@@ -64,8 +64,8 @@ export function toTable(state: object, name: string): StateTable {
 
 /**
  * Rebuilds the top-level fields of a state from what `toTable` returned, for `replaceFields`.
- * @param state - the object that references to the state itself become; it isn't changed
- * @throws if it is not such a table
+ * @param state - the target for any reference from the state to its own root; it isn't changed
+ * @throws if `table` is malformed
  */
 export function fromTable(table: StateTable, state: object): Map<string, unknown> {
   const objects = table.map((row, at) => (at === 0 ? state : createObject(row)))

@@ -13,8 +13,8 @@ import type { StatusPageQueue } from './view/queues.js'
 export type { MembersToAsk, Others, PageCluster, PageNode, PageQueue, PageRequest, PageResponse, StatusPageQueue }
 
 /**
- * The object that `openCluster` returns. Given this instead of a node, the page also shows roles, locks, queues and
- * budgets.
+ * The object that `openCluster` returns. If `statusPage` is given this object instead of a node, the page also shows
+ * roles, locks, queues and budgets.
  */
 export interface StatusPageCluster {
   /** The node of this process. */

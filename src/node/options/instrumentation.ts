@@ -29,9 +29,9 @@ export interface InstrumentFor<Node> {
   /** Whether `span` is also called for individual messages. This produces many spans. @defaultValue false */
   readonly perMessage?: boolean | undefined
   /**
-   * Starts a span for an operation such as a proposal; docs/how-to/watch-a-cluster.md lists the names and attributes. `carrier` identifies the
-   * parent span. It is undefined for a client call, whose parent is the currently active span, and empty for work that the node starts
-   * itself. If this throws, the instrument is not called again.
+   * Starts a span for an operation such as a proposal; docs/how-to/watch-a-cluster.md lists the names and attributes.
+   * `carrier` identifies the parent span. It is undefined for a client call, whose parent is the currently active span,
+   * and empty for work that the node starts itself. An instrument whose `span` throws is not called again.
    */
   span?(name: string, attributes: Readonly<Record<string, string | number>>, carrier?: string): InstrumentedSpan
 }

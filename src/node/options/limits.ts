@@ -10,15 +10,20 @@ export interface Limits {
   uncommittedBytes?: number | undefined
   /** Largest encoded command. A larger one is rejected with RAFT_TOO_LARGE. @defaultValue 1 MiB */
   commandBytes?: number | undefined
-  /** Total size of the entries in one AppendEntries message or forward, in bytes. A larger entry is sent by itself. @defaultValue 1 MiB */
+  /**
+   * Total size of the entries in one AppendEntries message or one message that forwards proposals to the leader, in
+   * bytes. A larger entry is sent by itself.
+   * @defaultValue 1 MiB
+   */
   appendBytes?: number | undefined
   /** Number of entries in one AppendEntries message, at most 65,536. @defaultValue 1024 */
   appendEntries?: number | undefined
   /** Unanswered AppendEntries messages to one follower. @defaultValue 256 */
   inflightMessages?: number | undefined
   /**
-   * Total size of the entries in unanswered messages to one follower, in bytes. Up to 8 MiB, it also limits the commands that this
-   * node has forwarded and the leader hasn't answered; further ones wait. @defaultValue 8 MiB
+   * Total size of the entries in unanswered messages to one follower, in bytes. The same value, capped at 8 MiB, limits
+   * the commands that this node has forwarded and the leader hasn't answered; further commands wait.
+   * @defaultValue 8 MiB
    */
   inflightBytes?: number | undefined
   /** Size of the snapshot chunk in one message. At most four are in flight to a follower. @defaultValue 1 MiB */

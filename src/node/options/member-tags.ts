@@ -12,14 +12,15 @@ export interface MemberTags {
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
   /**
-   * The number of ids in the option `members`. Recorded only if there are more than three, or this member is one of
-   * two.
+   * The number of ids in the option `members`. Recorded only if the option lists more than three ids, or exactly two
+   * including this member's.
    */
   readonly members?: number | undefined
   /** Whether the member was started with the option `shrinkOnClose`. */
   readonly shrinkOnClose?: true | undefined
   /**
-   * Whether the member is the sole voter and keeps a non-voting spare. Encoded in the `voters` tag: see `KEEPS_SPARE`.
+   * Whether the member is the sole voter and keeps a second process as a non-voting standby (a spare). Encoded in the
+   * `voters` tag: see `KEEPS_SPARE`.
    */
   readonly keepsSpare?: boolean | undefined
   /** The names in the `states` option, if any. For display only. */
@@ -33,9 +34,9 @@ export interface MemberTags {
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**
- * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases read it as a target of one voter. With any
- * other target, a spare on an earlier release would wait to become a voter and never be ready, which would prevent a
- * rollback.
+ * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases parse it as "one voter wanted". If they
+ * read any other number, a non-voting standby on such a release would wait for a vote and never become ready, so a
+ * downgrade would be impossible.
  */
 const KEEPS_SPARE = '01'
 

@@ -13,7 +13,8 @@ export interface SelfRepair {
   /** Whether a directory was quarantined, which means that a cluster exists even if the store knows of none. */
   readonly hasLostData: boolean
   /**
-   * Instructions for the operator on moving this node from a duplicate cluster to the other cluster with the same id.
+   * Instructions for the operator, for when this node has created a duplicate cluster: how to move the node to the
+   * other cluster with the same id.
    */
   readonly rejoinSteps: string
 }

@@ -2,13 +2,15 @@
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
 /**
- * A snapshot is taken when the first threshold is reached, if anything was applied since the last one. The defaults also wait until the
- * log since the last snapshot is about as large as that snapshot (§7: "significantly larger"). For up to 10 s after the start of the last
- * snapshot, the default for `everyEntries` is ten times higher, so that a small, fast-changing state isn't written over and over.
+ * A snapshot is taken as soon as any threshold is reached, if anything was applied since the last snapshot. A default
+ * threshold also waits until the log since the last snapshot is about as large as that snapshot (§7: "significantly
+ * larger"). For up to 10 s after the start of the last snapshot, the default for `everyEntries` is ten times higher, so
+ * that a small, fast-changing state isn't written over and over.
  *
- * So that the members don't all snapshot at once, each lowers these limits by up to half, unless it is the only voter, `everyEntries` is
- * below 100 or `everyBytes` is below 64 KiB. A threshold that you set is therefore an upper limit. A leader whose snapshots block the event
- * loop exceeds it while it transfers leadership.
+ * So that the members don't all snapshot at once, each lowers the entry and byte thresholds by up to half. A member
+ * doesn't do so if it is the only voter, if `everyEntries` is below 100, or if `everyBytes` is below 64 KiB. A
+ * threshold that you set is therefore an upper limit. The exception is a leader whose snapshots block the event loop:
+ * it postpones a due snapshot while it transfers leadership.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */
@@ -16,9 +18,10 @@ export interface SnapshotPolicy {
   /** Payload applied since the last snapshot, in bytes; `Infinity` turns it off. @defaultValue 64 MiB, more for a large state */
   everyBytes?: number | undefined
   /**
-   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait lasts from 0.75 t to 1.25 t, so that the nodes don't
-   * all snapshot at the same time. If nothing was applied in the first 0.75 t, the snapshot follows within 0.5 t of the next entry.
-   * A restart begins a new wait, unless the first entry since the last snapshot is already 0.75 t old: then a snapshot follows within 0.5 t.
+   * Time between snapshots (t), in ms; `Infinity` turns it off. The actual interval is between 0.75 t and 1.25 t, so
+   * that the nodes don't all snapshot at the same time. If nothing was applied in the first 0.75 t, the snapshot
+   * follows within 0.5 t of the next entry. A restart begins a new interval, with one exception: if the first entry
+   * since the last snapshot is already 0.75 t old, a snapshot follows within 0.5 t.
    * @defaultValue none
    */
   everyMs?: number | undefined
@@ -64,7 +67,10 @@ export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
  */
 const SOON = { ms: 10_000, times: 10 }
 
-/** Longest interval that a timer of the platform can wait for, staggering included, ms (H107). */
+/**
+ * Maximum `everyMs`, in ms. Even when lengthened to stagger the nodes' snapshots, it must fit in a platform timer
+ * (H107).
+ */
 const MAX_INTERVAL_MS = 2 ** 30
 
 const NOTHING_GIVEN: ResolvedSnapshotPolicy = Object.freeze({
@@ -122,7 +128,7 @@ interface SinceSnapshot {
 export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
   const { entries, bytes, ms } = since
   const { isGiven } = policy
-  // Explicit thresholds apply regardless of the size of the state.
+  // Thresholds that the user has set apply even if the log is still smaller than the last snapshot.
   if ((isGiven.everyEntries && entries >= policy.everyEntries) || (isGiven.everyBytes && bytes >= policy.everyBytes))
     return true
   const enough = ms < SOON.ms && !isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries

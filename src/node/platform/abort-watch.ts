@@ -1,5 +1,5 @@
 // Watches long-lived AbortSignals without leaving anything attached to them afterwards. Keeps one listener for each
-// signal, however many calls share it: with more than ten, Node warns about a leak.
+// signal, however many calls share it, because Node.js warns of a leak above ten listeners.
 
 type OnAbort = (reason: unknown) => void
 
@@ -20,8 +20,9 @@ export function unwatchAbort(signal: AbortSignal, onAbort: OnAbort): void {
 }
 
 /**
- * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. Use it in place of
- * `Promise.race` with a long-lived promise, which keeps the result of every race alive while it is pending (H61).
+ * Settles like `promise`, or rejects with the signal's reason as soon as it is aborted. Use it instead of
+ * `Promise.race` against a long-lived promise: while pending, that promise would keep the result of every race in
+ * memory (H61).
  */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -39,7 +40,7 @@ export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Prom
 
 /**
  * Runs `work` with a signal that is aborted when any of `signals` is, until `work` settles. Use it in place of
- * `AbortSignal.any`, which on Node.js 20 leaves a record in each source signal for as long as that lives.
+ * `AbortSignal.any`, which on Node.js 20 leaves a record in each source signal until that signal is garbage-collected.
  */
 export async function withAnySignal<T>(
   signals: readonly (AbortSignal | undefined)[],

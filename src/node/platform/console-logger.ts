@@ -21,7 +21,7 @@ export function consoleLogger(level: Level | 'silent' = 'info'): Logger {
   return { debug: writer('debug'), info: writer('info'), warn: writer('warn'), error: writer('error') }
 }
 
-/** Writes one line, regardless of the level, followed by the `stack` field on indented lines. */
+/** Writes one log line without filtering by level. A `stack` field follows on indented lines. */
 export function writeLine(level: Level, all: object, message: string): void {
   const { stack, ...fields } = all as { readonly stack?: unknown }
   const time = new Date(systemClock.wallTime()).toISOString().slice(0, 19).replaceAll('-', '/').replace('T', ' ')

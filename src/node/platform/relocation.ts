@@ -6,7 +6,7 @@ export interface Relocation {
   /** The address that the node has moved to; null while it hasn't moved. */
   readonly address: string | null
   /**
-   * Moves to an address that the members can reach, if the current one is no use to them. Never rejects.
+   * Moves to an address that the members can reach, if they can't use the current address. Never rejects.
    * @param addresses - the members' addresses, the leader's first
    * @returns false if the same call is worth repeating later, for example because a name didn't resolve
    */
@@ -26,7 +26,7 @@ export function ownAddressOf({ ownAddress, transport }: AddressOptions): string 
   return (transport && relocationOf.get(transport)?.address) ?? ownAddress
 }
 
-/** Returns the addresses of the members other than `own`, in the order that `Relocation.follow` takes. */
+/** Returns the addresses of the members other than `own`, with the leader's first, as `Relocation.follow` expects. */
 export function peerAddresses(
   members: readonly { readonly id: string; readonly address: string }[],
   { own, leader }: { readonly own: string; readonly leader: string | null },

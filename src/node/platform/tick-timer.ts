@@ -28,8 +28,9 @@ export class TickTimer {
   }
 
   /**
-   * Schedules a tick at `deadline`. The timer isn't rescheduled for a slightly later deadline, which each message
-   * causes under load. It is for a much later one, as after a heartbeat, so that an idle follower isn't woken early.
+   * Schedules a tick at `deadline`. Under load, each message postpones the deadline slightly, and the timer is left
+   * unchanged. If the deadline moves much later, as after a heartbeat, the timer is rescheduled so that an idle
+   * follower isn't woken early.
    */
   arm(deadline: number): void {
     this.#deadline = deadline

@@ -1,14 +1,14 @@
-// Limits the bytes of proposals that this node has forwarded and the leader hasn't answered. A forward is never
-// retransmitted, so it must not overflow the transport's queue. It counts until it has left that queue, even if its
-// calls have timed out.
+// Limits the bytes of proposals that this node has forwarded and the leader hasn't answered. A message with forwarded
+// proposals (a forward) is never retransmitted, so it must not overflow the transport's send queue. A forward counts
+// towards the limit until it has left that queue, even if its calls have timed out.
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { Queue } from '../platform/queue.js'
 import { PROPOSALS_WAIT, type NodeRuntime } from '../runtime/runtime.js'
 
 /**
- * Upper limit for unanswered forwards, even if `limits.inflightBytes` is larger, because the transport's queue size is
- * unknown.
+ * Upper limit on the bytes of unanswered forwarded proposals. It applies even if `limits.inflightBytes` is larger,
+ * because the transport's queue size is unknown.
  */
 export const MAX_FORWARD_WINDOW_BYTES: number = 8 * 1024 * 1024
 
@@ -35,8 +35,8 @@ export class ForwardWindow {
   }
 
   /**
-   * Returns the maximum size of the next forward, given the size of its first call; null if the window is too full. An
-   * empty window accepts a call of any size.
+   * Returns the maximum size of the next message that forwards proposals, given the size of its first proposal; null if
+   * the window is too full. An empty window accepts a call of any size.
    */
   capacityFor(firstBytes: number): number | null {
     const { settings, rules } = this.#runtime
@@ -67,14 +67,16 @@ export class ForwardWindow {
   }
 
   /**
-   * Frees the window space of all forwards up to `number`. Earlier forwards have left the send queue too, even if they
-   * were lost.
+   * Frees the window space of forwarded message `number` and all earlier ones, which have left the send queue even if
+   * they were lost.
    */
   answered(number: number): void {
     this.#releaseWhile((forward) => forward.number <= number)
   }
 
-  /** Frees the window space of forwards from earlier terms, which aren't in the send queue to the new leader. */
+  /**
+   * Frees the window space of proposals forwarded in earlier terms, which aren't in the send queue to the new leader.
+   */
   onTerm(term: Term): void {
     this.#releaseWhile((forward) => forward.term < term)
   }
@@ -102,8 +104,9 @@ export class ForwardWindow {
   }
 
   /**
-   * Lets one call through a full window after a delay, because only the response to a later forward can reveal that
-   * earlier ones were lost. The delay doubles each time, so that these probes don't fill the queue of a slow link.
+   * Lets one call through a full window after a delay, because only the response to a later message can reveal that
+   * earlier forwarded messages were lost. The delay doubles each time, so that these extra calls don't fill the send
+   * queue of a slow link.
    */
   #scheduleProbe(): void {
     const { clock, settings } = this.#runtime

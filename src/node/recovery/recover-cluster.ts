@@ -1,6 +1,7 @@
-// Offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, under a
-// new nonce, so that it never accepts an old member again (H50, H120). The cluster continues with this node's data;
-// entries that only the lost nodes had are gone. The recovery takes effect with a single durable write.
+// Offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, and gives
+// the cluster a new random identifier (nonce), so that no old member is ever accepted again (H50, H120). The cluster
+// continues with this node's data; entries that only the lost nodes had are gone. The recovery takes effect with a
+// single durable write.
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../core/types.js'
@@ -44,8 +45,9 @@ export interface RecoverClusterOptions extends RaftStorage {
   /** Returns what the result would be, and changes nothing. @defaultValue false */
   dryRun?: boolean | undefined
   /**
-   * A new instance of the node's state machine, required if it has a `disk`; for `openCluster`, pass `combine(states)`.
-   * Its states are opened, checked against the log and closed, also with `dryRun`.
+   * A new instance of the node's state machine. Required if the state machine keeps its state on disk (has a `disk`
+   * property); for `openCluster`, pass `combine(states)`. The states on disk are opened, checked against the log and
+   * closed, even with `dryRun`.
    * @defaultValue none
    */
   stateMachine?: AnyStateMachine | undefined
@@ -69,14 +71,15 @@ const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'dryRun'
 const EMPTY_CONFIGURATION: Configuration = { members: [], votersOutgoing: [] }
 
 /**
- * Makes a stopped survivor the only voter of its cluster, after a majority is permanently lost. Choose the survivor with the highest
- * `lastTerm`, and among those the highest `lastIndex`: `dryRun` returns both. Then start it without `bootstrap`. It refuses every other old
- * member: wipe those and add them again.
+ * Makes a stopped survivor the only voter of its cluster, after a majority is permanently lost. Choose the survivor
+ * with the highest `lastTerm`, and among those the highest `lastIndex`: `dryRun` returns both. After the recovery,
+ * start the survivor without `bootstrap`. It refuses every other old member, so wipe those members and add them again.
  *
- * The whole snapshot and the entries after it are read first, even with `dryRun`, and stores that no node could start on are rejected. The stores are closed
- * afterwards.
- * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (there is no log at that path, the stores are unused, or they belong to another node), RAFT_LOCKED (the node is
- *   running), RAFT_CORRUPTION (the node could not start: try another survivor), RAFT_STORAGE
+ * The whole snapshot and the entries after it are read first, even with `dryRun`, and stores that no node could start
+ * on are rejected. The stores are closed afterwards.
+ * @throws RaftError RAFT_INVALID_OPTION, RAFT_IDENTITY (there is no log at that path, the stores are unused, or they
+ * belong to another node), RAFT_LOCKED (the node is running), RAFT_CORRUPTION (the node could not start: try another
+ * survivor), RAFT_STORAGE
  */
 export async function recoverCluster(options: RecoverClusterOptions): Promise<RecoveredCluster> {
   checkKeys(options, KEYS, 'option of recoverCluster')
@@ -185,8 +188,8 @@ async function surveyStates(
     try {
       disks.require(omitted, meta?.lastIncludedIndex ?? 0)
     } catch (error) {
-      // As at startup, a state on disk that is older than the checkpoint is acceptable if the log is complete and can
-      // rebuild it.
+      // As at startup, accept a state on disk that is older than the checkpoint (the snapshot that omits it), if the
+      // log is complete and can rebuild the state.
       meta = nullWhereReplayed(log)(error)
     }
     checkStates(disks, log, meta)
@@ -270,7 +273,7 @@ async function takeOver(
     entries: [entry],
     identity: { ...identity, nonce: randomId(), bootstrapDigest: '' },
   })
-  // The recovered node's log is now authoritative, so its markers are obsolete. Delete them last, so that they still
-  // protect the node if a crash interrupts the recovery.
+  // The recovered node's log is now authoritative, so the markers that record a history conflict and a known commit
+  // index are obsolete. Delete them last, so that they still protect the node if a crash interrupts the recovery.
   for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER]) await logStore.markers?.write(name, null)
 }

@@ -53,8 +53,8 @@ export async function closeStores({ logStore, snapshotStore }: RaftStorage): Pro
 }
 
 /**
- * Rethrows the error of a log store that failed to open, after closing the snapshot store if a repair attempt may have
- * read it.
+ * Rethrows the error of a log store that failed to open. After corruption, first closes the snapshot store, which an
+ * attempt to repair the log may have read.
  */
 export async function closeSnapshotsAndThrow({ snapshotStore }: RaftStorage, error: unknown): Promise<never> {
   // Close the snapshot store only after corruption: a locked log may belong to a running node that shares that store.

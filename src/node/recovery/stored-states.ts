@@ -1,5 +1,5 @@
-// Opens the states on disk next to their log and checks that the two belong together, for a start and for
-// `recoverCluster`. Also keeps the marker that stops a damaged state from being used again.
+// Opens the states on disk and checks that they belong to the log next to them, at startup and in `recoverCluster`.
+// Also manages the persistent marker that stops a damaged state from being used again.
 import { RaftError, textOf } from '../../errors.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -31,7 +31,8 @@ export function checkStates(disks: DiskStates, log: RestoredLog, snapshot: Snaps
 }
 
 /**
- * Checks the states on disk once `snapshot` is restored, or once a damaged snapshot was dropped in favour of the log.
+ * Checks the states on disk after `snapshot` was restored, or after the node gave up a damaged snapshot in order to
+ * replay the log instead.
  * @throws RaftError
  */
 export async function settleStates(
@@ -79,8 +80,8 @@ export async function recordDamage(
 }
 
 /**
- * Writes the damaged-state marker if a state was found damaged. Startup doesn't read the whole state, so without the
- * marker the node would fail at the same entry again, or become a leader that can't send snapshots.
+ * Persistently marks a state on disk as damaged, if damage was found. Startup doesn't read the whole state, so an
+ * unmarked node would restart and fail at the same entry again, or become a leader that can't send snapshots.
  */
 async function markDamagedState({ failure }: DiskStates, { markers }: LogStore): Promise<void> {
   if (!(failure instanceof StateCorruption)) return

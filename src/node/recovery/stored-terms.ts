@@ -1,5 +1,5 @@
-// Rebuilds the term history at startup (H131): the snapshot has the terms that it covers, and each later term begins
-// with an entry that is still in the log.
+// Rebuilds the term history (the index and time at which each term began) at startup (H131). The snapshot stores the
+// history of the terms that it covers, and the first entry of each later term is still in the log.
 import { MAX_TERM_HISTORY, withTermStart } from '../../core/term-history.js'
 import type { LogEntry, LogIndex, SnapshotMeta, TermStart } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -15,7 +15,7 @@ export async function storedTermHistory(
   const later = termRuns.filter(({ term }) => term > (snapshot?.lastIncludedTerm ?? 0))
   for (const { first, term } of later.slice(-MAX_TERM_HISTORY)) {
     const entry = await intactEntry(logStore, first)
-    // A term history must have no gaps, so restart it after a term whose first entry is unreadable.
+    // A term history must have no gaps, so if a term's first entry is unreadable, drop that term and all earlier ones.
     history = entry === undefined ? [] : withTermStart(history, { first, term, timestamp: entry.timestamp })
   }
   return history
@@ -23,7 +23,7 @@ export async function storedTermHistory(
 
 /**
  * Returns undefined for a damaged entry. The damage is reported when the entry is applied or sent, unless a leader
- * replaces it first.
+ * overwrites the entry first.
  */
 async function intactEntry(logStore: LogStore, index: LogIndex): Promise<LogEntry | undefined> {
   try {

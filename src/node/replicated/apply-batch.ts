@@ -1,5 +1,5 @@
-// Applies the commands of one entry in order. A command may be slow, such as one that expires a thousand keys, so a
-// batch yields to the event loop like a run of separate entries, and heartbeats continue (H16).
+// Applies the commands of one entry in order. A command may be slow, such as one that expires a thousand keys. To keep
+// heartbeats going, a batch yields to the event loop between commands, as happens between separate entries (H16).
 import type { Clock } from '../../interfaces/clock.js'
 import { isThenable } from '../platform/promises.js'
 import { SLICE_MS } from '../platform/time-slices.js'

@@ -38,8 +38,8 @@ export type SessionEntry =
       readonly acknowledged: number
       readonly command: Uint8Array
       /**
-       * All commands of a batched entry, in order; `command` is then the first. Only `helios-raft/cluster` writes such
-       * entries.
+       * All commands of a batched entry, in order; `command` holds the first of them. Only `helios-raft/cluster` writes
+       * such entries.
        */
       readonly batch?: readonly Uint8Array[]
     }

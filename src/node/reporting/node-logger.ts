@@ -34,7 +34,10 @@ export class NodeLogger implements StorageLogger, PeerLogger {
   readonly #pauses: PauseWatch
   /** Whether the role has been logged. A node starts as a follower without any role change event. */
   #hasLoggedRole = false
-  /** Whether the latest output ended a leadership transfer with the election that this node had asked for. */
+  /**
+   * Whether the core's latest output completed this node's leadership transfer, because the target started the
+   * requested election.
+   */
   #hasHandedOver = false
   #lastIndex: LogIndex
   /** Heartbeat deadline at the last check for lost messages, so that the check runs once per round. */
@@ -232,8 +235,8 @@ export class NodeLogger implements StorageLogger, PeerLogger {
 }
 
 /**
- * The node that creates a cluster is elected alone, but reports it only once the others vote too. Its single vote would
- * then look like a leader without a majority.
+ * The node that creates a cluster wins its election as the only voter, but logs the win only after the other initial
+ * members have become voters. Without an explanation, its single vote would look like a win without a majority.
  */
 function wonElectionText({ quorum, grants }: CoreView): string {
   if (hasQuorum(quorum, grants)) return 'Won election'

@@ -45,7 +45,8 @@ export interface PeerStatus {
   readonly roundTripMs?: number | null | undefined
   /**
    * Approximate number of bytes that the peer is missing: entry payloads, plus the rest of the snapshot if the log no
-   * longer goes back far enough. With a state on disk, it may be far too low until the full snapshot has been written.
+   * longer goes back far enough. With a state on disk, the number may be far too low until the leader has written a
+   * snapshot that includes that state.
    */
   readonly lagBytes?: number | undefined
   /** In the `snapshot` state, the number of snapshot bytes that the peer last reported having; otherwise absent. */

@@ -1,5 +1,5 @@
-// Reads and describes the progress of a snapshot. A status may come from another release or another program, so a
-// malformed progress counts as none.
+// Reads and describes the progress of a snapshot. A status may come from another release or another program, so
+// malformed progress data is ignored.
 import { bytes } from './number-text.js'
 
 /** What `snapshotProgress` of a node and `snapshotTransfer` of a peer have in common. */
@@ -9,7 +9,7 @@ export interface ByteProgress<Activity extends string = string> {
   readonly totalBytes: number | null
 }
 
-/** Returns the progress if it is well-formed and has one of the activities; otherwise null. */
+/** Returns the progress if it is well-formed and its activity is one of the given activities; otherwise null. */
 export function progressIn<Activity extends string>(
   value: unknown,
   ...activities: readonly Activity[]

@@ -23,8 +23,8 @@ export function explainSnapshot(
     const leaderless = hearsLeader ? '' : ' It hears no leader.'
     return `This node is ${work}. Until that ends it applies no entries and starts no election.${leaderless}`
   }
-  // An interrupted transfer stays open so that it can resume. Don't report it then, because the missing leader is the
-  // real problem.
+  // An interrupted transfer stays open so that it can resume. Don't report the transfer while no leader is heard,
+  // because the missing leader is the real problem.
   if (progress?.activity !== 'receiving' || !hearsLeader) return null
   return `This node is catching up from the leader '${leaderId}': it has received ${progressText(progress)} of the snapshot of index ${progress.index}.`
 }

@@ -48,7 +48,8 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
 
 /**
  * Logs that the stored configuration differs from the bootstrap list. That is normal once members have been added or
- * removed, so it is a warning only if the list looks edited in order to change the members.
+ * removed, so the line is a warning only if the operator seems to have edited the list in an attempt to change the
+ * members.
  */
 function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration, clusterId: string): void {
   if (bootstrap === null) return

@@ -66,7 +66,10 @@ export interface RaftStatus {
   readonly snapshotIndex: LogIndex
   /** Approximate size of the log on disk; null if the store doesn't report it. */
   readonly logBytes: number | null
-  /** Size of the newest snapshot; 0 for none. With a state on disk, that is usually a small checkpoint. */
+  /**
+   * Size of the newest snapshot; 0 for none. With a state on disk, the newest snapshot is usually a small checkpoint,
+   * which omits that state.
+   */
   readonly snapshotBytes: number
   /** The members, as far as this node knows. */
   readonly configuration: Configuration
@@ -83,7 +86,10 @@ export interface RaftStatus {
   readonly peers: readonly PeerStatus[]
   /** On the leader: the members whose states differ after applying the same entries; null if no difference is known. */
   readonly divergence: Divergence | null
-  /** A description of what this node is waiting for, when there is no leader, it can't serve, or it is getting a snapshot; otherwise null. */
+  /**
+   * A description of what this node is waiting for while it has no leader, can't serve calls, or is receiving a
+   * snapshot; otherwise null.
+   */
   readonly explanation: string | null
   // Older releases don't report the following fields.
   /** The address at which other nodes reach this one, as given in its options; null if none was given. */
@@ -112,7 +118,7 @@ export interface RaftStatus {
   readonly largeMessagesLostTo?: readonly NodeId[] | undefined
   /** The snapshot that this node is writing, receiving or restoring; absent if there is none. */
   readonly snapshotProgress?: SnapshotProgress | undefined
-  /** The state machines that have a `disk`, while the node runs; absent if there are none. */
+  /** The state machines that keep their state on disk. Absent if there are none, or if the node isn't running. */
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
   /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
@@ -274,7 +280,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   const stuck = explainApplyStall(state, facts)
-  // A snapshot installation waits for a stalled write or apply, so the stall is reported instead.
+  // If a write or an apply has stalled, report the stall rather than the snapshot installation that is waiting for it.
   const snapshot = (stall ?? stuck) === null ? explainSnapshot(state, facts, isQuorumOk(state, facts)) : null
   if (snapshot !== null) return snapshot
   if (facts.bootstrapExplanation !== null) return `${facts.bootstrapExplanation}.${hint}`

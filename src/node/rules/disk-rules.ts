@@ -8,11 +8,15 @@ export const COMMIT_INTERVAL_MS = 100
  * applying waits.
  */
 export const COMMIT_BYTES: number = 4 * 1024 * 1024
-/** Commit receipts that are needed only to replay the whole log are kept for at most this many entries. */
+/**
+ * Each commit of a state on disk stores a record (a receipt). Receipts that only a replay of the whole log would need
+ * are kept for at most this many entries.
+ */
 export const MAX_REPLAYABLE_ENTRIES = 100_000
 /**
- * Limit on the session results in commit receipts, all of which are read into memory at startup. At this size a
- * checkpoint is taken, and receipts are no longer kept for a replay of the whole log.
+ * Limit on the bytes of session results in the records stored with each state commit (receipts), all of which are read
+ * into memory at startup. At this size a checkpoint is taken, and receipts are no longer kept for a replay of the whole
+ * log.
  */
 export const MAX_RESULT_BYTES_IN_RECEIPTS: number = 32 * 1024 * 1024
 
@@ -22,26 +26,31 @@ interface Uncommitted {
   readonly bytes: number
 }
 
-/** The log positions that decide which commit receipts the next startup may need. */
+/** The log positions that decide which records of past state commits (receipts) the next startup may need. */
 interface ReceiptBounds {
   readonly snapshotIndex: LogIndex
   readonly appliedIndex: LogIndex
-  /** Whether the log still begins at index 1, so that it can replace a damaged snapshot. */
+  /** Whether the log still begins at index 1, so that the node can replay it if the snapshot is damaged. */
   readonly isLogComplete: boolean
-  /** Total size of the session results in the commit receipts, assuming that none was deleted. */
+  /** Total size of the session results stored with state commits, assuming that none was deleted. */
   readonly resultBytes: number
 }
 
 export interface DiskRules {
   /** Whether a state on disk at `stateIndex` already contains the command at `index`, which is then skipped. */
   holdsCommand(index: LogIndex, stateIndex: LogIndex): boolean
-  /** Whether a state on disk at `stateIndex` already contains a snapshot, which is then not restored. */
+  /**
+   * Whether a state on disk at `stateIndex` already contains everything in a snapshot, so that restoring it is skipped.
+   */
   holdsSnapshot(snapshotIndex: LogIndex, stateIndex: LogIndex): boolean
-  /** Whether commit receipts store session results, which a restart can't recompute because it skips those commands. */
+  /**
+   * Whether session results are stored with each state commit, in its receipt. A restart can't recompute them, because
+   * it skips the commands that the state already contains.
+   */
   keepsResultsInReceipts(): boolean
   /**
-   * The index up to which commit receipts may be deleted. Startup needs the receipts after the snapshot that it
-   * restores.
+   * The index up to which the records of past state commits (receipts) may be deleted. Startup needs those after the
+   * snapshot that it restores.
    */
   receiptsKeptAfter(bounds: ReceiptBounds): LogIndex
   /** The index that a commit of the states on disk records, which must be exactly the last applied entry. */
@@ -52,32 +61,41 @@ export interface DiskRules {
    * Whether applying entries must wait for the state commit in progress, to bound the uncommitted changes in memory.
    */
   awaitsCommit(uncommitted: Uncommitted): boolean
-  /** Whether a failed commit stops the node. A retry could succeed although the failed sync has dropped data (H78). */
+  /**
+   * Whether a failed commit stops the node. Retrying is unsafe: a retry could report success although the failed sync
+   * has dropped data (H78).
+   */
   stopsAfterFailedCommit(): boolean
-  /** Whether a checkpoint is stored only once every state is durable at its index. */
+  /**
+   * Whether storing a checkpoint (a snapshot without the states on disk) waits until those states are durable at the
+   * checkpoint's index.
+   */
   checkpointAwaitsCommit(): boolean
   /**
-   * Whether a snapshot may begin. It may not while a state on disk is ahead of the applied index, because the parts
-   * would be inconsistent.
+   * Whether a snapshot may begin. It may not while a state on disk is ahead of the applied index, because the snapshot
+   * would mix data from different indexes.
    */
   maySnapshotAt(appliedIndex: LogIndex, stateIndex: LogIndex): boolean
   /** Whether the snapshot for a transfer or a backup must include the states on disk. */
   needsFullSnapshot(purpose: 'transfer' | 'backup'): boolean
   /**
-   * The snapshot size that limits how much log is retained for lagging peers: that of the full snapshot, which is what
-   * they would receive.
+   * The snapshot size that limits how much log is retained for lagging peers. It is the size of the full snapshot,
+   * including the states on disk, because a lagging peer would receive that snapshot.
    */
   snapshotBytesForPeers(sizes: { readonly latestBytes: number; readonly fullBytes: number }): number
   /** The minimum amount of log retained for lagging peers, in bytes. The simulator lowers it. */
   leastBytesForPeers(defaultBytes: number): number
   /**
-   * The commit index at startup. Everything in a state on disk is committed, so reads wait until the other parts have
-   * caught up with it.
+   * The commit index at startup. It is at least the index of each state on disk, which holds only committed entries.
+   * Reads therefore wait until the rest of the state machine has caught up with that index.
    */
   commitIndexAtStart(recordedIndex: LogIndex, stateIndex: LogIndex): LogIndex
-  /** Whether a commit receipt was written by a node with this log store. */
+  /** Whether the record of a state commit (a receipt) was written by a node with this log store. */
   isOwnReceipt(receiptStoreId: string, storeId: string | null): boolean
-  /** Whether a start verifies that no commit is missing between the snapshot and a state's last receipt. */
+  /**
+   * Whether startup verifies that a state on disk has a record (a receipt) of every commit between the snapshot and its
+   * last commit.
+   */
   checksReceiptChain(): boolean
 }
 

@@ -1,8 +1,8 @@
 // The node's decisions outside the core, as a table of pure functions like `core/rules.ts`: how a call ends, when a
 // query or an entry may run, what may still be sent. Only tests override a rule, to prove that they detect the
-// resulting bug.
-// Add no constant rule (`() => true`, `() => false`): it makes a reader look up a decision that doesn't exist. Seed such
-// a bug through a wrapper (`src/testing/cluster/process-wrappers.ts`), or leave it to `test/mutation`.
+// resulting bug. Add no constant rule (`() => true`, `() => false`): it makes a reader look up a decision that doesn't
+// exist. To inject a bug that would need such a rule, use a wrapper (`src/testing/cluster/process-wrappers.ts`), or
+// leave it to `test/mutation`.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
@@ -32,7 +32,10 @@ export interface ApplierWork {
   readonly isApplying: boolean
   /** Whether the next entries to apply are being read from the log store. */
   readonly isFetching: boolean
-  /** Whether applying is on hold, because the state machine is preparing a snapshot or must finish a commit first. */
+  /**
+   * Whether applying is on hold, because the state machine is preparing a snapshot or must first finish a commit to
+   * disk.
+   */
   readonly isHeld: boolean
   /** Number of queries whose promises haven't settled. */
   readonly queryCount: number
@@ -67,7 +70,10 @@ export interface NodeRules extends DiskRules {
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
   applicable(commitIndex: LogIndex, persistedIndex: LogIndex): LogIndex
-  /** Whether an entry may be applied now: one at a time, never during a query or while held (H52, H76, H130). */
+  /**
+   * Whether an entry may be applied now. Entries are applied one at a time, and never during a query or while applying
+   * is on hold (H52, H76, H130).
+   */
   mayApply(work: ApplierWork): boolean
   /**
    * Whether a read query may start now. Queries run only between two applies, and must not starve the next apply
@@ -78,7 +84,10 @@ export interface NodeRules extends DiskRules {
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
   /** The last index that may be compacted after a snapshot. The log keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
-  /** Whether damaged entries are replaced by a snapshot, which can only cover committed ones, rather than being fatal. */
+  /**
+   * Whether the node repairs damaged entries by replacing them with a snapshot, instead of stopping. A snapshot can
+   * replace only committed entries.
+   */
   repairsLog(isCommitted: boolean): boolean
   /**
    * Whether a queued range of entries may still be sent to a peer. `isCurrent` means that the leader's term and its
@@ -103,24 +112,26 @@ export interface NodeRules extends DiskRules {
   isEmptyStore(nonce: string): boolean
   /** How long a node with an empty store waits to be dialled by an existing cluster before it creates one (H49). */
   bootstrapDelayMs(configuredMs: number): number
-  /** Whether a failed probe of a `join` address shows that no cluster is there (H49). */
+  /** Whether a failed attempt to contact a `join` address proves that no cluster is there (H49). */
   showsAbsence(finding: 'absent' | 'refused' | 'unknown'): boolean
   /**
-   * Whether a cluster was created a moment ago, and so isn't established yet (H49).
+   * Whether a cluster was created only recently, and so isn't established yet (H49).
    * @param ageMs - monotonic time since this run of the node created the cluster; null if it didn't
    */
   isNewCluster(ageMs: number | null): boolean
   /** Whether a node gives up its own cluster when it finds another cluster with the same id (H49, H120). */
   abandonsCluster(cluster: { readonly isNew: boolean; readonly isAlone: boolean }): boolean
   /**
-   * When two nodes each created a cluster with the same id, whether this node may give up its own. Never true for both.
-   * Store ids begin with their creation time, so the newer store loses unless the clocks disagree.
+   * When two nodes each created a cluster with the same id, whether this node may give up its own. Never true for both
+   * nodes. Store ids begin with their creation time, so the node with the newer store gives up, unless the clocks
+   * disagree.
    */
   losesTieBreak(storeIds: { readonly own: string; readonly other: string }): boolean
   /**
-   * Whether a member of another cluster proves that a diskless process's cluster was replaced. It does if its store
-   * belonged to the old cluster (a recovery) or was created after the process started (a restore). Any other store may
-   * be left over from an earlier cluster, whose stale data the process would serve after a restart (H120).
+   * Whether a diskless process that meets a member of another cluster may conclude that its own cluster was replaced.
+   * It may if that member's store belonged to the old cluster (a recovery), or was created after the process started (a
+   * restore from backup). Any other store may be left over from an earlier cluster, and the process would serve that
+   * stale data after a restart (H120).
    */
   isSuccessor(store: { readonly wasMember: boolean; readonly isLater: boolean }): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */

@@ -1,5 +1,5 @@
-// Calls of one session that share a log entry. A batch is one step of the session's queue, so it keeps its place among
-// other calls and is retried as a whole. Each call has its own deadline, result and error.
+// Calls of one session that share a log entry. A batch is a single item (a step) in the session's queue, so it stays in
+// order with other calls and is retried as a whole. Each call has its own deadline, result and error.
 import type { RaftError } from '../../errors.js'
 import { PendingCall } from '../calls/pending-call.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -27,7 +27,10 @@ interface BatchOwner {
   readonly headerBytes: number
   /** Whether the session may put several calls into one log entry. */
   readonly canShare: boolean
-  /** Returns the highest sequence number that the entry with `sequence` may acknowledge as received. */
+  /**
+   * Returns the highest sequence number whose result the entry with `sequence` may acknowledge as received, so that the
+   * cluster can stop caching it.
+   */
   acknowledgedBefore(sequence: number): number
   entryOf(sequence: number, attempt: number, commands: readonly Uint8Array[]): Uint8Array
   /** Extracts the result from a session reply: a list if the entry had several commands. */
@@ -46,8 +49,8 @@ export class Batcher {
   }
 
   /**
-   * Adds a command to a batch, and resolves with its result. The queue's `checkCapacity` must be called first, in the
-   * same turn.
+   * Adds a command to a batch, and resolves with its result. The queue's `checkCapacity` must be called first, with no
+   * `await` in between.
    */
   add(sequence: number, command: Uint8Array, options: ResolvedCallOptions): Promise<unknown> {
     const { queue, canShare } = this.owner
@@ -96,7 +99,8 @@ class SessionBatch implements SessionStepPlan {
   readonly owner: BatchOwner
   readonly step: SessionStep
   /**
-   * The sequence number of the batch's entry. Each further call reserves the next number, in case the batch is split.
+   * The sequence number of the batch's entry. Each call after the first reserves one more number, which it needs if the
+   * batch is split into separate entries.
    */
   readonly sequence: number
   readonly mayHaveRun = false
@@ -143,8 +147,8 @@ class SessionBatch implements SessionStepPlan {
   }
 
   /**
-   * Handles a call that ended before its batch did. If its outcome was `rejected`, its command must never reach a
-   * leader.
+   * Handles a call that ended before its batch did. If the caller was told `rejected`, the call's command must never
+   * reach a leader.
    */
   onCallEnded(error: RaftError): void {
     this.#endedCount += 1
@@ -157,8 +161,8 @@ class SessionBatch implements SessionStepPlan {
   }
 
   entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[] {
-    // Drop the calls that have ended, unless an earlier attempt may have been applied: its results are cached by
-    // position.
+    // Drop the calls that have ended, unless an earlier attempt may have been applied: that attempt's results are
+    // cached by position in the batch, so the positions must not change.
     if (this.#sent === null || !isInDoubt) this.#sent = this.#calls.filter((call) => !call.isSettled)
     this.#sentAcknowledged = this.owner.acknowledgedBefore(this.sequence)
     const commands = this.#sent.map(({ command }) => command)

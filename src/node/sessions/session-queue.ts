@@ -106,7 +106,10 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals.reserveMore(sizeBytes)
   }
 
-  /** Cancels the step's proposal if no leader has seen it yet, so that the step is encoded again. */
+  /**
+   * Cancels the proposal of a queued call or batch (a step) if no leader has received it yet, so that the step is
+   * encoded again.
+   */
   withdraw(step: SessionStep): void {
     if (!step.isReserved && this.#attempt?.stage === 'waiting') this.#abandon()
   }

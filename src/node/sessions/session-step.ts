@@ -29,7 +29,7 @@ export interface SessionStepPlan {
   readonly sequence: number | null
   /** Whether the caller may have sent the command before, possibly through another node. */
   readonly mayHaveRun: boolean
-  /** Number of log entries that the step proposes. */
+  /** Number of log entries that this item of the session's queue (a step) proposes. */
   readonly count: number
   /** Number of calls that are batched in this step. @defaultValue 1 */
   readonly callCount?: number
@@ -38,7 +38,8 @@ export interface SessionStepPlan {
   /** Whether the result isn't kept for a retry, in which case errors don't suggest one. @defaultValue false */
   readonly isForgotten?: boolean
   /**
-   * Encodes the entries. Called for each attempt, so that they carry the latest acknowledgement.
+   * Encodes the entries. Called for each attempt, so that they carry the session's latest acknowledgement of received
+   * results.
    * @param isInDoubt - whether an earlier attempt may have been applied
    */
   entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[]
@@ -96,8 +97,8 @@ export class SessionStep extends PendingCall<unknown> {
   }
 
   /**
-   * Replaces a batch with one step per call. Returns null if the step is no batch, or if splitting could apply a call
-   * twice.
+   * Replaces a batch with one step per call. Returns null if this step isn't a batch, or if splitting could apply a
+   * call twice.
    */
   split(): readonly SessionStep[] | null {
     return this.#mayHaveRun ? null : (this.plan.split?.() ?? null)
@@ -201,7 +202,8 @@ export class SessionStep extends PendingCall<unknown> {
     const { sequence, isForgotten = false } = this.plan
     const isFinal = code === 'RAFT_SESSION_EXPIRED' || code === 'RAFT_TOO_LARGE' || isForgotten
     const isRepeatable = isInDoubt && sequence !== null && !isFinal
-    // A retry in a session is safe, so replace the advice to check the outcome before retrying.
+    // Retrying within a session is safe, so replace the error's usual advice (check the outcome first) with advice to
+    // retry.
     const text = isRepeatable
       ? `${message.replace(PLAIN_ADVICE, '')}; to learn its outcome, propose it again with sequence ${sequence}`
       : message

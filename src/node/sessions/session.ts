@@ -72,9 +72,10 @@ export interface Session<Command, Result> {
  */
 export interface BatchingSession<Command, Result> extends Session<Command, Result> {
   /**
-   * Like `propose`, but the command may share its entry, and so its index, with those of adjacent calls. Every member
-   * must be able to read such entries, and the call can't be resumed. The command must not be for a state on disk.
-   * `apply` must copy the bytes that it keeps of it, and never change a result that it has returned.
+   * Like `propose`, but the command may share a log entry, and so an index, with the commands of adjacent calls. Every
+   * member must be able to read batched entries. The call can't be resumed, and its command must not be for a state on
+   * disk. `apply` must copy any bytes of the command that it keeps, and must never change a result that it has
+   * returned.
    * @throws RaftError as `propose`, synchronously if the call isn't admitted
    */
   proposeBatched(command: Command, options: CallOptions): Promise<Result>
@@ -189,8 +190,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     try {
       return this.#parts.encode(commands)
     } catch (error) {
-      // A retryable refusal, as on a lagging node, doesn't prove that an earlier attempt wasn't applied, so the outcome
-      // is unknown.
+      // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a retryable
+      // refusal, as on a lagging node.
       throw isRaftError(error) && error.retryable ? inDoubt(error, sequence) : error
     }
   }

@@ -1,13 +1,19 @@
-// Makes a leader offer its leadership before a snapshot, if its previous snapshot blocked the event loop for about an
-// election timeout or longer. The followers would otherwise elect a new leader, and the calls in flight would fail.
-// Every wait here is bounded: a snapshot is delayed, never prevented.
+// Makes a leader offer leadership to another voter before it takes a snapshot, if its previous snapshot blocked the
+// event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
+// in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
 import { heardAt } from '../../core/progress.js'
 import type { Transfers } from '../calls/transfers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** A gap of this many election timeouts between two turns counts as blocking. An idle node's gaps are at most 0.5. */
+/**
+ * The event loop counts as blocked if this many election timeouts pass between two turns of the node's main loop. On an
+ * idle node, at most 0.5 pass.
+ */
 const BLOCKING_TIMEOUTS = 0.75
-/** How long a leader waits for a silent follower: the default timeout of a call, in ms, or five election timeouts if longer. */
+/**
+ * How long a leader postpones its snapshot for a follower that doesn't respond: the default call timeout, in ms, or
+ * five election timeouts if that is longer.
+ */
 const FOLLOWER_WAIT = { ms: 5_000, timeouts: 5 }
 
 export class BlockingSnapshots {
@@ -15,7 +21,7 @@ export class BlockingSnapshots {
   readonly #transfers: Pick<Transfers, 'offer'>
   /** Whether this node's last snapshot since startup blocked the event loop. */
   #hasBlocked = false
-  /** Time of the last turn of the snapshot in progress; null if none is in progress. */
+  /** When the node's main loop last ran during the snapshot in progress; null if no snapshot is in progress. */
   #turnAt: number | null = null
   #longestGapMs = 0
   /** When the next snapshot was first found to be due; null until then. */
@@ -32,7 +38,7 @@ export class BlockingSnapshots {
     return this.#hasBlocked && this.#runtime.state.role === 'leader'
   }
 
-  /** Returns whether the snapshot that is due may start now. If not, ask again in each turn. */
+  /** Returns whether the snapshot that is due may start now. If not, ask again in each turn of the node's main loop. */
   mayBegin(): boolean {
     if (this.#offer !== 'none') return this.#offer === 'over'
     const { state, clock } = this.#runtime
@@ -40,7 +46,8 @@ export class BlockingSnapshots {
     if (!this.isBlockingLeader || state.quorum.incoming.length < 3) return true
     const now = clock.now()
     this.#dueAt ??= now
-    // If the leader blocked while a follower is blocked, its successor would have no quorum.
+    // Wait for a follower that may be blocked by its own snapshot. If this node blocked too, the next leader would have
+    // no quorum.
     if (this.#awaitsFollower(this.#dueAt, now)) return false
     if (!this.#hasQuorumWithoutSelf(now)) return true
     this.#offerLeadership()
@@ -66,13 +73,16 @@ export class BlockingSnapshots {
     if (hasBlocked || isComplete) this.#hasBlocked = hasBlocked
   }
 
-  /** Drops the preparations for a snapshot that has begun or is no longer due. */
+  /** Resets the wait for followers and the leadership offer, once the snapshot has begun or is no longer due. */
   reset(): void {
     this.#dueAt = null
     this.#offer = 'none'
   }
 
-  /** Measures the time since the previous turn, if a snapshot is in progress. Called at the end of each turn. */
+  /**
+   * Measures the time since the previous turn of the node's main loop, if a snapshot is in progress. Called at the end
+   * of each turn.
+   */
   measureGap(): void {
     if (this.#turnAt === null) return
     const now = this.#runtime.clock.now()
@@ -80,7 +90,10 @@ export class BlockingSnapshots {
     this.#turnAt = now
   }
 
-  /** Whether a voter may be blocked right now: it was heard recently, but has answered no heartbeat since `dueAt`. */
+  /**
+   * Whether a voter's event loop may be blocked right now: it was heard recently, but has answered no heartbeat since
+   * `dueAt`.
+   */
   #awaitsFollower(dueAt: number, now: number): boolean {
     const { state, settings } = this.#runtime
     const waitMs = Math.max(FOLLOWER_WAIT.ms, FOLLOWER_WAIT.timeouts * settings.electionTimeoutMs)
@@ -110,7 +123,7 @@ export class BlockingSnapshots {
       if (this.#offer === 'pending') this.#offer = 'over'
       this.#runtime.wake()
     }
-    // `Transfers` logs an offer that was declined or abandoned.
+    // Ignore the outcome here, because `Transfers` already logs an offer that was declined or abandoned.
     this.#transfers.offer(null, { signal: undefined, timeoutMs }).then(onOver, onOver)
   }
 }

@@ -1,6 +1,7 @@
-// Decides whether a node with states on disk holds a checkpoint or a full snapshot. Only a full snapshot may leave the
-// node. A full snapshot is a second copy of the state, so it is written when a transfer or a backup needs it, and
-// replaced by a checkpoint soon afterwards. While no state on disk is in use, every snapshot is full.
+// Decides whether a node with states on disk holds a checkpoint, which omits those states, or a full snapshot. Only a
+// full snapshot may leave the node. A full snapshot is a second copy of the state, so it is written when a transfer or
+// a backup needs it, and replaced by a checkpoint soon afterwards. While no state on disk is in use, every snapshot is
+// full.
 import { heardAt } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -57,7 +58,10 @@ export class FullSnapshots {
     }
   }
 
-  /** Called when a local snapshot begins. A failed checkpoint may have become the store's latest snapshot anyway. */
+  /**
+   * Called when a local snapshot begins. From the start of a checkpoint, the latest snapshot no longer counts as full,
+   * because even a checkpoint that fails may end up stored.
+   */
   began(isFull: boolean): void {
     if (!isFull) this.#isLatestFull = false
   }
@@ -79,7 +83,7 @@ export class FullSnapshots {
     return this.#runtime.options.stateMachine.disks?.isUsed === true
   }
 
-  /** Whether a live peer needs entries that a checkpoint could let the log compact. */
+  /** Whether a live peer still needs entries that would be compacted after a new checkpoint. */
   get #isPeerCatchingUp(): boolean {
     const { state, settings } = this.#runtime
     for (const progress of state.progress.values()) {

@@ -1,6 +1,6 @@
 // Repairs a log whose old entries can't be read, by compacting them once a snapshot covers them. Peers that need them
-// then get the snapshot. The snapshot is read in full first, so that the log is never given up for a damaged one; if it
-// is damaged or too old, a new one is taken from the state in memory.
+// then get the snapshot. The snapshot is read in full first, so that entries are never discarded in favour of a damaged
+// snapshot. If the snapshot is damaged or too old, a new one is taken from the state in memory.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -24,8 +24,9 @@ export class LogRepair {
   }
 
   /**
-   * Handles a read from `first` on that failed with `damage`. Resolves once the core has been asked to compact. If the
-   * damage lies beyond the snapshot, the next read fails too, and leads to a newer snapshot.
+   * Repairs the log after a read that began at index `first` failed with the error `damage`. Resolves once the core has
+   * been asked to compact. If the damage lies beyond the snapshot, the next read fails too, and leads to a newer
+   * snapshot.
    * @throws RaftError RAFT_CORRUPTION if no snapshot can cover `first`
    */
   repair(first: LogIndex, damage: RaftError): Promise<void> {
@@ -62,7 +63,8 @@ export class LogRepair {
         first,
       )
       const isIntact = await this.#isIntact(lastIncludedIndex)
-      // A closed node would never answer another request for a snapshot. The caller ignores the result.
+      // Don't retry on a closed node, which would never deliver another snapshot. The caller ignores the result in that
+      // case.
       if (isIntact || this.#runtime.isClosed) return lastIncludedIndex
     }
     throw new Error('the new snapshot is damaged too')

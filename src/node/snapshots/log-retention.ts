@@ -47,7 +47,10 @@ export class LogRetention {
   readonly #runtime: RetentionRuntime
   readonly #trailing: LogTail
   readonly #forPeers: LogTail
-  /** Samples of the applied weight, taken once a batch was applied. About `trailingEntries` commands follow the oldest. Never empty. */
+  /**
+   * Samples of the number of commands applied up to an index, taken once a batched entry has been applied. About
+   * `trailingEntries` commands were applied after the oldest sample. Never empty.
+   */
   readonly #weights: { readonly index: LogIndex; readonly weight: number }[] = [{ index: 0, weight: 0 }]
 
   constructor(runtime: RetentionRuntime, beginning: Beginning) {
@@ -103,7 +106,7 @@ class LogTail {
     return (this.#samples[0] as Applied).appliedIndex
   }
 
-  /** @param scaleBytes - the limit that determines the sampling resolution */
+  /** @param scaleBytes - the byte limit from which the distance between two samples is derived */
   extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number, scaleBytes = limitBytes): void {
     const samples = this.#samples
     if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > scaleBytes / SAMPLES_PER_LIMIT)

@@ -16,7 +16,7 @@ interface Receiver {
 
 interface FittedHead {
   readonly head: SnapshotHead
-  /** Bytes of the head beyond the standard message overhead, without the term history. */
+  /** Bytes by which the InstallSnapshot header exceeds the standard message overhead, not counting the term history. */
   readonly extraBytes: number
   /** Space for a chunk in a message of the maximum size, in bytes. */
   readonly spareBytes: number

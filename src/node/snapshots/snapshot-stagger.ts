@@ -1,13 +1,15 @@
-// Staggers the snapshots of the voters, so that a majority keeps running while one of them slows down or blocks. A scale
-// that all members share, the log index or the wall clock, is divided into rounds, and each voter has one slot per
-// round, in the order of the ids. No messages are needed, and a voter that restarts, installs a snapshot or takes one on
-// request is back in its slot with the next snapshot.
+// Staggers the snapshots of the voters, so that a majority keeps running while one of them slows down or blocks. Log
+// indexes (for size thresholds) and wall-clock time (for `everyMs`) are divided into rounds. Each voter has one slot
+// per round in which to take a snapshot, ordered by node id. This needs no messages. After a restart, an installed
+// snapshot or a requested snapshot, a voter's next snapshot is in its usual slot again.
 import { nextRandom } from '../../core/prng.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** Lower thresholds are used exactly. Such snapshots follow each other too closely to be kept apart. */
+/**
+ * Snapshot thresholds below these values aren't staggered, because such snapshots are too frequent to be kept apart.
+ */
 const MIN_STAGGERED = { entries: 100, bytes: 64 * 1024 }
 
 export class SnapshotStagger {
@@ -25,7 +27,10 @@ export class SnapshotStagger {
     return !isSoleVoter && everyEntries >= MIN_STAGGERED.entries && everyBytes >= MIN_STAGGERED.bytes
   }
 
-  /** Returns where this node's first slot after `position` is, in the unit of `position` and `roundLength`. */
+  /**
+   * Returns the position of this node's first snapshot slot after `position`. All values are in the same unit: log
+   * indexes or ms.
+   */
   nextSlot(position: number, roundLength: number): number {
     const offset = Math.floor(this.#phase * roundLength)
     return offset + roundLength * (Math.floor((position - offset) / roundLength) + 1)
@@ -35,20 +40,22 @@ export class SnapshotStagger {
   get #phase(): number {
     const { id, seed } = this.#runtime.options
     const voters = this.#runtime.state.quorum.incoming
-    // A learner or a sole voter has no majority to keep running, so any slot will do.
+    // A learner or a sole voter needn't avoid other voters' snapshots, so any slot will do.
     if (voters.length < 2 || !voters.includes(id)) return nextRandom({ prng: jitterSeed(id, seed) })
     let rank = 0
     for (const voter of voters) if (voter < id) rank += 1
-    // With the added half, two voters don't share a slot even if the rounds of one are twice as long.
+    // Adding 0.5 keeps two voters' slots apart even if one voter's rounds are twice as long as the other's.
     return (rank + 0.5) / voters.length
   }
 }
 
 /**
- * Returns the length of a round in log indexes, given that half a threshold was reached `indexCount` indexes after the
- * latest snapshot. The length is half of `everyEntries` times a power of two, so that voters whose counts differ a
- * little still agree. It is at most `indexCount`, so that every voter has a slot before the whole threshold. It isn't
- * rounded, so that voters still agree after one of them has doubled it.
+ * Returns the length of a round of snapshot slots, in log indexes. `indexCount` is the number of indexes after the
+ * latest snapshot at which half of a snapshot threshold was reached.
+ *
+ * The length is `everyEntries / 2` times a power of two, so that voters with a slightly different `indexCount` choose
+ * the same length. It is at most `indexCount`, so that every voter has a slot before the threshold is fully reached. It
+ * may be fractional, so that a voter that doubles its length gets exactly the next such value.
  */
 export function roundLengthOf({ everyEntries }: ResolvedSnapshotPolicy, indexCount: number): number {
   const unit = Number.isFinite(everyEntries) ? everyEntries / 2 : 1

@@ -12,11 +12,20 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** A state on disk, as `status()` reports it. */
 export interface DiskStateStatus {
-  /** The name of the part in `combine` or in `states` of `openCluster`, such as `shop/orders` if nested; otherwise `main`. */
+  /**
+   * The state's name in `combine` or in the `states` option of `openCluster`, such as `shop/orders` if nested. A state
+   * machine that isn't combined is named `main`.
+   */
   readonly name: string
-  /** Log index of the state's last commit; 0 if there was none. The index trails `lastApplied` while no command is for this state. */
+  /**
+   * Log index of the state's last commit; 0 if there was none. It falls behind `lastApplied` while the applied commands
+   * are all for other states.
+   */
   readonly committedIndex: LogIndex
-  /** How long the last round of commits took, or the current round if that has already taken longer, in ms. */
+  /**
+   * How long the last commit of the node's states on disk took, in ms; or the commit in progress, if it has already
+   * taken longer.
+   */
   readonly commitMs: number
 }
 
@@ -26,7 +35,7 @@ export class StateCommits {
   readonly #runtime: NodeRuntime
   readonly #log: Applied
   readonly #disks: DiskStates
-  /** When the states were last seen without uncommitted changes, and the bytes applied until then. */
+  /** When the states on disk last had no uncommitted changes, and how many bytes had been applied by then. */
   #clean: { at: number; bytes: number }
   /** The round of commits that is being timed. */
   #round: { readonly beganAt: number; isReported: boolean } | null = null
@@ -50,7 +59,7 @@ export class StateCommits {
   begin(): void {
     this.#disks.onFailure((error) => {
       if (!this.#runtime.isClosed) return this.#runtime.fail(error)
-      // A closed node ignores failures, so a failure of its final commit is only logged.
+      // A closed node would ignore `fail`, so log the failure of its final commit here.
       const { id, logger } = this.#runtime.options
       logger.error({ node: id, code: error.code, reason: error.message }, 'Raft node failed while it stopped')
     })
@@ -62,7 +71,10 @@ export class StateCommits {
     return disks.committing === null && this.#runtime.rules.maySnapshotAt(this.#log.appliedIndex, disks.index)
   }
 
-  /** Size of the results in the receipts since the last snapshot, relative to their limit. A snapshot is due at 1. */
+  /**
+   * Size of the session results stored with state commits since the last snapshot, as a fraction of their limit. A
+   * snapshot is due at 1.
+   */
   get receiptsRatio(): number {
     return (this.#disks.resultBytes - this.#resultBytesAtSnapshot) / MAX_RESULT_BYTES_IN_RECEIPTS
   }
@@ -87,7 +99,10 @@ export class StateCommits {
     return null
   }
 
-  /** Warns of a commit that exceeds `applyStallMs`. Applying may continue meanwhile, so no apply stall would be reported. */
+  /**
+   * Warns of a commit that takes longer than `applyStallMs`. The check for stalled applies would miss it, because
+   * applying may continue during a commit.
+   */
   endTurn(): void {
     const { options, settings, state } = this.#runtime
     const round = this.#round
@@ -110,7 +125,8 @@ export class StateCommits {
   }
 
   async #commitLast(): Promise<void> {
-    // Wait even if no commit is in progress, because the node may have been stopped from within `apply` or `commit`.
+    // The first `await` matters even if no commit is in progress: if the node was stopped from within `apply` or
+    // `commit`, it lets that call return first.
     await this.#disks.committing
     await this.#disks.committing
     if (this.#disks.isDirty) await this.#timed((position) => this.#disks.commitChanges(position))
@@ -138,7 +154,7 @@ export class StateCommits {
     const onEnd = (): void => {
       if (this.#round === round) this.#round = null
       this.#lastCommitMs = clock.now() - round.beganAt
-      // A snapshot or the next commit may be waiting for this commit to end.
+      // Wake the node, because a snapshot or the next commit may be waiting for this commit to end.
       if (!this.#runtime.isClosed) this.#runtime.wake()
     }
     committed.then(onEnd, onEnd)

@@ -7,7 +7,10 @@ import { table, tableRow } from './table.js'
 
 /** The fraction of a budget at which the cluster logs a warning. */
 export const NEARLY_FULL = 0.8
-/** A budget that only limits a count is hidden from the table while less than this fraction of it is used. */
+/**
+ * A budget that limits only the number of items, not their size, is hidden from the table while less than this fraction
+ * of it is used.
+ */
 const NOTABLE = 0.01
 
 export function budgetsTable(application: ApplicationStatus | undefined): Markup | null {

@@ -29,8 +29,8 @@ export function isExhaustion(error: unknown): boolean {
 }
 
 /**
- * Returns whether an allocation failed, which a parser's caller must not mistake for invalid data. V8 reports it as a
- * RangeError without a code.
+ * Returns whether an error is a failed memory allocation, so that a parser's caller doesn't mistake it for invalid
+ * data. V8 reports such a failure as a RangeError without a code.
  */
 export function lacksMemory(error: unknown): boolean {
   if (isRangeError(error) && error.message === 'Array buffer allocation failed') return true

@@ -76,8 +76,8 @@ export class MachineMarker {
   }
 
   /**
-   * Returns the machine-local marker file that belongs to a storage directory, which must exist. Also removes the
-   * markers of directories that are gone.
+   * Returns the lock marker of an existing storage directory: a machine-local file that records the directory's owner.
+   * Also removes the markers of directories that are gone.
    */
   static async forDirectory(directory: string): Promise<MachineMarker> {
     try {

@@ -59,8 +59,8 @@ export function namesIn(directory: string): Promise<string[]> {
 }
 
 /**
- * Fills `bytes` from `position` on, and returns how many were read: fewer only at the end of the file. A single read may
- * also stop short before an I/O error, which only the next one reports.
+ * Fills `bytes` from file offset `position`, and returns the number of bytes read, which is lower only at the end of
+ * the file. It reads in a loop, because a read may stop short just before an I/O error that only the next read reports.
  */
 export async function readInto(file: Pick<OpenFile, 'read'>, bytes: Uint8Array, position: number): Promise<number> {
   let filled = 0

@@ -1,7 +1,7 @@
 // The files with which processes claim a directory: their names, and how a heartbeat file is read and rewritten. Each
-// operation reopens the file, because NFS and SMB fetch other machines' changes only on open; on a local disk, renewals
-// keep it open. An owner that can't renew its heartbeat must not write, so renewal also works on a full disk and
-// without a free descriptor.
+// operation reopens the file, because NFS and SMB fetch other machines' changes only on open; only on a local disk does
+// the file stay open between heartbeat renewals. Renewal is built to work even on a full disk and without a free
+// descriptor, because an owner that can't renew its heartbeat must stop writing.
 import { closeSync, fstatSync, futimesSync, openSync, readdirSync, readSync, writeSync } from 'node:fs'
 import { type FileHandle, open, readdir, stat, unlink } from 'node:fs/promises'
 import { devNull } from 'node:os'

@@ -53,8 +53,8 @@ async function removeIfStale(path: string, namespaces: string, inspection: Inspe
   const text = inspection.read(path)
   const header = JSON.parse(text.slice(0, text.indexOf('\n'))) as Header
   const { directory, pid } = header
-  // Remove only files that are recognizably lock markers. Older markers have no header, but their heartbeat has the
-  // process id.
+  // Remove only files that are recognizably lock markers. A marker from an older release has no header, but its first
+  // line is a heartbeat, which also holds the process id.
   if (typeof pid !== 'number' || !text.includes('"beat":')) return
   if (pid === process.pid || inspection.isRunning(pid)) return
   // Check the directory only for a marker from this container, because paths and process ids differ between containers.

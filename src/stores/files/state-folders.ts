@@ -11,8 +11,8 @@ export function stateFoldersIn(directory: string, guard: DirectoryGuard): StateF
   return {
     async folderOf(name) {
       const folder = join(directory, STATES, name)
-      // Create the folder durably, or a power cut could lose it along with a committed state. A dry run creates it too,
-      // because the state's `open` relies on it.
+      // Create the folder durably, or a power cut could lose it along with a committed state. A dry run of
+      // `recoverCluster` creates it too, because the state's `open` relies on it.
       await guard.guard(() => ensureDirectory(folder))
       return folder
     },

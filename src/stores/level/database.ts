@@ -64,7 +64,7 @@ export interface LevelDatabase {
   compactRange?(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void>
   /** Information about the database's location, passed on to the node. Optional. */
   readonly storePlace?: StorePlace | undefined
-  /** The log's markers, passed on to the node. Optional. */
+  /** The store for the log's markers (small named records), which is passed on to the node. Optional. */
   readonly markers?: LogMarkers | undefined
   /** The folders for states on disk, passed on to the node. Optional. */
   readonly stateFolders?: StateFolders | undefined

@@ -20,7 +20,10 @@ import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './h
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
 const ROOT = 'CURRENT'
-/** The manifest of a new database. The first open replaces and deletes it, before anything can be written. */
+/**
+ * The manifest of a new database. LevelDB replaces and deletes this file when it first opens the database, before any
+ * data can be written.
+ */
 const FIRST_MANIFEST = 'MANIFEST-000001'
 /**
  * Matches files that exist only once the database has been used: LevelDB's tables and journals, and the high-water mark
@@ -47,8 +50,8 @@ export interface BlockRepair extends Pick<LogOpenOptions, 'mayDiscard'> {
 }
 
 /**
- * The error for a missing or damaged LevelDB file. Its message refers to a log; other users build their own from the
- * fields.
+ * The error for a missing or damaged LevelDB file. Its message speaks of the Raft log, so a caller with another kind of
+ * database builds its own message from the fields.
  */
 export class DamagedFile extends RaftError {
   readonly path: string
@@ -72,7 +75,8 @@ export async function hasDatabase(folder: string): Promise<boolean> {
   const hasRoot = names.includes(ROOT)
   if (await isUnfinished(folder, names, content)) {
     for (const name of content) await unlink(join(folder, name))
-    // Another power cut must not leave a journal without the files that show it to be unused.
+    // Make the journals' deletion durable first. Otherwise another power cut could leave a journal without the files
+    // that prove that the database was never used.
     if (content.length > 0) await syncDirectory(folder)
     if (hasRoot) await unlink(join(folder, ROOT))
     return false
@@ -93,10 +97,12 @@ async function isUnfinished(folder: string, names: readonly string[], content: r
 }
 
 /**
- * Fully verifies the manifest, the journals, and tables up to `verifiedBytes`. Some further tables are read from start
- * to end, and in the rest only the data that startup relies on is verified. In a long log, each start picks tables at
- * random, so that damage that makes LevelDB crash the process is found within a few restarts.
- * @param options - `verifiesIndexes` also verifies the index and the filter of every table, which lookups by key rely on
+ * Verifies a database before LevelDB opens it. The manifest and the journals are verified in full, and so are tables up
+ * to a total of `verifiedBytes`. Beyond that size, some tables are still read from start to end, and in the others only
+ * the data that startup relies on is verified. In a long log, each start picks the tables at random, so a few restarts
+ * find any damage that would make LevelDB crash the process.
+ * @param options - `verifiesIndexes` also verifies the index and the filter of every table, which lookups by key rely
+ * on
  * @returns the journals that LevelDB must replay, for `openWithJournals`
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */

@@ -1,4 +1,4 @@
-// Reads one page of log entries with an iterator of its own, and tells an I/O error from a missing entry.
+// Reads one page of log entries with a new iterator, and distinguishes an I/O error from a missing entry.
 import type { LogIndex } from '../../core/types.js'
 import { BYTES, type LevelDatabase } from './database.js'
 import { keyOf, TABLE } from './keys.js'
@@ -8,12 +8,15 @@ export const PAGE_ENTRIES = 256
 /** Maximum bytes per iterator call, which always returns at least one entry. */
 const PAGE_BYTES = 256 * 1024
 
-/** The caller's verdict on a record: it wants the next one, has enough, or expected another record. */
+/**
+ * The caller's response to a record: `more` asks for the next record, `enough` ends the read, and `mismatch` means that
+ * a different record was expected.
+ */
 export type Taken = 'more' | 'enough' | 'mismatch'
 
 /**
- * Passes the first records of `first..last` to `take`, and returns its last verdict, or `mismatch` if there are none.
- * Rejects with the database's error.
+ * Passes one page of records from the start of `first..last` to `take`. Returns the last result of `take`, or
+ * `mismatch` if there are no records. Rejects with the database's error.
  */
 export async function readPage(
   database: LevelDatabase,
@@ -29,7 +32,8 @@ export async function readPage(
       taken = take(key, record)
       if (taken !== 'more') break
     }
-    // LevelDB skips a table that it can't open, and reports the error only at the end of the range.
+    // Read to the end of the range, because the mismatch may come from a table that LevelDB couldn't open. LevelDB
+    // skips such a table, and reports the error only at the end.
     if (taken === 'mismatch') while ((await iterator.nextv(count)).length > 0);
     return taken
   } finally {

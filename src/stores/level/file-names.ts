@@ -17,10 +17,13 @@ export function journalsAmong(names: Iterable<string>): readonly number[] {
     .sort((a, b) => a - b)
 }
 
-/** A journal's second name, which LevelDB ignores. See `kept-journals.ts`. */
+/**
+ * A kept journal: a hard link to a LevelDB journal, or a copy of it, under a name that LevelDB ignores. See
+ * `kept-journals.ts`.
+ */
 export interface KeptJournal {
   readonly number: number
-  /** The database's highest sequence number when the journal was kept. */
+  /** The database's highest sequence number when the link or copy was made. */
   readonly lastSequence: number
   readonly recordCount: number
 }
@@ -29,7 +32,7 @@ export function keptJournalName({ number, lastSequence, recordCount }: KeptJourn
   return `${digits(number)}-${lastSequence}-${recordCount}.kept`
 }
 
-/** Returns the kept journals among `names`, oldest first. */
+/** Returns the backup links or copies of journals (kept journals) among `names`, oldest first. */
 export function keptJournalsAmong(names: Iterable<string>): readonly KeptJournal[] {
   return [...names]
     .map((name) => /^(\d{6,})-(\d+)-(\d+)\.kept$/.exec(name))

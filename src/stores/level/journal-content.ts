@@ -6,7 +6,7 @@ import type { JournalRecord, JournalScan } from './journal.js'
 /** A journal, read before LevelDB was opened. */
 export interface VerifiedJournal {
   readonly number: number
-  /** The result of `replayable`. */
+  /** The journal's records that must be in the database after it opens, as selected by `replayable`. */
   readonly records: readonly JournalRecord[]
 }
 
@@ -26,8 +26,9 @@ const HEADER_BYTES = 12
 const PUT = 1
 
 /**
- * Returns the records to write again. They include a durable write after a torn one, because LevelDB may have replayed
- * it, and repeating only the earlier writes would then undo a part of it.
+ * Returns the journal records to write again if LevelDB skips the journal. They include durable writes that follow a
+ * torn write: LevelDB may have replayed those, and repeating only the earlier writes could overwrite them with older
+ * values.
  */
 export function replayable({ records, behind }: JournalScan): readonly JournalRecord[] {
   return [...records, ...behind.filter((record) => countIn(record) !== null)]
@@ -39,7 +40,10 @@ export function lastSequenceIn(record: JournalRecord): number {
   return reader.fixed64() + reader.fixed32() - 1
 }
 
-/** Returns all operations in order, without the writes' numbers, which start again in each opening. */
+/**
+ * Returns all operations in order. Omits those that record this library's numbering of durable writes, which restarts
+ * each time the database is opened.
+ */
 export function operationsIn(journals: readonly VerifiedJournal[]): readonly Operation[] {
   return journals.flatMap(({ records }) => records.flatMap(operationsOf))
 }

@@ -1,6 +1,6 @@
-// Gives LevelDB's journals a second name while it opens, so that they outlive its deletion of one that it has skipped.
-// The kept journals are always the newest ones, even after a power cut, because writing only older ones again would
-// undo later writes.
+// Keeps a hard link to each journal, or a copy, while LevelDB opens the database, because LevelDB deletes even a
+// journal that it has failed to replay. If only some journals are kept, as after a power cut, they are always the
+// newest: replaying only older journals would undo later writes.
 import { copyFile, link, readFile, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory } from '../files/directory.js'
@@ -14,8 +14,8 @@ import { replayable, type VerifiedJournal, type VerifiedJournals } from './journ
 const UNFINISHED_COPY = 'journal-copy'
 
 /**
- * Durably keeps the journals whose writes the database must have once it is open, and returns them. Those are the
- * verified ones, or the ones that an interrupted opening has kept.
+ * Durably links or copies the journals whose writes the database must contain once it is open, and returns them. These
+ * are the journals that were just verified, or those left by an earlier, interrupted attempt to open the database.
  * @throws RaftError RAFT_CORRUPTION; the system's errors
  */
 export async function keepJournals(
@@ -23,7 +23,8 @@ export async function keepJournals(
   { journals, lastSequence }: VerifiedJournals,
 ): Promise<readonly VerifiedJournal[]> {
   const kept = keptJournalsAmong(await namesIn(folder))
-  // Any later write makes them obsolete, also one by a release that ignores them.
+  // Reuse the kept journals only if nothing was written since. Any later write makes them obsolete, even a write by an
+  // older release that doesn't know about them.
   if (journals.length === 0 && kept.every((journal) => journal.lastSequence >= lastSequence))
     return await Promise.all(kept.map((journal) => readKept(folder, journal)))
   await releaseJournals(folder)
@@ -42,10 +43,11 @@ export async function releaseJournals(folder: string): Promise<void> {
 
 async function keep(folder: string, journal: KeptJournal): Promise<void> {
   const [source, target] = [join(folder, journalName(journal.number)), join(folder, keptJournalName(journal))]
-  // A killed process may not have synced its last writes.
+  // Sync the journal first, because a killed process may not have synced its last writes.
   await syncFile(source)
   await link(source, target).catch(async () => {
-    // Some file systems have no hard links. Any other cause fails the copy too.
+    // Fall back to a copy, because some file systems have no hard links. If the link failed for another reason, the
+    // copy fails too.
     const copy = join(folder, UNFINISHED_COPY)
     await retryOnExhaustion(() => copyFile(source, copy))
     await syncFile(copy)

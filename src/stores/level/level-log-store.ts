@@ -67,7 +67,10 @@ export class LevelLogStore implements LogStore {
   #isReclaiming = false
   /** First index that the write in progress replaces. Until it resolves, the database may or may not reflect it. */
   #replacedFrom: LogIndex = Number.POSITIVE_INFINITY
-  /** Number of writes begun that replace entries, so that a read of several pages notices one. */
+  /**
+   * Number of writes that have started to overwrite entries. A read that spans several pages compares it to detect such
+   * a write.
+   */
   #replacementCount = 0
 
   /** Does no I/O. Throws RAFT_INVALID_OPTION if `database` is not a suitable abstract-level database. */
@@ -366,8 +369,8 @@ export class LevelLogStore implements LogStore {
     } catch (error) {
       const failure = databaseFailure(this.#location, 'Compaction', error)
       if (failure.code !== 'RAFT_CORRUPTION') throw this.#fail(failure)
-      // A damaged block hides which compacted entries remain. They are no longer part of the log, so they can stay
-      // until the next startup repairs that block.
+      // A damaged block makes it impossible to tell which compacted entries are still stored. Those entries are no
+      // longer part of the log, so they can stay until the next startup repairs the block.
       this.#trimmedIndex = baseIndex
       return false
     }
@@ -420,7 +423,7 @@ export class LevelLogStore implements LogStore {
   }
 }
 
-/** Wraps `mayDiscard` to record the highest index that it has allowed to be discarded. */
+/** Wraps `mayDiscard` to record the highest index for which it has returned true. */
 function trackDiscards({ mayDiscard }: LogOpenOptions): Discards {
   const discards = {
     index: 0,

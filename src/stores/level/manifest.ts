@@ -6,7 +6,7 @@ import { LevelReader } from './binary-reader.js'
 export interface Manifest {
   /** Number of the oldest journal not yet flushed to tables. 0 for a database that was never opened. */
   readonly logNumber: number
-  /** The highest sequence number that LevelDB had given to an operation at the last edit. */
+  /** The highest sequence number that LevelDB had given to an operation when the manifest was last updated. */
   readonly lastSequence: number
   /** The live tables, keyed by file number. */
   readonly tables: ReadonlyMap<number, TableFile>

@@ -1,5 +1,6 @@
-// Finds the keys that google/leveldb#320 has affected or can still affect, by reading the tables of a closed database.
-// LevelDB's own reads can't: an iterator doesn't show a deleted key whose old value lies above its deletion.
+// Finds the keys that the LevelDB bug google/leveldb#320 has affected or can still affect, by reading the tables of a
+// closed database. The bug makes a lookup find a key's old version before its new one. LevelDB's own iterators can't
+// find all such keys, because they hide a deleted key even if a lookup returns its old value.
 import { join } from 'node:path'
 import { namesIn } from '../files/open-file.js'
 import { isFormatError, LevelReader } from './binary-reader.js'
@@ -8,7 +9,10 @@ import { tableNames } from './file-names.js'
 import type { TableFile } from './manifest.js'
 import { keysInTable } from './table.js'
 
-/** A key with an older version above a newer one, or with versions in two tables of one level above 0. */
+/**
+ * A key for which a lookup finds an older version before a newer one, or that has versions in two tables of the same
+ * level (other than level 0).
+ */
 export interface MisorderedKey {
   readonly key: Buffer
   /** Whether the newest version in the tables is a deletion. */
@@ -21,7 +25,7 @@ interface Table extends TableFile {
 }
 
 interface Version {
-  /** One character per byte, which sorts like LevelDB's keys. */
+  /** The key as a string with one character per byte, so that string comparison matches LevelDB's key order. */
   readonly key: string
   readonly sequence: number
   readonly isDeleted: boolean
@@ -33,8 +37,8 @@ const TAG_BYTES = 8
 const DELETION = 0
 
 /**
- * Reads and verifies all tables, a megabyte at a time. Writing such a key again repairs it, because compactions then
- * merge the new version with all older ones.
+ * Returns the keys whose versions are misordered. Reads and verifies all tables, a megabyte at a time. Writing a
+ * misordered key again repairs it, because compactions then merge the new version with all older ones.
  * @param onProgress - called after each table
  * @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; the system's errors
  */
@@ -77,7 +81,10 @@ async function tablesIn(folder: string): Promise<readonly Table[]> {
   })
 }
 
-/** Groups the tables in the order in which a lookup tries them: each one of level 0, newest first, then each level. */
+/**
+ * Groups the tables into sorted runs, in the order in which a lookup tries them: one run for each level-0 table, newest
+ * first, and then one run for each further level.
+ */
 function sortedRuns(tables: readonly Table[]): readonly (readonly Table[])[] {
   const levels = [...new Set(tables.map(({ level }) => level))].sort((one, other) => one - other)
   return levels.flatMap((level) => {
@@ -119,14 +126,17 @@ function lowestKey(cursors: readonly Cursor[]): string | undefined {
   return lowest
 }
 
-/** Compares a version with the one that a lookup finds before it. */
+/** Returns whether a version of a key is misordered relative to the version that a lookup finds just before it. */
 function isMisordered({ sequence, table }: Version, at: number, versions: readonly Version[]): boolean {
   if (at === 0) return false
   const before = versions[at - 1] as Version
   return before.sequence < sequence || (table.level > 0 && before.table.level === table.level && before.table !== table)
 }
 
-/** A position in a run of tables. It is asynchronous only between blocks, because a promise per key is too slow. */
+/**
+ * A position in a sorted sequence (a run) of tables. Advancing is asynchronous only between blocks, because a promise
+ * per key is too slow.
+ */
 class Cursor {
   readonly #blocks: AsyncGenerator<readonly Version[]>
   #block: readonly Version[] = []
@@ -136,12 +146,12 @@ class Cursor {
     this.#blocks = blocks
   }
 
-  /** Undefined at the end of the run. */
+  /** The key version at the cursor; undefined after the last table. */
   get version(): Version | undefined {
     return this.#block[this.#at]
   }
 
-  /** Returns false if the caller must call `refill`. */
+  /** Moves to the next key version. Returns false at the end of a block, where the caller must call `refill`. */
   advance(): boolean {
     return ++this.#at < this.#block.length
   }

@@ -1,14 +1,13 @@
-// Keeps the log's reads out of the condition of google/leveldb#320, a bug in the LevelDB of classic-level. If a snapshot
-// is still open when a later write has been flushed to a table, compactions may put a key's old version above its new
-// one, so that an overwritten or deleted record comes back. Every iterator holds a snapshot.
-//
-// A flush begins only at the start of a write, or during `compactRange`, and never includes the write that starts it.
-// So a read may overlap one write, but not the start of the next, and none at all during `compactRange`.
+// Keeps the log's reads from triggering google/leveldb#320, a bug in the LevelDB of classic-level. Every iterator holds
+// a LevelDB snapshot. If that snapshot is still open when a later write is flushed to a table, compactions may put a
+// key's old version ahead of its new one, so that an overwritten or deleted record comes back. A flush begins only
+// during `compactRange` or at the start of a write, and never includes the write that starts it. So a read may overlap
+// one write, but must end before the next write starts. During `compactRange`, a read must not overlap any write.
 
 /** Orders the reads, writes and requested compactions of one database. */
 export class ReadFence {
   readonly #reads = new Set<Promise<unknown>>()
-  /** The reads in progress that may be older than the last write. */
+  /** The reads in progress that may have started before the last write finished. */
   #olderReads = new Set<Promise<unknown>>()
   /** Resolves when the write in progress has settled; null if there is none. */
   #writing: Promise<unknown> | null = null
@@ -39,7 +38,7 @@ export class ReadFence {
     }
   }
 
-  /** Runs `compactRange`, while reads and writes take turns. Calls must not overlap. */
+  /** Runs `compactRange`, during which no read may overlap a write. Calls to this method must not overlap. */
   async compact(work: () => Promise<void>): Promise<void> {
     this.#isCompacting = true
     try {

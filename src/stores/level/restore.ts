@@ -1,4 +1,4 @@
-// Reads and cross-checks what open() needs: the small records and the two ends of the log, never the whole log. A
+// Reads and cross-checks what open() needs: the metadata records and the two ends of the log, never the whole log. A
 // missing, corrupt or inconsistent record is RAFT_CORRUPTION, unless it is an entry that a snapshot covers. Nothing is
 // guessed or deleted. Sources: H84, H88, H89.
 import { decodeEntry } from '../../codec/entry-codec.js'
@@ -159,8 +159,8 @@ async function entryUnlessDiscarded(
   if (index <= discards.index) return null
   try {
     const entry = await reader.entry(index)
-    // Under an earlier release, google/leveldb#320 may have put a truncated entry above its replacement. That misleads
-    // only a lookup, not an iterator.
+    // If the term is wrong, read the entry again with an iterator. Under an earlier release, google/leveldb#320 may
+    // have made lookups return a truncated entry instead of its replacement, but iterators aren't affected.
     return entry.term === termAt(shape, index) ? entry : ((await reader.iteratedEntry(index)) ?? entry)
   } catch (error) {
     if (isRaftError(error, 'RAFT_CORRUPTION') && (await discards.mayDiscard?.(index, error)) === true) return null

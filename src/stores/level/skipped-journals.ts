@@ -1,6 +1,6 @@
-// Keeps the writes that LevelDB drops when it can't open or read a journal during recovery, as when file descriptors
-// run out at that moment. It reports success, deletes the journal, and mentions the error only in its info log. The
-// option that prevents this, `paranoid_checks`, is not available in classic-level.
+// Recovers the writes that LevelDB drops when it can't open or read a journal during recovery, as when file descriptors
+// run out at that moment. LevelDB reports success, deletes the journal, and mentions the error only in its info log.
+// The option that prevents this, `paranoid_checks`, is not available in classic-level.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level, type DatabaseOptions } from 'level'
@@ -15,8 +15,8 @@ const INFO_LOG = 'LOG'
 const IGNORED_READ_ERROR = /\(ignoring error\).*IO error/
 
 /**
- * Opens LevelDB with all writes of its journals, and syncs the directory. After a failure or a crash at any step, the
- * next call still finds those writes.
+ * Opens LevelDB, makes sure that it contains every write in its journals, and syncs the directory. After a failure or a
+ * crash at any step, the next call still finds those writes.
  * @param verified - null to create a database
  * @throws RaftError RAFT_CORRUPTION; LevelDB's and the system's errors
  */
@@ -26,8 +26,9 @@ export async function openWithJournals<K, V>(
   options: DatabaseOptions<K, V>,
 ): Promise<Level<K, V>> {
   const journals = verified === null ? [] : await keepJournals(folder, verified)
-  // Construct it only now, because a Level opens itself as soon as it is created. LevelDB takes any error in accessing
-  // CURRENT for a missing database, and creating one would delete the tables.
+  // Construct the Level only after the journals are kept, because it opens the database immediately. Allow creation
+  // only for a new database: LevelDB treats any error in accessing CURRENT as a missing database, and creating one
+  // would delete the tables.
   const level = new Level<K, V>(folder, { ...options, createIfMissing: verified === null })
   await level.open()
   try {
@@ -45,7 +46,8 @@ export async function openWithJournals<K, V>(
 
 async function hasReplayed(folder: string, journals: readonly VerifiedJournal[]): Promise<boolean> {
   if (journals.length === 0) return true
-  // LevelDB runs without an info log if it can't create one, which confirms nothing.
+  // The info log may be missing, because LevelDB runs without one if it can't create it. The replay then counts as
+  // unconfirmed.
   const text = await retryOnExhaustion(() => readFile(join(folder, INFO_LOG), 'latin1')).catch(() => '')
   const replayed = [...text.matchAll(/Recovering log #(\d+)/g)].map(([, number]) => Number(number))
   return journals.every(({ number }) => replayed.includes(number)) && !IGNORED_READ_ERROR.test(text)

@@ -98,9 +98,9 @@ export async function sizeProblem(path: string, sizeBytes: number): Promise<stri
 }
 
 /**
- * Verifies a table's data blocks, and yields the keys of each, with their 8-byte type and sequence number at the end.
- * They are valid only until the next block is read.
- * Throws a RangeError for a damaged table, or the file system's error.
+ * Verifies a table's data blocks, and yields the keys of each block. Every key ends with 8 bytes of type and sequence
+ * number, and is valid only until the next block is read. Throws a RangeError for a damaged table, or the file system's
+ * error.
  */
 export async function* keysInTable(path: string, sizeBytes: number): AsyncGenerator<readonly Uint8Array[]> {
   const file = await retryOnExhaustion(() => open(path, 'r'))
@@ -152,7 +152,8 @@ class TableReader {
       const { offset, bytes } = handleIn(new LevelReader(value))
       if (this.#inWindow({ offset, bytes: bytes + TRAILER_BYTES }) === null)
         await this.#load({ offset, bytes: Math.min(CHUNK_BYTES, this.#sizeBytes - offset) })
-      // A data block is as large as its largest value, and has passed its checksum.
+      // Don't limit the unpacked size: a data block must fit a value of any size, and this block has passed its
+      // checksum.
       const block = unpacked(await this.#block({ offset, bytes }), Number.POSITIVE_INFINITY)
       yield Array.from(recordsIn(block), ({ key }) => key)
     }
@@ -200,7 +201,10 @@ class TableReader {
     return block.subarray(0, bytes + 1)
   }
 
-  /** Reads a part of the file into the scratch buffer, which overwrites the blocks that were taken from there. */
+  /**
+   * Reads a part of the file into the scratch buffer. This invalidates the blocks that were read into that buffer
+   * earlier.
+   */
   async #load({ offset, bytes }: BlockHandle): Promise<void> {
     this.#window = { offset, bytes: await this.#fill(this.#scratch.room(bytes), offset) }
   }

@@ -1,4 +1,4 @@
-// The markers of a log that is kept in memory.
+// The markers (small named records) of a log that is kept in memory.
 import type { LogMarkers } from '../../interfaces/log-store.js'
 
 export class MemoryMarkers implements LogMarkers {

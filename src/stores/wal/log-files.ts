@@ -9,7 +9,7 @@ export interface LogFiles {
   readonly place: string
   /** Information about the location, passed on to the node. */
   readonly storePlace?: StorePlace | undefined
-  /** The log's markers, passed on to the node. */
+  /** The store for the log's markers (small named records), which is passed on to the node. */
   readonly markers?: LogMarkers | undefined
   /** The folders for states on disk, passed on to the node. */
   readonly stateFolders?: StateFolders | undefined

@@ -48,9 +48,7 @@ export class BatchWindow {
   }
 }
 
-/**
- * Calls `take` for each valid batch from `from` on, for as long as the batch numbers are consecutive.
- */
+/** Calls `take` for each valid batch starting at offset `from`, for as long as the batch numbers are consecutive. */
 export async function eachBatch(
   file: LogFile,
   mark: number,

@@ -97,8 +97,9 @@ export const IDENTITY_BUGS: BugTable = {
 }
 
 /**
- * Makes a node with an empty store adopt another peer's bootstrap id if its leader's hello names none. The node is shown
- * a hello of the leader with that id, for as long as it handles the leader's first message.
+ * Injects a bug: if the leader's handshake (hello) has no bootstrap id, a node with an empty store adopts another
+ * peer's. While the node handles the leader's first message, the wrapper substitutes a hello that carries that peer's
+ * id.
  */
 function trustsBystanders(transport: Transport): Transport {
   const start = transport.start.bind(transport)
@@ -119,7 +120,7 @@ function trustsBystanders(transport: Transport): Transport {
       local.receive(from, message)
       local.accept(encodeHello(leader))
     }
-    // A prototype rather than a copy, because `hello` and `clusterId` are getters.
+    // Inherit from `local` instead of copying it, because `hello` and `clusterId` are getters.
     return Object.assign(Object.create(local) as TransportLocal, { accept, receive })
   }
   return Object.assign(transport, { start: (local: TransportLocal) => start(wrap(local)) })

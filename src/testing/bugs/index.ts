@@ -1,5 +1,5 @@
-// The seeded bugs that ship with the package, because `modelCheck` and `replay` look up overrides of the core by name.
-// A file of bugs without such an override belongs in `test/tools/src/bugs`, which has the table of all bugs.
+// The seeded bugs that ship with the package. They ship because `modelCheck` and `replay` look up by name the bugs that
+// override the Raft core. A file with no such bug belongs in `test/tools/src/bugs`, which has the table of all bugs.
 import { DRIVER_BUGS } from './driver.js'
 import { ELECTION_BUGS } from './elections.js'
 import { FORWARD_BUGS } from './forwards.js'

@@ -1,6 +1,6 @@
 // Seeded bugs in the rule that a follower's ReadIndex request counts toward the leader's quorum. Each bug removes one
 // guard of that rule. The simulator and the model checker inject the same functions, but only the model checker
-// produces a request from a member's replaced store.
+// produces a request from a member whose store was replaced.
 import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import type { CoreEvent } from '../../core/event.js'
@@ -15,7 +15,10 @@ import { received, tampered, withFields } from './tampered-core.js'
 /** Alters the state and the Output after a step of the core. */
 type AfterStep = (state: CoreState, output: Output, event: CoreEvent) => void
 
-/** The conditions that a ReadIndex request of the leader's term must meet to confirm its own read. */
+/**
+ * The conditions that a ReadIndex request of the leader's term must meet for its read to be served without a heartbeat
+ * round.
+ */
 type Guard = 'quorum' | 'ownEntry' | 'store'
 
 export const READ_REQUEST_BUGS: BugTable = {
@@ -61,7 +64,7 @@ export function confirmsWithout(removed: Guard): AfterStep {
   }
 }
 
-/** A bug that serves all pending reads as soon as one ReadIndex request has confirmed its own read. */
+/** A bug that serves all pending reads as soon as one ReadIndex request qualifies to skip the heartbeat round. */
 export function confirmOtherReads(state: CoreState, output: Output, event: CoreEvent): void {
   const from = requesterOf(state, event)
   if (from === null || failedGuards(state, from).length > 0) return
@@ -72,7 +75,10 @@ function afterEachStep(alter: AfterStep): Internals {
   return tampered(({ state }) => ({ after: (output, event) => alter(state, output, event) }))
 }
 
-/** Returns the sender if the event is a ReadIndex request without a lease that this leader accepts; otherwise null. */
+/**
+ * Returns the sender if the event is a ReadIndex request that this leader accepts, other than for a lease read;
+ * otherwise null.
+ */
 function requesterOf({ role, currentTerm }: CoreState, event: CoreEvent): NodeId | null {
   const request = received(event, 'readIndexRequest')
   const isAccepted = role === 'leader' && request?.term === currentTerm && !request.byLease

@@ -13,7 +13,10 @@ const appended = new Map<NodeId, number>()
 
 const ofAnnouncements = { hazard: 'H74', profile: 'cluster', internals: {} } as const
 
-/** Returns a hook that breaks a process's announcements: immediately, and again after each snapshot restore. */
+/**
+ * Returns a hook that corrupts a process's record of the versions that members have announced support for. The hook
+ * does so immediately, and again after each snapshot restore.
+ */
 function brokenAnnouncements(breakThem: (announcements: Announcements) => void): (state: ClusterState) => void {
   return (state) => {
     breakThem(state.processes.announcements)

@@ -22,8 +22,8 @@ export type Check =
   /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
   /**
-   * An upgrade waited for a stopped member that had announced support for the version, or ignored a member that had
-   * not.
+   * A state machine upgrade waited for a stopped member that had announced support for the new version, or went ahead
+   * without a member that had not.
    */
   | 'announced-version'
   /**
@@ -40,7 +40,10 @@ export type Check =
   | 'counted-is-durable'
   /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'
-  /** Two nodes with conflicting histories both served, or both kept running after they had met (H131). */
+  /**
+   * Two nodes with conflicting log histories both served clients, or both kept running after they had connected to each
+   * other (H131).
+   */
   | 'one-history'
   /** The only node that held a confirmed write replaced its log with a conflicting history (H131). */
   | 'last-copy-is-kept'
@@ -70,9 +73,12 @@ export type Check =
   | 'assertion'
   /** A node stopped with a fatal error, although no disk fault had been injected. */
   | 'unexpected-end'
-  /** A running node stopped for a damaged entry that a snapshot could have replaced. */
+  /** A running node stopped because of a damaged entry that a snapshot could have replaced. */
   | 'damage-is-repaired'
-  /** A restart erased a known commit index that was blocking an election. */
+  /**
+   * A node that couldn't be elected, because it lacked entries that it knew to be committed, lost that knowledge in a
+   * restart.
+   */
   | 'known-commit-is-kept'
   // Checks that a node's state and messages agree with what is durable on its disk
   | 'term-is-durable'
@@ -87,9 +93,9 @@ export type Check =
   | 'silent-after-failure'
   | 'store-contract'
   // Checks on states that are kept on disk
-  /** A commit's index is not the position of its state. */
+  /** A state on disk was committed with a log index that doesn't match the commands that it contains. */
   | 'commit-place'
-  /** A checkpoint was stored before the states on disk that it omits were durable at its index. */
+  /** A checkpoint (a snapshot without the states on disk) was stored before those states were durable at its index. */
   | 'state-is-durable'
   /** The methods of a state on disk were called in an order that `StateDisk` forbids. */
   | 'state-contract'
@@ -149,11 +155,11 @@ export type Check =
   | 'job-handed-out'
   /** The events delivered to a watcher do not match the changes to the map. */
   | 'watch-complete'
-  /** An accepted job is gone, although no caller removed it and no eviction of it was allowed and reported. */
+  /** An accepted job is gone, although no caller removed it and it wasn't removed by a permitted, reported eviction. */
   | 'job-accounted-for'
   /** A rate limiter admitted more requests than its limit in one window. */
   | 'rate-limit-held'
-  /** A flood of other keys ended the window of a key that had reached its rate limit. */
+  /** A key that had reached its rate limit was unblocked early, because of a flood of requests for other keys. */
   | 'blocked-stays-blocked'
   /** One kind of data, such as sessions or jobs, grew beyond its budget. */
   | 'budget-held'
@@ -168,7 +174,9 @@ export type Check =
   | 'change-keeps-zones'
   /** The cluster went below three voters, although the operator didn't ask for that. */
   | 'shrink-is-due'
-  /** A confirmed write is on fewer disks than a majority of the cluster size that the operator asked for. */
+  /**
+   * A confirmed write is on too few disks: fewer than a majority of the number of voters that the operator asked for.
+   */
   | 'copies-as-asked'
   /** A process that can't store or apply entries stayed registered or kept its vote, or `health()` didn't report it. */
   | 'stalled-is-replaced'
@@ -188,7 +196,10 @@ export type Check =
   | 'write-kept'
   /** A clone of a member sent messages although it could reach the original, or was admitted alongside it. */
   | 'copy-stays-out'
-  /** A node with an empty disk created a second cluster, or such a cluster kept running after it met the first. */
+  /**
+   * A node with an empty disk created a second cluster, or such a second cluster kept running after it had contact with
+   * the original cluster.
+   */
   | 'one-cluster'
   /** A process didn't detect its corrupt log at startup, and exited later when it read the corrupt entry. */
   | 'damage-healed'

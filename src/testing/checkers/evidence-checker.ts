@@ -1,5 +1,6 @@
-// Checks, across the incarnations of one node, that a restart keeps a commit index that blocks an election (H131), and
-// that the node doesn't stop for damaged entries that it has already applied.
+// Checks two things across the restarts of one node. If the node can't be elected because it lacks entries that it
+// knows to be committed, a restart must preserve that knowledge (H131). And the node must not stop because of damaged
+// entries that it has already applied.
 import { mayLead } from '../../core/disk-rollback.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
@@ -14,9 +15,12 @@ interface CheckedDisk {
 
 export class EvidenceChecker {
   readonly #disk: CheckedDisk
-  /** The known commit index that keeps this leaderless node from being elected, and the time at which that began. */
+  /**
+   * The index that this node knows to be committed but lacks, and since when that has kept it from being elected while
+   * there is no leader.
+   */
   #blocking: { readonly index: LogIndex; readonly since: number } | null = null
-  /** The known commit index that must survive a restart on this disk. */
+  /** The index that the node must still know to be committed after a restart on this disk. */
   #owed: { readonly index: LogIndex; readonly held: object } | null = null
   #lastApplied: LogIndex = 0
 
@@ -24,7 +28,7 @@ export class EvidenceChecker {
     this.#disk = disk
   }
 
-  /** Returns what is wrong with the initial state of an incarnation, or null. */
+  /** Returns what is wrong with the node's state right after a start, or null. */
   startProblem({ knownCommitIndex, log }: CoreView): string | null {
     this.#blocking = null
     this.#lastApplied = 0
@@ -33,7 +37,10 @@ export class EvidenceChecker {
     return `it lacked entries that it knew to be committed up to ${owed.index}, and knows of only ${knownCommitIndex} after a restart`
   }
 
-  /** Tracks whether a known commit index blocks the node's election. Called after each step of the core. */
+  /**
+   * Tracks whether the node can't be elected because it lacks entries that it knows to be committed. Called after each
+   * step of the core.
+   */
   onStep(state: CoreView, electionTimeoutMs: number): void {
     const { now, leaderId, knownCommitIndex: index } = state
     this.#lastApplied = state.lastApplied
@@ -45,8 +52,8 @@ export class EvidenceChecker {
   }
 
   /**
-   * Returns why a running node should have survived this error, or null. An error with a cause is a failed repair,
-   * which may stop the node.
+   * Returns why a running node should have survived this error, or null. An error with a `cause` comes from a failed
+   * repair, which is a valid reason to stop.
    */
   fatalProblem({ code, cause }: RaftError): string | null {
     const { rottenIndex } = this.#disk

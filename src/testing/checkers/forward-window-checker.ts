@@ -1,5 +1,6 @@
-// Checks that a node never forwards more unanswered bytes than `limits.inflightBytes`, apart from a single batch and an
-// occasional probe. A transport with a queue of that size would drop the excess, and a forward is never resent (H93).
+// Checks that a node's unanswered forwarded proposals never exceed `limits.inflightBytes`. The exceptions are a single
+// oversized batch, and an occasional call that is let through to detect lost messages. A transport with a queue of that
+// size would drop the excess, and forwarded proposals are never resent (H93).
 import type { CoreEvent, CoreView } from '../../core/index.js'
 import { isCutOff } from '../../node/proposals/forwards.js'
 

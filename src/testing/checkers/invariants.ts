@@ -40,7 +40,10 @@ export class Invariants {
   readonly transfers: TransferHistory = new TransferHistory()
   /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
-  /** Whether the run lowers the limit on the log kept for lagging peers so far that a leader may reach that limit. */
+  /**
+   * Whether the run allows so little log to be kept for lagging peers that a leader may have to compact entries that
+   * they still need.
+   */
   limitsLogForPeers = false
   /** The nodes' `limits.inflightBytes`. Set only by a run that never reconfigures that limit. */
   inflightBytes: number = Number.POSITIVE_INFINITY

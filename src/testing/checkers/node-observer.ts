@@ -145,7 +145,8 @@ export class NodeObserver {
     if (untold !== null) this.#fail('commit-told', untold)
     const forgotten = this.#compactions.observe(state, event)
     const isOverLimit = this.#invariants.limitsLogForPeers && state.log.baseIndex <= state.expendableIndex
-    // Entries that can't be read are of no use to a peer, so a repair may compact them.
+    // Allow compacting entries that a peer needs once damage was found, because unreadable entries are of no use to the
+    // peer.
     if (forgotten !== null && !this.#disk.isDamageRead && !isOverLimit) this.#fail('kept-for-others', forgotten)
     this.#before = summarize(state)
     this.#state = state

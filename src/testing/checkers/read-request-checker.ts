@@ -1,6 +1,7 @@
-// Checks that a leader doesn't count a ReadIndex request from an earlier term, or from a peer that lacks the member's
-// store (H19), and that it skips the heartbeat round only if it forms a quorum with the requester. The read would
-// almost always be correct anyway, so no other check would detect such a bug.
+// Checks that a leader doesn't count a ReadIndex request towards its quorum if the request is from an earlier term, or
+// from a peer whose store isn't the one recorded for that member (H19). Also checks that the leader skips the heartbeat
+// round only if it forms a quorum with the requester. The read would almost always be correct anyway, so no other check
+// would detect such a bug.
 import { findMember } from '../../core/configuration.js'
 import type { CoreEvent, CoreView, Output } from '../../core/index.js'
 import { hasQuorum, isSoleVoter } from '../../core/quorum.js'

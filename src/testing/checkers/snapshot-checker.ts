@@ -17,9 +17,12 @@ type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 /** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
   readonly #context: CheckerContext
-  /** Digests of the first snapshot at each index, grouped by which states on disk the snapshot omits. */
+  /**
+   * Digests of the first snapshot taken at each index. Snapshots that omit different states on disk are tracked
+   * separately.
+   */
   readonly #contents = new Map<string, Contents>()
-  /** Digests of the state machine's part of the first snapshot at each index. */
+  /** Digests of only the state machine's data in the first snapshot taken at each index. */
   readonly #states: Contents = new Map()
 
   constructor(context: CheckerContext) {

@@ -12,7 +12,9 @@ export class TransferChecker {
   #timeoutNowTerm: Term = -1
   #timeoutNowAt = Number.NEGATIVE_INFINITY
   #term: Term = 0
-  /** Whether the last backlog that the driver reported was at least two election timeouts long. */
+  /**
+   * Whether the node's last reported backlog of unapplied entries would take at least two election timeouts to apply.
+   */
   #isBehind = false
 
   /** @param electionTimeoutMs - Infinity if unknown, in which case a transfer may take any length of time */
@@ -55,8 +57,9 @@ export class TransferChecker {
   }
 
   /**
-   * Returns whether the node campaigned on an offered TimeoutNow despite its backlog. A TimeoutNow is an offer, which
-   * may be declined, unless it follows another TimeoutNow within an election timeout.
+   * Returns whether the node campaigned on a TimeoutNow that it should have declined because of its backlog of
+   * unapplied entries. A node may decline a TimeoutNow, unless it arrives within an election timeout of the previous
+   * one.
    */
   #acceptsOfferWhileBehind(state: CoreView, event: CoreEvent | null): boolean {
     const hasCampaigned = state.role === 'candidate' && state.currentTerm > this.#term

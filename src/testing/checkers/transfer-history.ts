@@ -6,8 +6,8 @@ import type { NodeId, Term } from '../../core/types.js'
 
 export class TransferHistory {
   /**
-   * The leader of each term in which TimeoutNow was sent for a transfer that was requested, by the user or before a
-   * blocking snapshot.
+   * For each term, the leader that sent TimeoutNow for a requested transfer: one that the user asked for, or one made
+   * before a snapshot that blocks the event loop.
    */
   readonly #requested = new Map<Term, NodeId>()
   readonly #automaticCounts = new Map<Term, number>()
@@ -26,7 +26,10 @@ export class TransferHistory {
     return this.#accepted.has(term)
   }
 
-  /** Returns how many TimeoutNow messages the leader of this term has sent without a request, as after a stall. */
+  /**
+   * Returns how many TimeoutNow messages the leader of this term has sent on its own initiative rather than for a
+   * requested transfer, as after a stall.
+   */
   automaticCount(term: Term): number {
     return this.#automaticCounts.get(term) ?? 0
   }

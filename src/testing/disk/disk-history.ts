@@ -21,7 +21,10 @@ export class DiskHistory {
   readonly #lost: DurableStore[] = []
   /** Number of items in `#lost` that date from before the last wipe. */
   #wipedCount = 0
-  /** Whether the disk has caught up, at any time, with what it held before its last rollback. */
+  /**
+   * Whether the disk has, at any time since its last rollback, caught up with the data that it held before that
+   * rollback.
+   */
   #hasCaughtUp = false
 
   constructor(disk: { readonly held: DurableStore }) {

@@ -1,5 +1,5 @@
-// The interface through which a simulated disk controls the states that a state machine keeps on it, and the test that
-// distinguishes a checkpoint from a full snapshot. Only `npm run sim` has such states.
+// The interface through which a simulated disk controls the states that a state machine keeps on it, and the function
+// that distinguishes a checkpoint from a full snapshot. Only `npm run sim` has such states.
 import type { RaftError } from '../../errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -21,14 +21,16 @@ export interface StatesOnDisk {
   readonly isCommitting: boolean
   /** The store for the marker that records a damaged state. */
   readonly markers: Pick<LogMarkers, 'read' | 'write'>
-  /** Whether an injected fault of the states explains why the node failed. */
+  /** Whether a fault that was injected into the states on disk explains why the node failed. */
   explains(error: RaftError): boolean
   onSnapshot(step: 'begun' | 'stored' | 'aborted', origin: SnapshotOrigin): void
   crash(): void
   calm(): void
   /** Returns a copy of the states' durable contents, which `replaceBy` can restore. */
   copy(): unknown
-  /** Called after the log was rolled back or wiped. `copy` is undefined for a wipe. */
+  /**
+   * Replaces the states' contents with `copy` after the log was rolled back or wiped. `copy` is undefined for a wipe.
+   */
   replaceBy(copy: unknown): void
 }
 

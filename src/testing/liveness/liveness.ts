@@ -91,8 +91,9 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   const changes = invariants.leadersFrom(term) - leadersBefore
   // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
-  // A node that mistook a fault for a blocking snapshot transfers leadership before its next snapshot. It then learns
-  // that its snapshots don't block, so each node is allowed one such transfer.
+  // Allow one requested leadership transfer per node. A node may mistake an injected fault for a snapshot that blocked
+  // its event loop, and transfer leadership before its next snapshot. That snapshot shows the node that its snapshots
+  // don't block.
   const requested = invariants.transfers.requestersFrom(term + leadersBefore)
   if (changes > pace.maxLeaderChanges + reconfigured + requested)
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
@@ -160,8 +161,8 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
   const { cluster, nodes = cluster.soundIds } = options
-  // Messages that a fault delayed still arrive after healing, even over a link that is now cut, and make a lost leader
-  // or quorum appear alive. The time limit starts only once they have been delivered.
+  // Start the time limit only once all delayed messages have been delivered. They still arrive after the faults have
+  // ended, even over a link that is now cut, and make a lost leader or quorum appear alive.
   const untilMs = cluster.network.clearAtMs + boundMs
   const waiting = new Set(nodes)
   let isOver = false

@@ -16,12 +16,15 @@ export type HeldConfiguration = LogTrail['configurations'][number]
 export type NameOf = (id: NodeId) => string
 
 /**
- * The boot number of the first incarnation on a wiped disk, in models with reads. Boot numbers on the original disk
- * stay below this value.
+ * The boot number of a node's first start on a wiped disk, in models that include reads. Boot numbers on the original
+ * disk stay below this value.
  */
 export const WIPED_BOOT = 100
 
-/** Returns the id of the store on which an incarnation runs. Only ReadIndex requests are checked against this id. */
+/**
+ * Returns the id of the store that a node uses for a given boot number. Only ReadIndex requests are checked against
+ * this id.
+ */
 export function storeOfBoot(boot: number): string {
   return boot < WIPED_BOOT ? 'first' : 'replacement'
 }

@@ -331,7 +331,8 @@ function normalizeState(state: CoreState, model: Model): void {
   state.preVoteRound = 0
   // Clear `knownCommitFrom`, which only names a leader in diagnostics and doesn't affect behaviour.
   state.knownCommitFrom = null
-  // `matchedTerm` only ever delays a read, so treating the logs as matched lets the search explore more behaviours.
+  // Pretend that the log has matched the leader's in this term. `matchedTerm` can only delay a read, so this lets the
+  // search explore more behaviours.
   state.matchedTerm = state.currentTerm
   if (model.oldDisks.length === 0) {
     // The commit position learned from leaders only ever stops a node from voting or campaigning, and it is lost on

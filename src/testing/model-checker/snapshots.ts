@@ -20,7 +20,7 @@ export function snapshotOf({ lastApplied: index, log }: CoreState, disk: Disk): 
   return { meta: { ...position, configuration, configurationIndex, termHistory: termHistoryOf(terms) }, terms }
 }
 
-/** Returns the term history of a log with these terms, starting at index 1. */
+/** Returns the first index of each term, given the terms of a log's entries from index 1 on. */
 export function termHistoryOf(terms: readonly Term[]): readonly TermStart[] {
   return terms.flatMap((term, at) => (term === terms[at - 1] ? [] : { first: at + 1, term, timestamp: 0 }))
 }

@@ -61,7 +61,10 @@ export function checkClusterOptions(options: {
   checkShared(options)
 }
 
-/** Wraps the factory so that it throws RAFT_INVALID_OPTION unless it returns a new state machine without a disk each time. */
+/**
+ * Wraps a state machine factory. The wrapper throws RAFT_INVALID_OPTION unless each call returns a new state machine
+ * that keeps no state on disk.
+ */
 export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): () => SM {
   const made = new WeakSet<object>()
   return () => {
@@ -121,8 +124,8 @@ function checkAction(name: string, value: unknown, hasQuery: boolean): void {
 }
 
 /**
- * Refuses a state machine with a `disk`: its real I/O would run outside virtual time, and a simulated crash could not
- * interrupt it.
+ * Refuses a state machine that keeps its state on disk: its real I/O would run outside virtual time, and a simulated
+ * crash could not interrupt it.
  */
 function refuseDisks(stateMachine: AnyStateMachine): void {
   const names = [...findDisks(stateMachine).states.keys()]

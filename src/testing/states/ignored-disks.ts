@@ -1,4 +1,4 @@
-// Finds `disk` members of a state machine that implement only part of `StateDisk`. A node ignores most such members,
+// Finds state machines whose `disk` property implements only part of `StateDisk`. A node ignores most such properties,
 // because older programs may use the name `disk` for something else.
 
 const METHODS = ['open', 'commit', 'close'] as const
@@ -6,11 +6,17 @@ const METHODS = ['open', 'commit', 'close'] as const
 export interface IgnoredDisk {
   /** A message that names the missing methods and the fix. */
   readonly text: string
-  /** False if the `disk` member may not be meant as a `StateDisk`, such as a database with `open` and `close`. */
+  /**
+   * False if the `disk` property might be something other than an attempt at a `StateDisk`, such as a database with
+   * `open` and `close`.
+   */
   readonly isMistake: boolean
 }
 
-/** Returns the incomplete `disk` members of a state machine and, if it was made by `combine`, of its parts. */
+/**
+ * Returns the incomplete `disk` properties of a state machine and, if it was made by `combine`, of its sub-state
+ * machines.
+ */
 export function findIgnoredDisks(machine: object, path: readonly string[] = []): readonly IgnoredDisk[] {
   const { disk, parts, through } = machine as { disk?: unknown; parts?: Record<string, object>; through?: unknown }
   if (typeof through === 'function' && parts !== undefined)

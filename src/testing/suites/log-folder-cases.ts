@@ -1,4 +1,4 @@
-// Conformance cases for `LogStore.stateFolders`. That member is optional, and the cases pass if a store omits it.
+// Conformance cases for `LogStore.stateFolders`. That property is optional, and the cases pass if a store omits it.
 // Source: interfaces/log-store.ts.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
-// Conformance cases for the contract in interfaces/state-disk.ts. They pass if the state machine has no `disk`. They
-// imitate a crash by calling `close`, so they can't detect a missing sync or a commit that isn't atomic.
-// state-machine-disks.ts also checks the receipts at every restart.
+// Conformance cases for the contract in interfaces/state-disk.ts. They pass if the state machine keeps no state on
+// disk. They imitate a crash by calling `close`, so they can't detect a missing sync or a commit that isn't atomic.
+// state-machine-disks.ts also checks the records stored with each commit (receipts) at every restart.
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
 import { DISK_GUIDE } from './state-machine-disks.js'
@@ -11,7 +11,7 @@ import { BrokenStream, snapshotWhileApplying } from './state-machine-snapshots.j
 
 type Log = readonly unknown[]
 
-/** Replicas with these options commit only when a case or a snapshot requires it. */
+/** Replicas with these options commit to disk only when a test case or a snapshot requires it. */
 const MANUAL = { commitEvery: Number.POSITIVE_INFINITY } as const
 const LAGGING = { ...MANUAL, isLagging: true } as const
 
@@ -19,7 +19,10 @@ const ONLY_COMMIT = 'nothing that apply or restore does survives a crash before 
 const UP_TO_THE_CALL = 'commit stores the changes up to its call; apply continues meanwhile, for the next commit'
 const STAGED = 'build the restored state next to the old one, starting from nothing, and switch to it in `commit`'
 
-/** `keepAfter` advances once per this many commits, as it advances once per snapshot on a real node. */
+/**
+ * `keepAfter`, the index up to which a state may delete its commit records (receipts), advances once per this many
+ * commits. On a real node, it advances once per snapshot.
+ */
 const COMMITS_PER_STEP = 8
 
 export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
@@ -100,7 +103,8 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
       }
       await replica.reopen()
       for (const { owner, expiredCount, keptCount } of replica.instance.disks.expiredReceipts) {
-        // A state may delete expired receipts one `keepAfter` step late.
+        // Tolerate a state that deletes its obsolete commit records (receipts) only when their cutoff index,
+        // `keepAfter`, next advances.
         if (expiredCount < 2 * COMMITS_PER_STEP || keptCount <= expiredCount / 2) continue
         const found = `disk.open${owner} returned ${keptCount} of the ${expiredCount} receipts that were no longer needed`
         throw new Error(`${found}, so they would pile up: in \`commit\`, delete all receipts up to \`keepAfter\``)
@@ -214,8 +218,8 @@ async function committed(fixture: Fixture, log: Log, options: typeof MANUAL = MA
 }
 
 /**
- * Applies commands while a commit is in progress. The first is applied in the event loop turn in which the commit
- * begins.
+ * Applies commands while a commit is in progress. The first command is applied in the event loop turn in which the
+ * commit begins.
  */
 async function applyDuringCommit(replica: Replica, commands: Log): Promise<unknown[]> {
   const commit = replica.commit()
@@ -230,8 +234,8 @@ async function install(fixture: Fixture, replica: Replica, log: Log): Promise<vo
 }
 
 /**
- * Restarts a replica after an uncommitted restore, and checks that the abandoned data reaches neither the next commit
- * nor the next restore.
+ * Restarts a replica after a snapshot restore that was never committed to disk. Checks that none of the abandoned data
+ * shows up after the next commit or the next restore.
  */
 async function abandonRestore(
   fixture: Fixture,
@@ -242,7 +246,7 @@ async function abandonRestore(
   const replica = await committed(fixture, old, LAGGING)
   await replica.applyAll(lost)
   const { chunks, index } = await fixture.snapshotOf(log)
-  // Other cases check whether `restore` should have rejected.
+  // Ignore a rejection here; other cases check when `restore` must reject.
   await replica.restoreUncommitted(streamOfBytes(concat(chunks)), index).catch(() => {})
   await replica.restart({ isSameObject })
   const expected = { advice: `\`restore\` must ${STAGED}`, isLagging: true }

@@ -1,5 +1,6 @@
-// Opens, commits and closes the states on disk of one instance in testStateMachine, through the wrappers that a node
-// uses. It records each commit, and checks the receipts whenever a state is opened. It never decides when to commit.
+// Opens, commits and closes the states on disk of one state machine instance in testStateMachine, through the wrappers
+// that a node uses. It records each commit, and checks the records that a state stores with its commits (receipts)
+// whenever the state is opened. It never decides when to commit.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
@@ -15,8 +16,8 @@ import { causesOf } from '../../node/failures/failures.js'
 export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'
 
 /**
- * The command result that is stored in receipts. It contains every byte value, so storing a receipt as text corrupts
- * it.
+ * The command result that is stored in each commit's record (receipt). It contains every byte value, so a state that
+ * stores receipts as text corrupts it.
  */
 const RESULT = Uint8Array.from({ length: 256 }, (_, byte) => byte)
 
@@ -26,11 +27,14 @@ export class DiskViolation extends Error {}
 /** The commits that were requested from one state on disk. */
 interface History {
   readonly indexes: LogIndex[]
-  /** The highest `keepAfter` that any commit has been given. */
+  /** The highest index up to which any commit has allowed the state to delete its old commit records (receipts). */
   keepAfter: LogIndex
 }
 
-/** How many receipts a state was allowed to delete, and how many of those it still had when it was last opened. */
+/**
+ * How many commit records (receipts) a state was allowed to delete, and how many of those it still had when it was last
+ * opened.
+ */
 export interface ExpiredReceipts {
   readonly owner: string
   readonly expiredCount: number
@@ -64,8 +68,8 @@ export class DiskDriver implements DiskOwner {
   }
 
   omitsFrom(): boolean {
-    // During a restore, `combine` copies its parts so that it can roll back. A state on disk needs no copy, because it
-    // rolls back by not committing.
+    // During a restore, `combine` snapshots its sub-state machines so that it can roll back. Omit the states on disk
+    // from that snapshot, because they roll back by not committing.
     return this.#isRestoring
   }
 
@@ -74,7 +78,9 @@ export class DiskDriver implements DiskOwner {
     this.#corruption ??= new DiskViolation(`${text}: report only stored data that is damaged`, { cause: error })
   }
 
-  /** Opens each state in the folder that a node would give it, and checks its receipts. */
+  /**
+   * Opens each state in the folder that a node would give it, and checks the commit records (receipts) that it returns.
+   */
   async open(): Promise<void> {
     const expired: ExpiredReceipts[] = []
     for (const [name, state] of this.states) {
@@ -112,7 +118,10 @@ export class DiskDriver implements DiskOwner {
     this.#corruption = null
   }
 
-  /** Adds a result for the command at `index` to the next receipt, as a node does for a session command. */
+  /**
+   * Adds a result for the command at `index` to the next commit's record (receipt), as a node does for a session
+   * command.
+   */
   keepResult(index: LogIndex): void {
     if (this.skippedIndex === index) return
     for (const state of this.states.values()) state.keep({ index, type: 'value', data: RESULT })
@@ -176,7 +185,8 @@ export class DiskDriver implements DiskOwner {
   }
 
   /**
-   * Returns the words that name a state in a failure message, after a method's name. Empty unless the state is a part.
+   * Returns the text that follows a method's name in a failure message, such as " of the part 'orders'". Empty for a
+   * state machine that isn't combined.
    */
   #ownerOf(name: string): string {
     return this.states.size === 1 && name === 'main' ? '' : ` of the part '${name}'`
@@ -192,8 +202,8 @@ function openProblemOf(error: unknown): string {
 }
 
 /**
- * Returns what is wrong with a state's receipts, or null. Their checksums are verified already, so only their indexes
- * are checked.
+ * Returns what is wrong with a state's commit records (receipts), or null. Their checksums are verified already, so
+ * only their indexes are checked.
  */
 function receiptProblemOf(receipts: readonly Receipt[], { indexes, keepAfter }: History): string | null {
   const found = receipts.map(({ index }) => index)
