@@ -22,7 +22,7 @@ export interface Database {
 
 /** The databases of one state: the current one, one that a snapshot is being restored into, and scratch databases. */
 export interface Databases {
-  /** Opens the database of the last commit, and deletes all others. */
+  /** Opens the database that holds the state's last commit to disk, and deletes those left over from restores and views. */
   openCurrent(log: ProgressLog): Promise<Database>
   /** Creates an empty database. */
   openNext(): Promise<Database>

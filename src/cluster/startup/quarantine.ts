@@ -98,7 +98,7 @@ export class Quarantine {
     if (membership.join === undefined) {
       await node.stop()
       const text = `${aside} was set aside as damaged, and this process knows no other that has its data`
-      const advice = 'Give it join, or restore a backup. To begin an empty cluster, move that folder elsewhere'
+      const advice = 'Give it join, or restore a backup. To start an empty cluster, move that folder elsewhere'
       throw new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`)
     }
     logger.warn(

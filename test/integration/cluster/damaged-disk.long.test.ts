@@ -137,7 +137,9 @@ describe('a process with a corrupt log', () => {
       () => expect(warnings.join()).toMatch(/'[bc]' has set aside damaged data from an earlier cluster/),
       20_000,
     )
-    expect(all[0]?.node.status().explanation).toMatch(/^No new cluster is created, because '[bc]' has set the data/)
+    expect(all[0]?.node.status().explanation).toMatch(
+      /^No new cluster is created, because '[bc]' has set aside damaged/,
+    )
     expect(all.map(({ node }) => node.status().lastIndex)).toEqual([0, 0, 0])
   })
 

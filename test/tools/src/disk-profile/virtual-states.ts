@@ -31,7 +31,7 @@ type DamagePlace = (typeof DAMAGE_PLACES)[number]
 /** What is wrong with the states that a node is about to start on. */
 type Mistake = 'older' | 'wiped' | 'foreign' | 'lostCommit' | 'logOlder' | 'logWiped'
 
-/** The parts of the simulation that the states of all disks share. */
+/** The simulation's services that all simulated state machines with a `disk` share. */
 export interface StatesWorld {
   readonly timeline: Timeline
   readonly invariants: Invariants

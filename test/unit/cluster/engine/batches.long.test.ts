@@ -43,7 +43,7 @@ describe('concurrent calls of a process', () => {
     expect(new Set([...cluster.processes.values()].map(({ state }) => state.digest())).size).toBe(1)
   })
 
-  it('concurrent calls take one log entry each while maxVersion blocks state version 4', async () => {
+  it('concurrent writes are not batched into one log entry while maxVersion blocks the state version that adds batching', async () => {
     const process = await startFollower(3)
     expect(await entriesOf(process, () => sets(process, 50))).toBe(50)
   })

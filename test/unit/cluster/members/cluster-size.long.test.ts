@@ -112,7 +112,7 @@ describe('without shrinkOnClose', () => {
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('a process that replaces one of the two processes in the option members stays a non-voter until the remaining voter closes', async () => {
+  it('a process that replaces one of two initial members stays a non-voter until the remaining voter closes and hands over to it', async () => {
     await sim.bootstrap(['a', 'b'])
     await sim.close('b', { leave: true })
     await sim.add('c', { members: { a: 'a', b: 'b' } })
