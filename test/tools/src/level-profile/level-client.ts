@@ -147,8 +147,8 @@ export class LevelClient {
       onPinned()
       onStarted()
       const { commitCount, restoreCount } = machine
-      // Seeking drops the entries that the iterator read ahead, so that the remaining entries are read from its view
-      // after the pause.
+      // Seeking drops the entries that the iterator read ahead, so that the rest is read only after this client's
+      // pause, when the state has changed under the iterator.
       const rereads = entries.length > 0 && range.limit === undefined && random.chance(0.8)
       if (rereads) iterator.seek((entries.pop() as Entry)[0])
       await process.pause(random.between(pauseMs / 2, pauseMs))
