@@ -28,13 +28,16 @@ export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Pro
   const survivors = fleet.running.filter((pod) => !founders.includes(pod))
   if (survivors.every(({ tags }) => tags.votes === 'diskless')) return
   const hasQuorum = isQuorumOf(configuration, (id) => survivors.some((pod) => pod.id === id))
-  const areListed = founders.every(({ id }) => configuration.members.some((member) => member.id === id))
+  // The leader dials only members, and the autopilot may remove one that has been down at any moment.
+  const willBeDialled = founders.every(
+    ({ id, state }) => state !== 'down' && configuration.members.some((member) => member.id === id),
+  )
   fleet.recordEvent('world', 'emptyFounders')
   for (const pod of founders) {
     if (pod.state !== 'down') fleet.kill(pod)
     cluster.process(pod.id)?.wipe()
   }
-  if (hasQuorum && areListed && random.chance(0.5)) await restartWithoutJoin(fleet, founders)
+  if (hasQuorum && willBeDialled && random.chance(0.5)) await restartWithoutJoin(fleet, founders)
   else await restartHidden(fleet, { founders, survivors, random })
   const areBack = (): boolean => founders.every((pod) => pod.heardAtMs !== null && fleet.isSound(pod))
   if (!hasQuorum) await fleet.run(1)
