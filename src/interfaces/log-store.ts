@@ -1,5 +1,6 @@
 // The durable log and hard state of a node (figure 2, "persistent state on all servers").
 import type { HardState, LogEntry, LogIndex, Term } from '../core/types.js'
+import type { VolumeSpace } from './volume-space.js'
 
 /**
  * The node and cluster that a store belongs to. Written at the first start, and rewritten with a new boot counter at
@@ -85,6 +86,11 @@ export interface StorePlace {
    * waiting for a write to fail.
    */
   readonly lost: Promise<Error>
+  /**
+   * Resolves to the space on the log's volume; null if unknown. Called about twice a second, more often under load, and
+   * possibly during any other call. If omitted, the node keeps no reserve (see `limits.diskReserveBytes`).
+   */
+  space?(): Promise<VolumeSpace | null>
 }
 
 /** Options of `LogStore.open`. A store may ignore any of them. */
@@ -122,6 +128,8 @@ export interface StateFolders {
    * may be a relative path, such as `shop/orders`.
    */
   folderOf(name: string): Promise<string>
+  /** Resolves to the total size of the files in all folders. Called every few seconds, and before a large snapshot. */
+  sizeBytes?(): Promise<number>
 }
 
 /**

@@ -28,10 +28,18 @@ export interface Limits {
   inflightBytes?: number | undefined
   /** Size of the snapshot chunk in one message. At most four are in flight to a follower. @defaultValue 1 MiB */
   snapshotChunkBytes?: number | undefined
+  /**
+   * Disk space that the node leaves free. Snapshots and backups that would use it fail, and commands that add data are
+   * rejected with RAFT_NO_SPACE while a majority of the voters has less. 0 turns the reserve off.
+   * @defaultValue a fifth of the volume, at most 512 MiB
+   */
+  diskReserveBytes?: number | undefined
 }
 
-/** `Limits` with the defaults filled in. */
-export type ResolvedLimits = { readonly [Key in keyof Limits]-?: number }
+type FixedLimit = Exclude<keyof Limits, 'diskReserveBytes'>
+
+/** `Limits` with the defaults filled in. The default of `diskReserveBytes` depends on the volume, so it stays unset. */
+export type ResolvedLimits = { readonly [Key in FixedLimit]: number } & { readonly diskReserveBytes?: number }
 
 const MIB = 1024 * 1024
 
@@ -78,12 +86,15 @@ export function resolveLimits(
   base: ResolvedLimits = DEFAULT_LIMITS,
 ): ResolvedLimits {
   if (typeof given !== 'object' || given === null) refuse(`limits is ${show(given)}: give an object`)
-  checkKeys(given, Object.keys(DEFAULT_LIMITS), 'limit')
-  const limits: Record<keyof Limits, number> = { ...base }
-  for (const name of Object.keys(limits) as (keyof Limits)[]) {
+  const names = [...Object.keys(DEFAULT_LIMITS), 'diskReserveBytes'] as (keyof Limits)[]
+  checkKeys(given, names, 'limit')
+  const limits = { ...base }
+  for (const name of names) {
     const value = given[name]
     if (value === undefined) continue
-    if (!Number.isSafeInteger(value) || value < 1) refuse(`limits.${name} is ${show(value)}: use a whole number from 1`)
+    const min = name === 'diskReserveBytes' ? 0 : 1
+    if (!Number.isSafeInteger(value) || value < min)
+      refuse(`limits.${name} is ${show(value)}: use a whole number from ${min}`)
     limits[name] = value
   }
   if (!Number.isSafeInteger(maxMessageBytes) || maxMessageBytes < 1) {

@@ -11,12 +11,14 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { warningsAbout } from './file-system.js'
 import { type Machine, MachineMarker, THIS_MACHINE } from './machine.js'
 import { idsAmong, OwnerFiles, STATE_OWNER, HEARTBEAT_PREFIX, SOCKET_PREFIX, STATE_STARTING } from './owner-files.js'
 import { OwnerSocket } from './owner-socket.js'
+import { volumeSpaceOf } from './space.js'
 
 /** Interval between renewals of the heartbeat file. */
 export const HEARTBEAT_MS = 1_000
@@ -97,6 +99,10 @@ export class DirectoryLock implements StorePlace {
   /** Runs a write under the lock. Rejects with RAFT_LOCKED if another process owns the directory. */
   guard<T>(write: () => Promise<T>): Promise<T> {
     return this.#claim === null ? write() : this.#claim.guard(write)
+  }
+
+  space(): Promise<VolumeSpace | null> {
+    return volumeSpaceOf(this.#directory)
   }
 
   /** Releases the lock. Idempotent. */

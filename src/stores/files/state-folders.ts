@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import type { StateFolders } from '../../interfaces/log-store.js'
 import { type DirectoryGuard, ensureDirectory } from './directory.js'
+import { directoryBytes } from './space.js'
 
 const STATES = 'states'
 
@@ -16,5 +17,6 @@ export function stateFoldersIn(directory: string, guard: DirectoryGuard): StateF
       await guard.guard(() => ensureDirectory(folder))
       return folder
     },
+    sizeBytes: () => directoryBytes(join(directory, STATES)),
   }
 }

@@ -1,0 +1,137 @@
+// The free space on the log's volume and the size of the states on disk, as cached figures. Both are measured again
+// periodically, and sooner under load. This file decides nothing: its readers refuse or yield.
+import type { Clock } from '../../interfaces/clock.js'
+import type { LogStore } from '../../interfaces/log-store.js'
+import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import type { Settings } from '../options/settings.js'
+
+const MIB = 1024 * 1024
+const VOLUME_INTERVAL_MS = 500
+const STATES_INTERVAL_MS = 5_000
+/** Measuring the states visits every file, so its interval grows by 1 ms for each of this many bytes. */
+const STATE_BYTES_PER_MS = MIB
+/** The volume, and the states, are measured again once this share of the reserve, or of their size, was written. */
+const WRITTEN_SHARE = 1 / 16
+
+interface DiskSpaceContext {
+  readonly clock: Clock
+  readonly settings: Settings
+  readonly options: { readonly logStore: Pick<LogStore, 'storePlace' | 'stateFolders'> }
+  wake(): void
+}
+
+/** When a measurement began, and how many bytes had been written by then. */
+interface Mark {
+  readonly at: number
+  readonly writtenBytes: number
+}
+
+const NEVER: Mark = { at: Number.NEGATIVE_INFINITY, writtenBytes: 0 }
+
+export class DiskSpace {
+  readonly #context: DiskSpaceContext
+  #volume: VolumeSpace | null = null
+  #stateBytes = 0
+  #writtenBytes = 0
+  #volumeMark = NEVER
+  #statesMark = NEVER
+  #measuringVolume: Promise<void> | null = null
+  #measuringStates: Promise<void> | null = null
+
+  constructor(context: DiskSpaceContext) {
+    this.#context = context
+  }
+
+  /** Free bytes at the last measurement, less those written since; Infinity if the store doesn't report its space. */
+  get freeBytes(): number {
+    if (this.#volume === null) return Number.POSITIVE_INFINITY
+    return Math.max(0, this.#volume.freeBytes - (this.#writtenBytes - this.#volumeMark.writtenBytes))
+  }
+
+  /** Bytes that the node leaves free; 0 if the store doesn't report its space. */
+  get reserveBytes(): number {
+    return this.#volume === null ? 0 : this.reserveOf(this.#volume)
+  }
+
+  /** Free bytes beyond the reserve. Negative once the reserve is in use. */
+  get spareBytes(): number {
+    return this.freeBytes - this.reserveBytes
+  }
+
+  /** Size of the states on disk; 0 if there are none, or if their size is unknown. */
+  get stateBytes(): number {
+    return this.#stateBytes
+  }
+
+  /** Returns the bytes that the node leaves free on a volume. */
+  reserveOf(volume: VolumeSpace): number {
+    return this.#context.settings.limits.diskReserveBytes ?? defaultReserveBytes(volume)
+  }
+
+  /** Counts bytes that are about to be written, so that a fast writer can't outrun the measurements. */
+  recordWrite(sizeBytes: number): void {
+    this.#writtenBytes += sizeBytes
+  }
+
+  /** Begins the measurements that are due. Called at the end of each turn. */
+  poll(): void {
+    const { storePlace, stateFolders } = this.#context.options.logStore
+    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.reserveBytes))
+      void this.#measureVolume()
+    const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
+    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, intervalMs, this.#stateBytes))
+      void this.#measureStates()
+  }
+
+  /** Measures now, or waits for the measurements in progress. Never rejects. */
+  async refresh(): Promise<void> {
+    await Promise.all([this.#measureVolume(), this.#measureStates()])
+  }
+
+  #isDue({ at, writtenBytes }: Mark, intervalMs: number, sizeBytes: number): boolean {
+    if (this.#writtenBytes - writtenBytes >= Math.max(sizeBytes * WRITTEN_SHARE, MIB / 4)) return true
+    return this.#context.clock.now() - at >= intervalMs
+  }
+
+  #measureVolume(): Promise<void> {
+    const { storePlace } = this.#context.options.logStore
+    const mark = this.#mark()
+    this.#measuringVolume ??= orNull(() => storePlace?.space?.()).then((volume) => {
+      const wasShort = this.spareBytes < 0
+      this.#measuringVolume = null
+      this.#volumeMark = mark
+      this.#volume = isPlausible(volume) ? volume : null
+      if (wasShort || this.spareBytes < 0) this.#context.wake()
+    })
+    return this.#measuringVolume
+  }
+
+  #measureStates(): Promise<void> {
+    const { stateFolders } = this.#context.options.logStore
+    const mark = this.#mark()
+    this.#measuringStates ??= orNull(() => stateFolders?.sizeBytes?.()).then((sizeBytes) => {
+      this.#measuringStates = null
+      this.#statesMark = mark
+      this.#stateBytes = sizeBytes ?? 0
+    })
+    return this.#measuringStates
+  }
+
+  #mark(): Mark {
+    return { at: this.#context.clock.now(), writtenBytes: this.#writtenBytes }
+  }
+}
+
+/** Whether a store's report can be true. A wrong one must not make the node refuse writes. */
+export function isPlausible(volume: VolumeSpace | null): volume is VolumeSpace {
+  return volume !== null && volume.totalBytes > 0 && volume.freeBytes >= 0
+}
+
+/** Resolves to the result of an optional measurement; null if it is missing or fails. */
+export async function orNull<T>(measure: () => Promise<T | null> | undefined): Promise<T | null> {
+  try {
+    return (await measure()) ?? null
+  } catch {
+    return null
+  }
+}

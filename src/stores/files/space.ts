@@ -1,0 +1,37 @@
+// Measures the free space of a directory's volume, and the size of a directory's files. No function here rejects: a
+// measurement that fails is reported as unknown.
+import { lstat, readdir, statfs } from 'node:fs/promises'
+import { join } from 'node:path'
+import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+
+/** Resolves to the space on the directory's volume; null if unknown, as on FUSE mounts that report a size of zero. */
+export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | null> {
+  const stats = await statfs(directory).catch(() => null)
+  if (stats === null || !(stats.blocks * stats.bsize > 0)) return null
+  // `bavail` excludes the blocks that only root may use. Some systems report it as negative once those are in use.
+  const freeBlocks = stats.bavail > stats.blocks ? 0 : stats.bavail
+  return { freeBytes: freeBlocks * stats.bsize, totalBytes: stats.blocks * stats.bsize }
+}
+
+/** Resolves to the free space of the directory's volume and its default reserve. Unknown space counts as unlimited. */
+export async function diskSpaceOf(
+  directory: string,
+): Promise<{ readonly freeBytes: number; readonly reserveBytes: number; readonly spareBytes: number }> {
+  const space = await volumeSpaceOf(directory)
+  const freeBytes = space?.freeBytes ?? Number.POSITIVE_INFINITY
+  const reserveBytes = space === null ? 0 : defaultReserveBytes(space)
+  return { freeBytes, reserveBytes, spareBytes: freeBytes - reserveBytes }
+}
+
+/** Resolves to the total size of the files in a directory and its subdirectories. Files may vanish meanwhile. */
+export async function directoryBytes(directory: string): Promise<number> {
+  let sizeBytes = 0
+  for (const name of await readdir(directory).catch(() => [])) {
+    const path = join(directory, name)
+    const stats = await lstat(path).catch(() => null)
+    // Hard links share their content, so each counts for its share.
+    if (stats?.isFile()) sizeBytes += Math.ceil(stats.size / Math.max(stats.nlink, 1))
+    else if (stats?.isDirectory()) sizeBytes += await directoryBytes(path)
+  }
+  return sizeBytes
+}
