@@ -1,5 +1,6 @@
 // The snapshot storage interface. Each snapshot is stored atomically.
 import type { SnapshotMeta } from './state-machine.js'
+import type { VolumeSpace } from './volume-space.js'
 
 /** Writes one snapshot, chunk by chunk. */
 export interface SnapshotSink {
@@ -48,6 +49,11 @@ export interface SnapshotStore {
    * deleted once no `read` of them is in progress.
    */
   latest(): Promise<StoredSnapshot | null>
+  /**
+   * Resolves to the space on the snapshots' volume; null if unknown. Called while a sink is open. If omitted, snapshots
+   * are written without regard to `limits.diskReserveBytes`.
+   */
+  space?(): Promise<VolumeSpace | null>
   close(): Promise<void>
 }
 

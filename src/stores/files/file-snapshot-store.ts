@@ -9,6 +9,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
@@ -21,6 +22,7 @@ import {
 } from './snapshot-file.js'
 import { namesIn, openFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
+import { volumeSpaceOf } from './space.js'
 
 /** Options of `FileSnapshotStore`. */
 export interface FileSnapshotStoreOptions {
@@ -110,6 +112,11 @@ export class FileSnapshotStore implements SnapshotStore {
     const openState = await this.#begin()
     const newest = newestOf(openState)
     return newest === null ? null : await newest.snapshot()
+  }
+
+  /** Resolves to the space on the directory's volume; null if unknown. */
+  space(): Promise<VolumeSpace | null> {
+    return volumeSpaceOf(this.#directory)
   }
 
   /**
