@@ -3,6 +3,7 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
+import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
@@ -17,6 +18,9 @@ export const UNFINISHED = 'unfinished'
 const SEAL_METADATA = encodeMetadata({ isSealed: true })
 /** Maximum number of free files kept for recycling, since one compaction may free several. Any others are removed. */
 const MAX_SPARES = 8
+/** Near the reserve, a new segment takes about the free space divided by this, in whole pages. */
+const SMALL_SEGMENT_DIVISOR = 32
+const PAGE_BYTES = 4096
 
 /** Returns whether a batch is a seal, which only marks that the log continues in the next segment. */
 export function isSeal(batch: Uint8Array): boolean {
@@ -235,24 +239,27 @@ export class Journal {
       this.#next = null
       await next.file.close()
     }
-    this.#next = this.#prepare(Math.max(sizeBytes, this.#options.segmentBytes))
+    this.#next = this.#prepare(sizeBytes)
     return await this.#next
   }
 
   #prepareNext(): void {
     if (this.#next !== null) return
-    this.#next = this.#prepare(this.#options.segmentBytes)
+    this.#next = this.#prepare(0)
     this.#next.catch(() => undefined)
   }
 
   /** Prepares the next segment from a spare or new file: writes its header and renames it. */
-  async #prepare(sizeBytes: number): Promise<Ready> {
-    const { files, seed } = this.#options
+  async #prepare(leastBytes: number): Promise<Ready> {
+    const { files, seed, segmentBytes } = this.#options
+    let sizeBytes = Math.max(leastBytes, segmentBytes)
     const segment = this.segment + 1
     const name = segmentName(segment)
     const spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
     // Also drop any spare file that already has the new segment's name, because the rename below overwrites it.
     this.#spares = this.#spares.filter((each) => each !== spare && each.name !== name)
+    if (spare === undefined && files.storePlace?.space !== undefined)
+      sizeBytes = Math.max(leastBytes, affordableBytes(sizeBytes, await files.storePlace.space()))
     if (spare === undefined) await files.create(UNFINISHED, sizeBytes)
     const { header, bytes } = makeSegmentHeader({ segment, seed })
     const unnamed = await files.open(spare?.name ?? UNFINISHED)
@@ -261,6 +268,12 @@ export class Journal {
     const file = await files.open(name)
     return { segment: new Segment(header, { name, sizeBytes }, true), file }
   }
+}
+
+/** Returns the size for a new segment. Near the reserve it is small, because a whole one could take all that is left. */
+function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
+  if (space === null || space.freeBytes - wantedBytes >= defaultReserveBytes(space)) return wantedBytes
+  return Math.min(wantedBytes, Math.ceil(space.freeBytes / SMALL_SEGMENT_DIVISOR / PAGE_BYTES + 1) * PAGE_BYTES)
 }
 
 /**
