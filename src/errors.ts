@@ -12,6 +12,7 @@ export type RaftErrorCode =
   | 'RAFT_ABORTED'
   | 'RAFT_OVERLOADED'
   | 'RAFT_TOO_LARGE'
+  | 'RAFT_NO_SPACE'
   | 'RAFT_STOPPED'
   | 'RAFT_TRANSFERRING'
   | 'RAFT_STALE'

@@ -15,6 +15,7 @@ export type LevelErrorCode =
   | 'LEVEL_DECODE_ERROR'
   | 'LEVEL_FEED_GAP'
   | 'LEVEL_IO_ERROR'
+  | 'LEVEL_NO_SPACE'
   | 'LEVEL_NOT_SUPPORTED'
   | 'LEVEL_OVERLOADED'
   | 'LEVEL_TOO_LARGE'
@@ -44,6 +45,7 @@ export class LevelError extends Error {
 
 const CODES: Partial<Record<RaftErrorCode, LevelErrorCode>> = {
   RAFT_CORRUPTION: 'LEVEL_CORRUPTION',
+  RAFT_NO_SPACE: 'LEVEL_NO_SPACE',
   RAFT_OVERLOADED: 'LEVEL_OVERLOADED',
   RAFT_STOPPED: 'LEVEL_DATABASE_NOT_OPEN',
   RAFT_STORAGE: 'LEVEL_IO_ERROR',

@@ -35,6 +35,10 @@ export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)
 }
 
+export function hasPuts({ writes }: Batch): boolean {
+  return writes.some(([, value]) => value !== null)
+}
+
 /** Returns what a conditional write compares: the value itself if it is short, and otherwise its SHA-256. */
 export function fingerprint(value: Buffer | undefined): Buffer | null {
   if (value === undefined) return null

@@ -61,6 +61,16 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   },
   { name: 'raft_log_size_bytes', help: 'Approximate size of the log on disk', read: (status) => status.logBytes },
   {
+    name: 'raft_disk_spare_bytes',
+    help: 'Free disk space beyond the reserve; negative while the reserve is in use',
+    read: ({ diskSpace }) => (diskSpace ? diskSpace.freeBytes - diskSpace.reserveBytes : null),
+  },
+  {
+    name: 'raft_disk_spare_after_snapshot_bytes',
+    help: 'About how much disk space would be spare after a full snapshot; negative if one would not fit',
+    read: ({ diskSpace }) => diskSpace?.spareAfterSnapshotBytes ?? null,
+  },
+  {
     name: 'raft_slowest_write_seconds',
     help: 'How long the slowest write of the log took within the last minute',
     read: ({ slowestWriteMs = null }) => (slowestWriteMs === null ? null : slowestWriteMs / 1_000),

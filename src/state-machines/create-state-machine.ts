@@ -26,6 +26,8 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
   readonly apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>
   /** Checks or converts a command before it is proposed, as `StateMachine.beforePropose` does. @defaultValue none */
   readonly beforePropose?: ((command: Command, context: { readonly version: number }) => unknown) | undefined
+  /** Returns false for a command that can't make the state larger, as `StateMachine.addsData` does. @defaultValue none */
+  readonly addsData?: ((command: Command) => boolean) | undefined
   /** The state machine's version, as in `StateMachine.version`. @defaultValue 1 */
   readonly version?: number | undefined
   /** Returns a hash of the state for comparing replicas, as `StateMachine.digest` does. @defaultValue none */
@@ -71,7 +73,7 @@ export function createStateMachine<State extends object, Command, Result>(
   options: PlainStateMachineOptions<State, Command, Result>,
 ): PlainStateMachine<State, Command, Result> {
   checkOptions(options)
-  const { initialState, apply, beforePropose, version, digest } = options
+  const { initialState, apply, beforePropose, addsData, version, digest } = options
   const fields = Object.keys(initialState)
   const encode = (state: State, name: string): Uint8Array =>
     msgpackCodec.encode([FORMAT, fields, toTable(state, name)] satisfies StoredState)
@@ -91,6 +93,7 @@ export function createStateMachine<State extends object, Command, Result>(
       replaceFields(state, isCurrent ? stored.values : upgrade(stored, decode(initial, state).values))
     },
     ...(beforePropose !== undefined && { beforePropose }),
+    ...(addsData !== undefined && { addsData }),
     ...(version !== undefined && { version }),
     ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
@@ -99,12 +102,17 @@ export function createStateMachine<State extends object, Command, Result>(
 function checkOptions<State extends object, Command, Result>(
   options: PlainStateMachineOptions<State, Command, Result>,
 ): void {
-  checkKeys(options, ['initialState', 'apply', 'beforePropose', 'version', 'digest'], 'option of createStateMachine')
-  const { initialState, apply, beforePropose, digest } = options
+  checkKeys(
+    options,
+    ['initialState', 'apply', 'beforePropose', 'addsData', 'version', 'digest'],
+    'option of createStateMachine',
+  )
+  const { initialState, apply, beforePropose, addsData, digest } = options
   if (!isOptions(initialState) || !isPlainObject(initialState))
     refuse(`initialState is ${show(initialState)}: use an object literal, such as { count: 0 } or { users: new Map() }`)
   checkFunction('apply', apply, 'a function, (state, command) => result')
   if (beforePropose !== undefined) checkFunction('beforePropose', beforePropose, 'a function, (command) => command')
+  if (addsData !== undefined) checkFunction('addsData', addsData, 'a function, (command) => boolean')
   if (digest !== undefined) checkFunction('digest', digest, 'a function, (state) => string')
 }
 

@@ -54,6 +54,8 @@ function describeMessage(message: Message): string {
     case 'channelBatch':
     case 'channelReceipt':
       return message.name
+    case 'spaceReport':
+      return `${term} spare=${message.spareBytes}`
     case 'unansweredForward':
       return `${term} bytes=${message.sizeBytes}`
     case 'replicasRequest':

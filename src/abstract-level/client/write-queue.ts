@@ -5,13 +5,14 @@ import { Queue } from '../../node/platform/queue.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
-import { type Batch, type Conflicts, encodeBatch, type Pair, writeCommand } from '../write-command.js'
+import { type Batch, type Conflicts, encodeBatch, hasPuts, type Pair, writeCommand } from '../write-command.js'
 import type { Link } from './link.js'
 import type { PendingRead } from './read-queue.js'
 
 interface Write {
   readonly bytes: Buffer
   readonly conditions: readonly Pair[]
+  readonly hasPuts: boolean
   /**
    * The last pending read that was called before this write and must not return its value. The write waits for that
    * read.
@@ -44,6 +45,8 @@ export class WriteQueue {
   readonly #queued = new Queue<Write>()
   #queuedBytes = 0
   #groupBytes = LEVEL_LIMITS.groupBytes
+  /** Set while the disks are short of space, when a put would get the deletions in its group refused. */
+  #separatesPuts = false
   #draining: Promise<void> | null = null
 
   constructor(link: Link) {
@@ -55,7 +58,7 @@ export class WriteQueue {
     return new Promise((resolve, reject) => {
       if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
       const bytes = encodeBatch(batch)
-      this.#queued.push({ bytes, conditions: batch.conditions, after, resolve, reject })
+      this.#queued.push({ bytes, conditions: batch.conditions, hasPuts: hasPuts(batch), after, resolve, reject })
       this.#queuedBytes += WRITE_OVERHEAD_BYTES + bytes.length
       this.#draining ??= this.#drain()
     })
@@ -84,6 +87,7 @@ export class WriteQueue {
     for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
       bytes += next.bytes.length
       if (bytes > this.#groupBytes || next.after?.isPending === true) break
+      if (this.#separatesPuts && next.hasPuts !== first.hasPuts) break
       group.push(next)
     }
     return group
@@ -99,7 +103,10 @@ export class WriteQueue {
   async #send(group: readonly Write[]): Promise<void> {
     try {
       this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
+      if (group[0]?.hasPuts === true) this.#separatesPuts = false
     } catch (error) {
+      if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected')
+        return this.#onNoSpace(group, error)
       // LEVEL_TOO_LARGE alone doesn't make resending safe; the outcome must be `rejected`. A new leader with a lower
       // size limit may refuse a command that the previous leader already appended.
       const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
@@ -109,6 +116,13 @@ export class WriteQueue {
       // size.
       else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
+  }
+
+  /** Rejects only the refused writes, because deletions are still accepted. A mixed group is resent in parts. */
+  #onNoSpace(group: readonly Write[], error: LevelError): void {
+    this.#separatesPuts = true
+    if (group.some((write) => write.hasPuts !== group[0]?.hasPuts)) return
+    for (let count = group.length; count > 0; count -= 1) this.#take().reject(error)
   }
 
   #settle(group: readonly Write[], conflicts: Conflicts): void {

@@ -17,6 +17,7 @@ import {
   type Conflicts,
   decodeBatches,
   fingerprint,
+  hasPuts,
   isWriteCommand,
   type Pair,
   type WriteCommand,
@@ -97,6 +98,13 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   protected validate?(command: Command, context: { readonly version: number }): void
 
   /**
+   * Returns false for one of your own commands that can't make the state larger. Only such commands are accepted while
+   * the disks are short of space.
+   * @defaultValue none: every command may add data
+   */
+  protected commandAddsData?(command: Command): boolean
+
+  /**
    * Reads a named database in this node's state, however stale. For a linearizable read, call `get` inside `node.read`, or
    * use a `ReplicatedLevel`.
    * @throws RaftError RAFT_INVALID_OPTION
@@ -124,6 +132,11 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       )
     else this.validate?.(command, context)
     return command
+  }
+
+  /** The node calls this while the disks are short of space. Subclasses implement `commandAddsData` instead. */
+  addsData(command: Command): boolean {
+    return isWriteCommand(command) ? decodeBatches(command).some(hasPuts) : this.commandAddsData?.(command) !== false
   }
 
   /** Returns a hash of all writes so far, which the node uses to compare replicas. */

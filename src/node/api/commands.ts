@@ -21,8 +21,8 @@ export interface Commands<Command, Result> {
    * @param command - anything that the codec can encode. It is encoded before this returns, so you may change it afterwards
    * @returns the command's position in the log, and what the state machine's `apply` returned for it
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_LEADERSHIP_LOST, RAFT_OVERLOADED (await `writable`, then try again),
-   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION. If the error's `outcome` is
-   *   `rejected`, the command will never be applied; if it is `unknown`, it may be
+   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_NO_SPACE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION. If the error's
+   *   `outcome` is `rejected`, the command will never be applied; if it is `unknown`, it may be
    * @example
    * const { result, index } = await node.propose(5)
    * console.log(result, index === node.status().lastApplied) // 5 true
@@ -107,8 +107,8 @@ export interface Snapshots {
    * that this node had applied before the call; if the latest snapshot already does, you get that one. Commands continue to be applied in
    * the meantime. Without `timeoutMs` it waits indefinitely.
    * @returns the position in the log that the snapshot covers, and the members at that point
-   * @throws RaftError RAFT_STATE_MACHINE or RAFT_STORAGE (the snapshot failed, but the node keeps running), RAFT_TIMEOUT, RAFT_ABORTED,
-   *   RAFT_OVERLOADED, RAFT_STOPPED
+   * @throws RaftError RAFT_STATE_MACHINE, RAFT_STORAGE or RAFT_NO_SPACE (the snapshot failed, but the node keeps running), RAFT_TIMEOUT,
+   *   RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
    * @example
    * const { index } = await node.propose(5)
    * const { lastIncludedIndex } = await node.takeSnapshot()
@@ -123,7 +123,7 @@ export interface Snapshots {
    * You set the pace: the node keeps running, and holds only one chunk and one snapshot for you. `timeoutMs` and `signal` cover the whole
    * stream; without `timeoutMs` there is no time limit.
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED, RAFT_INVALID_OPTION; RAFT_STATE_MACHINE,
-   *   RAFT_STORAGE or RAFT_CORRUPTION (no snapshot could be taken or read, but the node keeps running)
+   *   RAFT_STORAGE, RAFT_NO_SPACE or RAFT_CORRUPTION (no snapshot could be taken or read, but the node keeps running)
    * @example
    * import { writeFile } from 'node:fs/promises'
    *

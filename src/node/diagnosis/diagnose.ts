@@ -9,6 +9,7 @@ import { lostEntriesFindings } from './rollback-findings.js'
 import {
   clockFindings,
   failedNodeFindings,
+  lowDiskFindings,
   slowDiskFindings,
   otherClusterFindings,
   waitingFindings,
@@ -45,6 +46,7 @@ export function findingsOf(
     ...[otherClusterFindings, failedNodeFindings, peerFindings, largeMessageFindings, slowDiskFindings].flatMap(
       (find) => find(evidence),
     ),
+    ...lowDiskFindings(evidence),
     ...noLeader,
   ]
   const isExplained = (id: string): boolean => noLeader.length > 0 || found.some(({ members }) => members.includes(id))

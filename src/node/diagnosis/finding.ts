@@ -14,6 +14,7 @@ export interface Finding {
     | 'clock'
     | 'slowDisk'
     | 'fullDisk'
+    | 'lowDisk'
     | 'failed'
     | 'evenVoters'
     | 'behind'

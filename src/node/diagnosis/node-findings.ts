@@ -1,5 +1,6 @@
-// Problems of a single node, regardless of who leads: it has failed, its disk is slow, its clock is off, or it belongs to another cluster.
+// Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off, or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
+import { SPACE_ADVICE, spaceText } from '../space/space-status.js'
 import type { Evidence } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'
@@ -50,6 +51,18 @@ export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding
     return finding('failed', 'error', {
       cause: `'${id}' has stopped by itself. ${explanation ?? ''}`,
       fix: `Do what the error says, then start '${id}' again.`,
+      members: [id],
+    })
+  })
+}
+
+export function lowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] {
+  return [...nodes.values()].flatMap(({ id, diskSpace }) => {
+    // The status may come from another process, so it is checked before its figures are formatted.
+    if (!diskSpace || !['low', 'reserve', 'full'].includes(diskSpace.level)) return []
+    return finding('lowDisk', diskSpace.refusesAdditions ? 'error' : 'warning', {
+      cause: `${spaceText(id, diskSpace)}.`,
+      fix: `Delete data that you no longer need. Or, on '${id}', ${SPACE_ADVICE}.`,
       members: [id],
     })
   })

@@ -143,6 +143,10 @@ export class DiskState implements Machine {
       : this.#inner.beforePropose(command, context)
   }
 
+  addsData(command: unknown): boolean {
+    return this.#inner.addsData?.(command) !== false
+  }
+
   readonly apply = (command: unknown, context: ApplyContext): unknown => {
     const { rules } = this.#requireOwner()
     this.#addressedAt = context.index

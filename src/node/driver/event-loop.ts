@@ -206,17 +206,22 @@ export class EventLoop implements Component {
   }
 
   #receive(from: NodeId, message: Message): void {
-    const { budget, core } = this.#context
     const [now, wallTime] = [this.#now, this.#wallTime]
-    const budgetBytes =
-      message.type === 'proposeRequest'
-        ? budget.proposableBytes(core.state.role === 'leader', this.#unaccountedBytes)
-        : budget.receivableBytes(this.#unaccountedBytes)
-    this.#step({ type: 'receive', now, wallTime, from, message, budgetBytes })
+    this.#step({ type: 'receive', now, wallTime, from, message, budgetBytes: this.#budgetFor(message) })
     if (message.type === 'appendEntries')
       for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
     if (message.type === 'proposeRequest')
       for (const command of message.commands) this.#unaccountedBytes += command.length
+  }
+
+  /** Returns how much payload this node can accept from a message, in bytes. */
+  #budgetFor({ type }: Message): number {
+    const { budget, core } = this.#context
+    // A write that fails would stop the node. Without space it answers that it is busy, and keeps running.
+    if (this.#runtime.diskSpace.aboveFloorBytes <= this.#unaccountedBytes) return 0
+    return type === 'proposeRequest'
+      ? budget.proposableBytes(core.state.role === 'leader', this.#unaccountedBytes)
+      : budget.receivableBytes(this.#unaccountedBytes)
   }
 
   #step(event: CoreEvent): void {

@@ -61,8 +61,8 @@ export function refusalError(refusal: ProposeRefusal): RaftError {
     case 'overloaded':
       return new RaftError(
         'RAFT_OVERLOADED',
-        'the leader holds limits.uncommittedBytes of commands that are not applied there yet, and its status().explanation ' +
-          'says why if that takes too long: the command was not appended, propose it again when writable() resolves',
+        'the leader holds limits.uncommittedBytes of commands that are not applied there yet, or its disk is full, and its ' +
+          'status().explanation says why if that takes too long: the command was not appended, propose it again when writable() resolves',
       )
   }
 }

@@ -21,6 +21,7 @@ import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.j
 import { addDeprecatedStatus } from './deprecated.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
 import type { DiskStateStatus } from '../snapshots/state-commits.js'
+import { type DiskSpaceStatus, SPACE_ADVICE, spaceText } from '../space/space-status.js'
 import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import { explainSnapshot, restoringText } from './snapshot-explanation.js'
@@ -120,6 +121,8 @@ export interface RaftStatus {
   readonly snapshotProgress?: SnapshotProgress | undefined
   /** The state machines that keep their state on disk. Absent if there are none, or if the node isn't running. */
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
+  /** The space on the log's volume. Absent if the store doesn't report it, or if the node isn't running. */
+  readonly diskSpace?: DiskSpaceStatus | undefined
   /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -143,6 +146,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly digests: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
+  readonly diskSpace?: DiskSpaceStatus | undefined
   /** Omitted if nothing tracks how long there has been no leader. */
   readonly standstill?: Standstill | null
   readonly leaderlessSince?: number | null
@@ -191,6 +195,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
     ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
+    ...(facts.diskSpace && { diskSpace: facts.diskSpace }),
   })
 }
 
@@ -276,7 +281,8 @@ function explanationOf(state: CoreView, facts: StatusFacts, configuration: Confi
 }
 
 function explain(state: CoreView, facts: StatusFacts, configuration: Configuration | null): string | null {
-  const { options, settings } = facts
+  const { options, settings, diskSpace } = facts
+  if (diskSpace?.level === 'full') return `${spaceText(options.id, diskSpace)}; ${SPACE_ADVICE}.`
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   const stuck = explainApplyStall(state, facts)

@@ -47,7 +47,7 @@ export interface Session<Command, Result> {
   readonly openedAt: LogIndex
   /**
    * Resolves once the command is applied, with its original result, `index` and `term`.
-   * @throws RaftError RAFT_SESSION_EXPIRED, RAFT_OVERLOADED, RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_TOO_LARGE,
+   * @throws RaftError RAFT_SESSION_EXPIRED, RAFT_OVERLOADED, RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_ABORTED, RAFT_TOO_LARGE, RAFT_NO_SPACE,
    *   RAFT_LEADERSHIP_LOST (the term isn't `ifTerm`), RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION; if the outcome is
    *   unknown, the error has the `sequence` for a retry
    */
@@ -86,7 +86,7 @@ interface ClientSessionParts<Command, Result> {
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
   readonly queue: SessionQueue
   readonly rules: NodeRules
-  readonly encode: (commands: readonly Command[]) => Uint8Array[]
+  readonly encode: (commands: readonly Command[], isRetry?: boolean) => Uint8Array[]
   readonly resultCodec: Codec<Result>
   readonly forgetAbandonedCalls: boolean
 }
@@ -188,11 +188,14 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
 
   #encode(commands: readonly Command[], sequence: number | undefined): readonly Uint8Array[] {
     try {
-      return this.#parts.encode(commands)
+      return this.#parts.encode(
+        commands,
+        sequence !== undefined && sequence + commands.length - 1 <= this.#lastSequence,
+      )
     } catch (error) {
-      // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a retryable
-      // refusal, as on a lagging node.
-      throw isRaftError(error) && error.retryable ? inDoubt(error, sequence) : error
+      // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a passing
+      // refusal, as on a lagging node or a full disk.
+      throw isRaftError(error) && (error.retryable || error.code === 'RAFT_NO_SPACE') ? inDoubt(error, sequence) : error
     }
   }
 

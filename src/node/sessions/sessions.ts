@@ -24,7 +24,7 @@ export class Sessions {
   /** Opens or resumes a session. @throws RaftError if the request is refused or fails */
   async open(
     { id: wanted, openedAt, ttlMs, forgetAbandonedCalls, ...call }: ResolvedSessionOptions,
-    encode: (commands: readonly unknown[]) => Uint8Array[],
+    encode: (commands: readonly unknown[], isRetry?: boolean) => Uint8Array[],
   ): Promise<Session<unknown, unknown>> {
     this.#opened += 1
     const id = wanted ?? `${this.#runId}.${this.#opened}`

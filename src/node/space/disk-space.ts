@@ -5,6 +5,11 @@ import type { LogStore } from '../../interfaces/log-store.js'
 import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
+/** A node with less than this share of its reserve left accepts no entries. The rest is for checkpoints and compaction. */
+export const FLOOR_SHARE: number = 1 / 4
+/** The share of the reserve that optional work leaves free in addition, so that it doesn't get commands refused. */
+export const MARGIN_SHARE: number = 1 / 4
+
 const MIB = 1024 * 1024
 const VOLUME_INTERVAL_MS = 500
 const STATES_INTERVAL_MS = 5_000
@@ -58,6 +63,22 @@ export class DiskSpace {
     return this.freeBytes - this.reserveBytes
   }
 
+  /** Bytes that may still be written before the node stops accepting entries. */
+  get aboveFloorBytes(): number {
+    const { reserveBytes } = this
+    return reserveBytes === 0 ? Number.POSITIVE_INFINITY : this.freeBytes - reserveBytes * FLOOR_SHARE
+  }
+
+  /** Whether the node has too little space to accept entries. */
+  get isFull(): boolean {
+    return this.aboveFloorBytes <= 0
+  }
+
+  /** Payload of all entries appended since startup, in bytes. */
+  get writtenBytes(): number {
+    return this.#writtenBytes
+  }
+
   /** Size of the states on disk; 0 if there are none, or if their size is unknown. */
   get stateBytes(): number {
     return this.#stateBytes
@@ -77,7 +98,7 @@ export class DiskSpace {
   poll(): void {
     const { storePlace, stateFolders } = this.#context.options.logStore
     if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.reserveBytes))
-      void this.#measureVolume()
+      void this.refreshVolume()
     const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
     if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, intervalMs, this.#stateBytes))
       void this.#measureStates()
@@ -85,7 +106,13 @@ export class DiskSpace {
 
   /** Measures now, or waits for the measurements in progress. Never rejects. */
   async refresh(): Promise<void> {
-    await Promise.all([this.#measureVolume(), this.#measureStates()])
+    await Promise.all([this.refreshVolume(), this.#measureStates()])
+  }
+
+  /** Resolves to the space on the log's volume right now; null if unknown. */
+  async measure(): Promise<VolumeSpace | null> {
+    const volume = await orNull(() => this.#context.options.logStore.storePlace?.space?.())
+    return isPlausible(volume) ? volume : null
   }
 
   #isDue({ at, writtenBytes }: Mark, intervalMs: number, sizeBytes: number): boolean {
@@ -93,14 +120,14 @@ export class DiskSpace {
     return this.#context.clock.now() - at >= intervalMs
   }
 
-  #measureVolume(): Promise<void> {
-    const { storePlace } = this.#context.options.logStore
+  /** Like `refresh`, but leaves out the states, whose measurement may take seconds. */
+  refreshVolume(): Promise<void> {
     const mark = this.#mark()
-    this.#measuringVolume ??= orNull(() => storePlace?.space?.()).then((volume) => {
+    this.#measuringVolume ??= this.measure().then((volume) => {
       const wasShort = this.spareBytes < 0
       this.#measuringVolume = null
       this.#volumeMark = mark
-      this.#volume = isPlausible(volume) ? volume : null
+      this.#volume = volume
       if (wasShort || this.spareBytes < 0) this.#context.wake()
     })
     return this.#measuringVolume

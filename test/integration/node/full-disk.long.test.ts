@@ -1,10 +1,20 @@
-// Real nodes on disks that really fill up: a small tmpfs, which only root can mount. The affected node stops with a
-// typed error and acknowledges nothing more, the others continue, and it recovers once there is space (H78, H86).
+// Real nodes on disks that really fill up: a small tmpfs, which only root can mount. Without a reserve, the affected
+// node stops with a typed error and acknowledges nothing more, the others continue, and it recovers once there is space
+// (H78, H86). With a reserve, it keeps running.
 import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isRaftError, MemoryNetwork, type RaftError, RaftNode, type RaftStorage, type StateMachine } from 'helios-raft'
+import {
+  isRaftError,
+  type Limits,
+  MemoryNetwork,
+  type RaftError,
+  RaftNode,
+  type RaftStorage,
+  type StateMachine,
+} from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { afterAll, afterEach, describe, expect, test } from 'vitest'
@@ -72,13 +82,18 @@ class Counts implements StateMachine<Uint8Array, number> {
   }
 }
 
-function makeNode(id: string, members: readonly string[], parts: { network: MemoryNetwork; storage: RaftStorage }) {
+function makeNode(
+  id: string,
+  members: readonly string[],
+  parts: { network: MemoryNetwork; storage: RaftStorage; limits?: Limits },
+) {
   const counts = new Counts()
   const node: Node = new RaftNode<Uint8Array, number>({
     id,
     stateMachine: counts,
     transport: parts.network.transport(id),
     bootstrap: members.map((member) => ({ id: member, address: member })),
+    limits: parts.limits ?? { diskReserveBytes: 0 },
     ...parts.storage,
   })
   const fatal = new Promise<RaftError>((resolve) => node.once('fatal', resolve))
@@ -199,5 +214,52 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
     const { commitIndex } = a.node.status()
     await again.node.waitFor((status) => status.lastApplied >= commitIndex)
     for (const number of acknowledged) expect(again.counts.applied.get(number), `value ${number}`).toBe(1)
+  })
+})
+
+describe.skipIf(!canMount).each([
+  ['level', levelStorage],
+  ['wal', walStorage],
+])('the %s store with the default reserve', (_, storage) => {
+  async function startWithSmallDisk() {
+    const [network, ids] = [new MemoryNetwork(), ['a', 'b', 'c']]
+    const members = ids.map((id) => {
+      const disk = smallDisk()
+      if (id === 'a') execFileSync('mount', ['-o', 'remount,size=32m', disk.path])
+      else disk.enlarge()
+      return {
+        disk,
+        ...makeNode(id, ids, { network, storage: storage({ directory: join(disk.path, 'node') }), limits: {} }),
+      }
+    })
+    for (const { node } of members) nodes.push(node)
+    await Promise.all(members.map(({ node }) => node.start()))
+    await Promise.all(members.map(({ node }) => node.ready()))
+    return members
+  }
+
+  test('a node whose disk is smaller than the others keeps running, and catches up once it is enlarged', async () => {
+    const [small, other] = await startWithSmallDisk()
+    // The log is all that takes space here, so it is kept.
+    small!.node.reconfigure({ snapshot: { everyBytes: Infinity, everyEntries: Infinity } })
+    const session = await other!.node.openSession()
+    const large = (number: number): Uint8Array => Buffer.concat([value(number).subarray(0, 4), randomBytes(256 * 1024)])
+    let number = 0
+    while (small!.node.status().diskSpace?.level !== 'full') {
+      expect(small!.node.status().role).not.toBe('failed')
+      await session.propose(large(++number)).catch(async (error: unknown) => {
+        // A leader that is short of space refuses additions until it has handed over.
+        expect(error).toMatchObject({ code: 'RAFT_NO_SPACE' })
+        await other!.node.waitFor(({ diskSpace }) => diskSpace?.refusesAdditions === false)
+      })
+    }
+    for (let count = 0; count < 20; count++)
+      await other!.node
+        .waitFor(({ diskSpace }) => diskSpace?.refusesAdditions === false)
+        .then(() => session.propose(large(++number)))
+    expect(small!.node.status().role).toBe('follower')
+    small!.disk.enlarge()
+    await small!.node.waitFor(() => small!.counts.applied.has(number))
+    expect(small!.counts.applied).toEqual(other!.counts.applied)
   })
 })

@@ -20,7 +20,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 6,
+  maxVersion: 7,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',

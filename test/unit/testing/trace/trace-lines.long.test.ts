@@ -33,6 +33,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   replicasResponse: ['type', 'term', 'boot', 'number', 'count'],
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
+  spaceReport: ['type', 'term', 'isAnnouncement', 'spareBytes'],
   unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
   channelBatch: ['type', 'term', 'boot', 'link', 'sentBytes', 'wantsReceipt', 'name', 'confirmed', 'first', 'items'],
@@ -76,7 +77,7 @@ const STATE_FIELDS = [
 
 /** These runs have no leadership transfer, membership change, replica count, version upgrade or log compaction. */
 function isExpected(type: string): boolean {
-  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|unanswered|channel|installSnapshot)/.test(
+  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|spaceReport|unanswered|channel|installSnapshot)/.test(
     type,
   )
 }

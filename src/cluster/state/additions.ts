@@ -1,0 +1,24 @@
+// Which cluster commands are refused while the disks are short of space. Only those that store new application data
+// are. All others must continue: they keep processes and locks alive, run the stored jobs to their end, or remove data.
+// Schedules are accepted too, because programs declare them at each start.
+
+/** The types of the commands that add data, by part. */
+const ADDITIONS: Readonly<Record<string, readonly string[]>> = {
+  maps: ['set'],
+  queues: ['add'],
+  bullmq: ['add', 'addStaged'],
+}
+
+interface Fields {
+  readonly type: string
+  readonly changes?: readonly Fields[]
+  readonly jobs?: readonly unknown[]
+}
+
+/** Returns whether a valid cluster command adds data. */
+export function isAddition([part, , fields]: readonly [part: string, ...rest: unknown[]]): boolean {
+  if (fields === undefined) return false
+  const { type, changes = [], jobs = [] } = fields as Fields
+  if (part === 'writes') return jobs.length > 0 || changes.some((change) => change.type === 'set')
+  return ADDITIONS[part]?.includes(type) ?? false
+}

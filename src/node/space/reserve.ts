@@ -1,0 +1,191 @@
+// Keeps commands from filling the disk. Refuses those that add data near the reserve, before they are in any log and
+// never in `apply`, so that replicas stay equal when their disks differ. A node that is short of space also takes
+// snapshots early, hands over leadership, and warns.
+import type { Message } from '../../core/messages.js'
+import { mostUpToDate } from '../../core/transfer.js'
+import type { NodeId } from '../../core/types.js'
+import { RaftError } from '../../errors.js'
+import type { Transfers } from '../calls/transfers.js'
+import type { LogBudget } from '../log/log-budget.js'
+import { ignore } from '../platform/promises.js'
+import type { ProposalMeter } from '../proposals/proposal-meter.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+import type { Snapshots } from '../snapshots/snapshots.js'
+import { MARGIN_SHARE } from './disk-space.js'
+import { type Protocols, SpaceReports, STORED_COPIES } from './space-reports.js'
+import { type DiskSpaceStatus, mebibytes, SPACE_ADVICE, spaceText } from './space-status.js'
+
+/** The share of the reserve that one call may use. Without it, the last spare bytes would refuse only large calls. */
+const CALL_SHARE = 1 / 8
+/** Snapshots that are taken to free space are at least this many election timeouts apart. */
+const SNAPSHOT_TIMEOUTS = 10
+/** They are also this many times their own duration apart, so that a large state isn't written continuously. */
+const SNAPSHOT_REST = 10
+const MAX_HANDOVER_BACKOFF_MS = 600_000
+const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
+
+interface ReserveContext {
+  readonly peers: Protocols
+  readonly budget: Pick<LogBudget, 'usedBytes'>
+  readonly transfers: Pick<Transfers, 'offer'>
+  readonly snapshots: Pick<Snapshots, 'take' | 'full' | 'facts'>
+  readonly meter: Pick<ProposalMeter, 'failed'> | null
+}
+
+export class Reserve {
+  readonly #runtime: NodeRuntime
+  readonly #context: ReserveContext
+  readonly #reports: SpaceReports
+  #refusedCalls = 0
+  #loggedLevel: DiskSpaceStatus['level'] = 'ok'
+  #checkAt = Number.NEGATIVE_INFINITY
+  #snapshotAt = Number.NEGATIVE_INFINITY
+  /** When this leader next offers leadership; null while it has no reason to. */
+  #handOverAt: number | null = null
+  #handoverBackoffMs = 0
+
+  constructor(runtime: NodeRuntime, context: ReserveContext) {
+    this.#runtime = runtime
+    this.#context = context
+    this.#reports = new SpaceReports(runtime, context.peers)
+  }
+
+  /** Undefined if the store doesn't report its space. */
+  get status(): DiskSpaceStatus | undefined {
+    const { freeBytes, reserveBytes, spareBytes, isFull } = this.#runtime.diskSpace
+    if (!Number.isFinite(freeBytes)) return undefined
+    const spareAfterSnapshotBytes = Math.floor(spareBytes - reserveBytes * MARGIN_SHARE - this.#snapshotBytes)
+    const isLow = spareBytes < reserveBytes || spareAfterSnapshotBytes < 0
+    return {
+      level: isFull ? 'full' : this.#reports.ownBytes <= 0 ? 'reserve' : isLow ? 'low' : 'ok',
+      ...{ freeBytes, reserveBytes, spareAfterSnapshotBytes },
+      refusesAdditions: isFull || this.#reports.clusterBytes <= 0,
+      refusedCalls: this.#refusedCalls,
+    }
+  }
+
+  /** Checks the commands of one call, given with their encodings. @throws RaftError RAFT_NO_SPACE */
+  admit(commands: readonly unknown[], encoded: readonly Uint8Array[]): void {
+    const { diskSpace, state, options } = this.#runtime
+    if (commands.length === 0) return
+    if (diskSpace.isFull) this.#refuse(this.#fullText())
+    const { clusterBytes } = this.#reports
+    if (clusterBytes === Number.POSITIVE_INFINITY) return
+    const callBytes = encoded.reduce((sum, { length }) => sum + length, 0)
+    const pendingBytes = this.#context.budget.usedBytes(state.role === 'leader')
+    const excessBytes = Math.max(0, STORED_COPIES * callBytes - diskSpace.reserveBytes * CALL_SHARE)
+    if (STORED_COPIES * pendingBytes + excessBytes < clusterBytes) return
+    if (commands.some((command) => options.stateMachine.addsData(command))) this.#refuse(this.#additionText())
+  }
+
+  /** Handles `spaceReport` messages. Returns false for any other message. */
+  intercepts(from: NodeId, message: Message): boolean {
+    if (message.type !== 'spaceReport') return false
+    this.#reports.onReport(from, message)
+    // A leader passes a change on at the end of its turn.
+    this.#runtime.wake()
+    return true
+  }
+
+  /** Called at the end of each turn. */
+  endTurn(): void {
+    const { diskSpace, state, settings, isClosed } = this.#runtime
+    if (isClosed) return
+    diskSpace.poll()
+    this.#reports.endTurn()
+    if (state.now < this.#checkAt) return
+    this.#checkAt = state.now + settings.heartbeatIntervalMs
+    this.#logLevel()
+    this.#snapshotIfShort()
+    this.#handOverIfShort()
+  }
+
+  /** An estimate of the space that a full snapshot still needs. */
+  get #snapshotBytes(): number {
+    const { full, facts } = this.#context.snapshots
+    const { stateBytes } = this.#runtime.diskSpace
+    const sizeBytes = full.holdsCopy ? stateBytes - facts.snapshotBytes : stateBytes + facts.snapshotBytes
+    return Math.max(0, sizeBytes - (facts.snapshotProgress?.doneBytes ?? 0))
+  }
+
+  #refuse(reason: string): never {
+    const error = new RaftError('RAFT_NO_SPACE', `the command was not appended, because ${reason}`)
+    this.#refusedCalls += 1
+    this.#context.meter?.failed(error)
+    const fields = { refusedCalls: this.#refusedCalls, reason }
+    this.#runtime.report('warn', 'Commands refused for lack of disk space', fields, 'no space')
+    throw error
+  }
+
+  #fullText(): string {
+    const { diskSpace, options } = this.#runtime
+    const free = mebibytes(diskSpace.freeBytes)
+    return `the disk of '${options.id}' has only ${free} free: use another node, or ${SPACE_ADVICE}`
+  }
+
+  #additionText(): string {
+    return (
+      "it may add data, and too few voters have disk space for it beyond their reserve (see each node's " +
+      `status().diskSpace): delete data with commands for which the state machine's addsData returns false, or ${SPACE_ADVICE}`
+    )
+  }
+
+  #logLevel(): void {
+    const { status } = this
+    if (status === undefined || status.level === this.#loggedLevel) return
+    const { level, freeBytes, reserveBytes } = status
+    const fields = { freeBytes, reserveBytes }
+    this.#loggedLevel = level
+    if (level === 'ok') return this.#runtime.report('info', 'Disk space recovered', fields, 'space ok')
+    const reason = `${spaceText(this.#runtime.options.id, status)}; ${SPACE_ADVICE}`
+    const [severity, text] =
+      level === 'full' ? (['error', 'Disk is full'] as const) : (['warn', 'Disk space is low'] as const)
+    this.#runtime.report(severity, text, { ...fields, reason }, `space ${level}`)
+  }
+
+  /**
+   * Takes a snapshot of a state in memory ahead of the policy. Only a new snapshot frees the space of deleted data, and
+   * the policy's thresholds may never be reached once additions are refused.
+   */
+  #snapshotIfShort(): void {
+    const { options, state, settings, clock, appliedIndex } = this.#runtime
+    const { snapshots } = this.#context
+    if (this.#reports.ownBytes > 0 || options.stateMachine.disks?.isUsed === true) return
+    if (settings.snapshot.everyBytes === Number.POSITIVE_INFINITY) return
+    if (state.now < this.#snapshotAt || appliedIndex <= state.snapshotIndex) return
+    const startedAt = state.now
+    this.#snapshotAt = Number.POSITIVE_INFINITY
+    const take = async (): Promise<unknown> => snapshots.take(NO_DEADLINE)
+    // The snapshotter logs a failure.
+    void take()
+      .catch(ignore)
+      .then(() => {
+        const restMs = SNAPSHOT_REST * (clock.now() - startedAt)
+        this.#snapshotAt = clock.now() + Math.max(restMs, SNAPSHOT_TIMEOUTS * settings.electionTimeoutMs)
+      })
+  }
+
+  /** Offers leadership to a voter with space if the others can commit without this node, which would soon stop them. */
+  #handOverIfShort(): void {
+    const { diskSpace, state, settings } = this.#runtime
+    const reports = this.#reports
+    // The margin keeps leadership from moving around among disks that fill together.
+    const marginBytes = diskSpace.reserveBytes * MARGIN_SHARE
+    if (reports.ownBytes > marginBytes) this.#handoverBackoffMs = 0
+    if (state.role !== 'leader' || reports.ownBytes > 0 || reports.quorumBytes < marginBytes) {
+      this.#handOverAt = null
+      return
+    }
+    // A new leader waits for its followers' reports.
+    this.#handOverAt ??= state.now + 2 * settings.heartbeatIntervalMs
+    if (state.now < this.#handOverAt || state.transfer !== null) return
+    const candidates = state.quorum.incoming.filter((id) => reports.bytesOf(id) >= marginBytes)
+    const to = mostUpToDate({ state, options: settings }, candidates)
+    if (to === null) return
+    const backoffMs = Math.max(2 * this.#handoverBackoffMs, 2 * settings.electionTimeoutMs)
+    this.#handoverBackoffMs = Math.min(backoffMs, MAX_HANDOVER_BACKOFF_MS)
+    this.#handOverAt = state.now + this.#handoverBackoffMs
+    this.#runtime.report('warn', 'Offering leadership to a voter with more disk space', { to })
+    this.#context.transfers.offer(to, NO_DEADLINE).catch(ignore)
+  }
+}

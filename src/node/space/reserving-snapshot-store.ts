@@ -1,0 +1,151 @@
+// Wraps a snapshot store, so that a snapshot fails before it fills the disk. The space is checked before the first
+// chunk and again while the snapshot is written. The caller aborts a sink that fails, which frees what it wrote.
+import { RaftError } from '../../errors.js'
+import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
+import { ignore } from '../platform/promises.js'
+import { type DiskSpace, FLOOR_SHARE, isPlausible, MARGIN_SHARE, orNull } from './disk-space.js'
+import { mebibytes, SPACE_ADVICE } from './space-status.js'
+
+/** The space is checked again after this share of the reserve has been written. */
+const CHECK_SHARE = 1 / 32
+/**
+ * The least share of the states' size on disk that their snapshot is assumed to take. Their files also hold indexes and
+ * deleted data, so the full size would refuse snapshots that fit.
+ */
+const LEAST_SNAPSHOT_SHARE = 1 / 2
+
+interface ReservingContext {
+  readonly diskSpace: DiskSpace
+  /** Whether the state machine has states on disk, which restoring a snapshot writes again. */
+  readonly hasDisks: boolean
+  /** Whether a local snapshot that began now would be a second copy of the states on disk. */
+  isNextCopy(): boolean
+}
+
+/** What a snapshot needs. */
+interface Demand {
+  /** The share of the reserve that must stay free. */
+  readonly keptShare: number
+  /** The snapshot's size, or a lower bound of it. */
+  readonly sizeBytes: number
+  /** Space that its restore will take on the log's volume. */
+  readonly restoreBytes: number
+  /** Whether the snapshot frees space. If it is also small, it is never refused. */
+  readonly isFreeing?: boolean
+  readonly onRefused?: (reachedBytes: number) => void
+}
+
+export class ReservingSnapshotStore implements SnapshotStore {
+  readonly #store: SnapshotStore
+  readonly #context: ReservingContext
+  /** How far the last refused copy got, and the states' size then. A retry that would fail there too isn't begun. */
+  #reached = { bytes: 0, stateBytes: 1 }
+
+  constructor(store: SnapshotStore, context: ReservingContext) {
+    this.#store = store
+    this.#context = context
+  }
+
+  /** @throws RaftError RAFT_NO_SPACE, as does `write` of the sink */
+  async create(meta: SnapshotMeta, source?: Parameters<SnapshotStore['create']>[1]): Promise<SnapshotSink> {
+    const isCopy = source === undefined && this.#context.isNextCopy()
+    // Create the sink first: that removes an obsolete partial snapshot, and finds one that can be resumed.
+    const sink = await this.#store.create(meta, source)
+    try {
+      const demand = isCopy ? await this.#demandOfCopy() : this.#demandOf(source?.sizeBytes)
+      return this.#checked(sink, demand, await this.#check(demand, sink.writtenBytes, 0))
+    } catch (error) {
+      await sink.abort().catch(ignore)
+      throw error
+    }
+  }
+
+  latest(): Promise<StoredSnapshot | null> {
+    return this.#store.latest()
+  }
+
+  close(): Promise<void> {
+    return this.#store.close()
+  }
+
+  /** A copy only serves a peer or a backup, so it stops early enough that no command is refused because of it. */
+  async #demandOfCopy(): Promise<Demand> {
+    const { diskSpace } = this.#context
+    await diskSpace.refresh()
+    const { stateBytes } = diskSpace
+    const { bytes, stateBytes: before } = this.#reached
+    const sizeBytes = Math.max(stateBytes * LEAST_SNAPSHOT_SHARE, bytes * Math.min(1, stateBytes / before))
+    const onRefused = (reachedBytes: number): void => {
+      if (stateBytes > 0) this.#reached = { bytes: reachedBytes, stateBytes }
+    }
+    return { keptShare: 1 + MARGIN_SHARE, sizeBytes, restoreBytes: 0, onRefused }
+  }
+
+  /** A checkpoint, or a snapshot of a state in memory, replaces the previous one and the log, so it may use the reserve. */
+  #demandOf(receivedBytes: number | undefined): Demand {
+    if (receivedBytes === undefined || !this.#context.hasDisks)
+      return {
+        keptShare: FLOOR_SHARE + 2 * CHECK_SHARE,
+        sizeBytes: receivedBytes ?? 0,
+        restoreBytes: 0,
+        isFreeing: true,
+      }
+    return { keptShare: 1, sizeBytes: receivedBytes, restoreBytes: receivedBytes }
+  }
+
+  #checked(sink: SnapshotSink, demand: Demand, firstCheckAt: number): SnapshotSink {
+    let checkAt = firstCheckAt
+    let doneBytes = sink.writtenBytes
+    return {
+      get writtenBytes() {
+        return sink.writtenBytes
+      },
+      write: async (chunk) => {
+        if (doneBytes + chunk.length > checkAt) checkAt = await this.#check(demand, doneBytes, chunk.length)
+        doneBytes += chunk.length
+        await sink.write(chunk)
+      },
+      commit: () => sink.commit(),
+      abort: () => sink.abort(),
+    }
+  }
+
+  /** Resolves to the size up to which the snapshot may grow before the next check. @throws RaftError RAFT_NO_SPACE */
+  async #check(demand: Demand, doneBytes: number, chunkBytes: number): Promise<number> {
+    const { diskSpace } = this.#context
+    const { keptShare, sizeBytes, restoreBytes } = demand
+    const [volume, logVolume] = await Promise.all([
+      orNull(() => this.#store.space?.()),
+      restoreBytes > 0 ? diskSpace.measure() : null,
+    ])
+    if (!isPlausible(volume)) return Number.POSITIVE_INFINITY
+    const reserveBytes = diskSpace.reserveOf(volume)
+    if (reserveBytes === 0) return Number.POSITIVE_INFINITY
+    const [reachedBytes, stepBytes] = [doneBytes + chunkBytes, reserveBytes * CHECK_SHARE]
+    if (demand.isFreeing === true && Math.max(reachedBytes, sizeBytes) <= stepBytes) return stepBytes
+    // The stores don't name their volumes. Mistaking two volumes with similar free space for one errs toward caution.
+    const isShared = logVolume !== null && Math.abs(logVolume.freeBytes - volume.freeBytes) <= reserveBytes
+    const neededBytes = Math.max(chunkBytes, sizeBytes - doneBytes) + (isShared ? restoreBytes : 0)
+    const error =
+      this.#shortageOf(volume, { neededBytes, keptShare }) ??
+      (logVolume === null ? null : this.#shortageOf(logVolume, { neededBytes: restoreBytes, keptShare }))
+    if (error === null) return reachedBytes + stepBytes
+    if (chunkBytes > 0) demand.onRefused?.(reachedBytes + stepBytes)
+    throw error
+  }
+
+  #shortageOf(
+    volume: VolumeSpace,
+    { neededBytes, keptShare }: { readonly neededBytes: number; readonly keptShare: number },
+  ): RaftError | null {
+    const keptBytes = this.#context.diskSpace.reserveOf(volume) * keptShare
+    if (volume.freeBytes - neededBytes >= keptBytes) return null
+    return new RaftError(
+      'RAFT_NO_SPACE',
+      `the snapshot needs at least ${mebibytes(neededBytes)} more, but ${mebibytes(volume.freeBytes)} are free and ` +
+        `${mebibytes(keptBytes)} must stay free; the node keeps running: ${SPACE_ADVICE}`,
+    )
+  }
+}

@@ -1,0 +1,126 @@
+// Tells every node how much may still be added to the cluster's data. Followers report their spare disk space to the
+// leader, which announces the most that a quorum can take. Nothing is sent while space is plentiful, and a figure that
+// isn't repeated expires. The figures only steer admission, so a lost or late one can't make replicas differ.
+import { SPACE_REPORTS_SINCE } from '../../codec/message-layout.js'
+import type { SpaceReport } from '../../core/messages.js'
+import { heardAt } from '../../core/progress.js'
+import type { NodeId, Term } from '../../core/types.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** An added byte is stored twice: in the log, and in a state on disk or a snapshot. */
+export const STORED_COPIES = 2
+/** A report expires after this many election timeouts. */
+const EXPIRY_TIMEOUTS = 4
+/** The share of its reserve that a leader may use while it hands over to a voter with more space. */
+const HANDOVER_SHARE = 1 / 2
+const UNLIMITED = Number.POSITIVE_INFINITY
+
+export interface Protocols {
+  protocolOf(peer: NodeId): number | null
+}
+
+interface Received {
+  readonly spareBytes: number
+  readonly at: number
+  /** `DiskSpace.writtenBytes` on arrival. The sender stores the same entries as this node. */
+  readonly writtenBytes: number
+}
+
+export class SpaceReports {
+  readonly #runtime: NodeRuntime
+  readonly #peers: Protocols
+  /** The reports of the followers that are short of space. */
+  readonly #received = new Map<NodeId, Received>()
+  /** The last announcement of a leader. */
+  #announced: Received | null = null
+  #sent: { readonly term: Term; readonly at: number; readonly spareBytes: number } | null = null
+
+  constructor(runtime: NodeRuntime, peers: Protocols) {
+    this.#runtime = runtime
+    this.#peers = peers
+  }
+
+  /** The spare space on this node's disk, in bytes; Infinity if it keeps no reserve. */
+  get ownBytes(): number {
+    const { reserveBytes, spareBytes } = this.#runtime.diskSpace
+    return reserveBytes === 0 ? UNLIMITED : spareBytes
+  }
+
+  /** The disk space that commands may still take in this cluster, in bytes. */
+  get clusterBytes(): number {
+    const { state, diskSpace } = this.#runtime
+    if (state.role === 'leader')
+      return Math.min(this.quorumBytes, this.ownBytes + diskSpace.reserveBytes * HANDOVER_SHARE)
+    const announcedBytes = this.#current(this.#announced)
+    // Without a leader that reports, this node's own disk is the best guess, because replicas fill together.
+    if (state.leaderId !== null && this.#reports(state.leaderId)) return announcedBytes
+    return Math.min(announcedBytes, this.ownBytes > this.#plentyBytes ? UNLIMITED : this.ownBytes)
+  }
+
+  /** Leader only: the spare space that every voter of some responsive quorum has, in bytes. */
+  get quorumBytes(): number {
+    const { state, settings } = this.#runtime
+    // This runs for every proposal, so it must be cheap while all disks have space.
+    if (this.#received.size === 0 && this.ownBytes > this.#plentyBytes) return UNLIMITED
+    const isResponsive = (id: NodeId): boolean =>
+      id === state.leaderId || state.now - heardAt(state, state.progress.get(id)) < settings.electionTimeoutMs
+    const ofMajority = (voters: readonly NodeId[]): number => {
+      const sizes = voters.filter(isResponsive).map((id) => this.bytesOf(id))
+      sizes.sort((one, other) => other - one || 0)
+      return sizes[Math.floor(voters.length / 2)] ?? sizes.at(-1) ?? UNLIMITED
+    }
+    return Math.min(ofMajority(state.quorum.incoming), ofMajority(state.quorum.outgoing))
+  }
+
+  /** Leader only: returns a member's spare space. An older release reports none, and is assumed to fill like this node. */
+  bytesOf(id: NodeId): number {
+    if (id === this.#runtime.options.id || !this.#reports(id)) return this.ownBytes
+    return this.#current(this.#received.get(id) ?? null)
+  }
+
+  onReport(from: NodeId, { term, isAnnouncement, spareBytes }: SpaceReport): void {
+    const { state, clock, diskSpace } = this.#runtime
+    const isPlenty = spareBytes === Number.MAX_SAFE_INTEGER
+    const received = isPlenty ? null : { spareBytes, at: clock.now(), writtenBytes: diskSpace.writtenBytes }
+    if (term < state.currentTerm) return
+    if (isAnnouncement) this.#announced = received
+    else if (received === null) this.#received.delete(from)
+    else if (state.progress.has(from)) this.#received.set(from, received)
+  }
+
+  /** Sends this node's figure if it is due. Called at the end of each turn. */
+  endTurn(): void {
+    const { state, settings, options } = this.#runtime
+    const { currentTerm: term, now, leaderId } = state
+    for (const [id, received] of this.#received) if (this.#current(received) === UNLIMITED) this.#received.delete(id)
+    const isAnnouncement = state.role === 'leader'
+    const bytes = isAnnouncement ? this.clusterBytes : this.ownBytes
+    const isPlenty = bytes > this.#plentyBytes
+    const sent = this.#sent
+    if (leaderId === null || (isPlenty && sent === null)) return
+    const spareBytes = isPlenty ? Number.MAX_SAFE_INTEGER : Math.max(0, Math.floor(bytes))
+    const isRepeat = !isPlenty && sent?.term === term && (sent.spareBytes === 0) === (spareBytes === 0)
+    if (isRepeat && now - sent.at < settings.heartbeatIntervalMs) return
+    this.#sent = isPlenty ? null : { term, at: now, spareBytes }
+    for (const to of isAnnouncement ? state.progress.keys() : [leaderId]) {
+      if (to !== options.id && this.#reports(to))
+        this.#runtime.send(to, { type: 'spaceReport', term, isAnnouncement, spareBytes })
+    }
+  }
+
+  /** Spare space that even the largest burst of proposals can't use up before a report arrives. */
+  get #plentyBytes(): number {
+    const { settings, diskSpace } = this.#runtime
+    return STORED_COPIES * settings.limits.uncommittedBytes + diskSpace.reserveBytes
+  }
+
+  #reports(peer: NodeId): boolean {
+    return (this.#peers.protocolOf(peer) ?? 0) >= SPACE_REPORTS_SINCE
+  }
+
+  #current(received: Received | null): number {
+    const { state, settings, diskSpace } = this.#runtime
+    if (received === null || state.now - received.at >= EXPIRY_TIMEOUTS * settings.electionTimeoutMs) return UNLIMITED
+    return received.spareBytes - STORED_COPIES * (diskSpace.writtenBytes - received.writtenBytes)
+  }
+}

@@ -1,0 +1,37 @@
+// The disk space in a node's status, and the wording that errors, log lines and findings share.
+
+/** The space on the volume of a node's log. Sizes are in bytes. */
+export interface DiskSpaceStatus {
+  /**
+   * `low`: less than twice the reserve is free, or a full snapshot would no longer fit. `reserve`: the reserve is in
+   * use. `full`: less than a quarter of the reserve is left, so the node accepts no entries.
+   */
+  readonly level: 'ok' | 'low' | 'reserve' | 'full'
+  /** Space that the node may still write to. */
+  readonly freeBytes: number
+  /** Space that the node leaves free; see `limits.diskReserveBytes`. */
+  readonly reserveBytes: number
+  /** Estimate of the space that would be left to spare after a full snapshot. Negative if one would no longer fit. */
+  readonly spareAfterSnapshotBytes: number
+  /** Whether commands that add data are rejected with RAFT_NO_SPACE, because of this disk or those of other voters. */
+  readonly refusesAdditions: boolean
+  /** Calls that this node has rejected with RAFT_NO_SPACE since it started. */
+  readonly refusedCalls: number
+}
+
+export const SPACE_ADVICE = 'free space on the volume, enlarge it, or lower limits.diskReserveBytes with reconfigure()'
+
+export function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}
+
+/** Describes a disk whose level isn't `ok`, as a sentence without its full stop. */
+export function spaceText(id: string, status: DiskSpaceStatus): string {
+  const { level, freeBytes, reserveBytes, spareAfterSnapshotBytes } = status
+  const figures = `The disk of '${id}' has ${mebibytes(freeBytes)} free, and a reserve of ${mebibytes(reserveBytes)}`
+  if (level === 'full') return `${figures}: the node accepts no entries and no commands`
+  if (level === 'reserve') return `${figures}: commands that add data are refused unless a majority has more space`
+  if (spareAfterSnapshotBytes < 0)
+    return `${figures}: a full snapshot, which a backup or a lagging member needs, would probably not fit`
+  return `${figures}: commands that add data will be refused once a majority has reached its reserve`
+}

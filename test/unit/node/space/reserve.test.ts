@@ -1,0 +1,195 @@
+// What a cluster does as its disks fill: which commands it refuses, who leads, and what it reports.
+import { diagnose } from 'helios-raft'
+import { prometheusInstrumentation } from 'helios-raft/prometheus'
+import { Registry } from 'prom-client'
+import { describe, expect, it } from 'vitest'
+import { samplesIn } from '../../../support/samples.js'
+import { errorOf } from '../../../support/test-cluster.js'
+import { ADD, DELETE, MIB, RESERVE, SpaceCluster } from './space-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+const REFUSED = { code: 'RAFT_NO_SPACE', outcome: 'rejected', retryable: false }
+
+describe('commands near the disk reserve', () => {
+  it.each([
+    [RESERVE + 1, 'accepted'],
+    [RESERVE, 'RAFT_NO_SPACE'],
+    [RESERVE - 1, 'RAFT_NO_SPACE'],
+  ])('with %i bytes free on every disk, an addition is %s', async (freeBytes, expected) => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(freeBytes, ...IDS)
+    const outcome = await cluster.propose('a', 'x', ADD).then(
+      () => 'accepted',
+      ({ code }) => code,
+    )
+    expect(outcome).toBe(expected)
+  })
+
+  it.each(['a', 'b'])(
+    "inside the reserve, node '%s' keeps additions out of the log, and serves deletions and reads",
+    async (id) => {
+      const cluster = await SpaceCluster.start(IDS)
+      const { node } = cluster.run(id)
+      await cluster.setFree(RESERVE - MIB, ...IDS)
+      const { lastIndex } = node.status()
+      expect(await errorOf(cluster.propose(id, 'x', ADD))).toMatchObject(REFUSED)
+      const mixed = [DELETE, ADD].map((command) => ({ part: 'x', command }))
+      expect(await errorOf(node.proposeMany(mixed))).toMatchObject(REFUSED)
+      expect(await cluster.propose(id, 'x', DELETE)).toMatchObject({ index: lastIndex + 1 })
+      expect(await cluster.totals(cluster.run(id))).toEqual([-1, 0, 0])
+      expect(node.status().diskSpace).toMatchObject({ level: 'reserve', refusesAdditions: true, refusedCalls: 2 })
+      await cluster.setFree(3 * RESERVE, ...IDS)
+      expect(await cluster.propose(id, 'x', ADD)).toMatchObject({ result: 0 })
+    },
+  )
+
+  it('inside the reserve, a session opens, refuses an addition, and still answers the retry of an earlier one', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { node } = cluster.run('b')
+    const add = { part: 'x', command: ADD }
+    const session = await cluster.settled(node.openSession())
+    await cluster.settled(session.propose(add, { sequence: 1 }))
+    await cluster.setFree(RESERVE - MIB, ...IDS)
+    expect(await errorOf(session.propose(add))).toMatchObject(REFUSED)
+    // Another node may have sent a command whose sequence the caller chose.
+    expect(await errorOf(session.propose(add, { sequence: 2 }))).toMatchObject({ outcome: 'unknown', sequence: 2 })
+    expect(await cluster.settled(session.propose(add, { sequence: 1 }))).toMatchObject({ result: 1 })
+    const other = await cluster.settled(node.openSession())
+    expect(await cluster.settled(other.propose({ part: 'x', command: DELETE }))).toMatchObject({ result: 0 })
+  })
+
+  it('a state machine without addsData gets every command refused, until the limit that the error names is lowered', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, ...IDS)
+    expect((await errorOf(cluster.propose('b', 'y', DELETE))).message).toContain('lower limits.diskReserveBytes')
+    for (const id of IDS) cluster.run(id).node.reconfigure({ limits: { diskReserveBytes: 0 } })
+    await cluster.setFree(1, ...IDS)
+    expect(await cluster.propose('b', 'y', DELETE)).toMatchObject({ result: -1 })
+  })
+
+  it.each(['a', 'b'])(
+    "a burst in one turn on node '%s' is admitted only as far as it fits above the reserve",
+    async (id) => {
+      const cluster = await SpaceCluster.start(IDS)
+      await cluster.setFree(RESERVE + 4 * MIB, ...IDS)
+      const command = { part: 'x', command: new Uint8Array(MIB / 2) }
+      const burst = Promise.allSettled(Array.from({ length: 40 }, () => cluster.run(id).node.propose(command)))
+      expect((await cluster.settled(burst)).filter(({ status }) => status === 'fulfilled')).toHaveLength(4)
+    },
+  )
+
+  it('a node that starts inside its reserve refuses an addition before it knows a leader', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.stop(cluster.run('c'))
+    cluster.volume('c').freeBytes = RESERVE - MIB
+    await cluster.boot('c')
+    expect(await errorOf(cluster.propose('c', 'x', ADD))).toMatchObject(REFUSED)
+  })
+
+  it.each([{ freeBytes: 0, totalBytes: 0 }, { freeBytes: Number.NaN, totalBytes: MIB }, null])(
+    'a store that reports its space as %j sets no limit',
+    async (space) => {
+      const cluster = await SpaceCluster.start(['a'])
+      Object.assign(cluster.disk('a').storage.logStore.storePlace!, { space: async () => space })
+      await cluster.clock.run(1_000)
+      expect(await cluster.propose('a', 'x', ADD)).toMatchObject({ result: 1 })
+      expect(cluster.run('a').node.status().diskSpace).toBeUndefined()
+    },
+  )
+})
+
+describe('disks that differ', () => {
+  it('a follower with a full disk stays up without accepting entries, says why, and catches up once there is space', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { node, x } = cluster.run('c')
+    await cluster.setFree(RESERVE / 4, 'c')
+    const { lastIndex } = node.status()
+    await cluster.propose('b', 'x', ADD)
+    await cluster.clock.run(1_000)
+    const explanation = expect.stringContaining('accepts no entries')
+    expect(node.status()).toMatchObject({ role: 'follower', lastIndex, explanation, diskSpace: { level: 'full' } })
+    expect(await errorOf(cluster.propose('c', 'x', DELETE))).toMatchObject(REFUSED)
+    expect(cluster.lines).toContain('Disk is full')
+    await cluster.setFree(RESERVE / 4 + MIB, 'c')
+    expect(x.total).toBe(1)
+  })
+
+  it('a single follower inside its reserve still gets its additions committed', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, 'c')
+    expect(await cluster.propose('c', 'x', ADD)).toMatchObject({ result: 1 })
+  })
+
+  it('a leader with space refuses additions once both followers are inside their reserve', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, 'b', 'c')
+    expect(await errorOf(cluster.propose('a', 'x', ADD))).toMatchObject(REFUSED)
+    expect(await cluster.propose('a', 'x', DELETE)).toMatchObject({ result: -1 })
+  })
+
+  it('a voter that is down does not count toward the majority with space', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    cluster.network.isolate('c')
+    await cluster.setFree(RESERVE - MIB, 'b')
+    expect(await errorOf(cluster.propose('a', 'x', ADD))).toMatchObject(REFUSED)
+  })
+
+  it('a leader inside its reserve hands over to a majority with space', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE / 2, 'a')
+    expect(['b', 'c']).toContain(cluster.leaderId)
+    expect(await cluster.propose('a', 'x', ADD)).toMatchObject({ result: 1 })
+  })
+
+  it('leadership stays put while all disks are near their reserve', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { currentTerm } = cluster.run('a').node.status()
+    await cluster.setFree(RESERVE + MIB, 'b', 'c')
+    await cluster.setFree(RESERVE - MIB, 'a')
+    expect(cluster.run('a').node.status()).toMatchObject({ role: 'leader', currentTerm })
+  })
+
+  it('a peer of an older release is sent no report of disk space, and is assumed to be as full as the leader', async () => {
+    const cluster = await SpaceCluster.start(IDS, { older: ['c'] })
+    await cluster.setFree(RESERVE - MIB, 'a')
+    const receivers = cluster.network.sent.flatMap(({ to, message }) => (message.type === 'spaceReport' ? to : []))
+    expect(new Set(receivers)).toEqual(new Set(['a', 'b']))
+    expect(await errorOf(cluster.propose('b', 'x', ADD))).toMatchObject(REFUSED)
+  })
+
+  it('a refusal ends even if the reports that end it are lost', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, ...IDS)
+    cluster.network.isLost = ({ message }) => message.type === 'spaceReport'
+    await cluster.setFree(3 * RESERVE, ...IDS)
+    expect(await cluster.propose('b', 'x', ADD)).toMatchObject({ result: 1 })
+  })
+})
+
+describe('warnings about disk space', () => {
+  it('the status, the metrics, the diagnosis and the log warn when a snapshot would no longer fit, and refusals are counted', async () => {
+    const register = new Registry()
+    const cluster = await SpaceCluster.start(['a'], { instrumentation: [prometheusInstrumentation({ register })] })
+    const { node } = cluster.run('a')
+    const metrics = async () => Object.fromEntries(samplesIn(await register.metrics()))
+    const findings = () => diagnose([node.status()]).filter(({ kind }) => kind === 'lowDisk')
+    expect([node.status().diskSpace?.level, findings(), cluster.lines.includes('Disk space is low')]).toEqual([
+      'ok',
+      [],
+      false,
+    ])
+    cluster.volume('a').stateBytes = 70 * MIB
+    await cluster.clock.run(6_000)
+    expect(findings()).toMatchObject([{ severity: 'warning', cause: expect.stringContaining('a full snapshot') }])
+    expect(cluster.lines).toContain('Disk space is low')
+    expect(await metrics()).toMatchObject({
+      'raft_disk_spare_bytes{node="a"}': 70 * MIB,
+      'raft_disk_spare_after_snapshot_bytes{node="a"}': -5 * MIB,
+    })
+    await cluster.setFree(RESERVE, 'a')
+    await errorOf(cluster.propose('a', 'x', ADD))
+    expect(findings()).toMatchObject([{ severity: 'error' }])
+    const failed = Object.entries(await metrics()).filter(([name]) => /failed_total.*RAFT_NO_SPACE/.test(name))
+    expect(failed.map(([, count]) => count)).toEqual([1])
+  })
+})

@@ -1,0 +1,111 @@
+// Snapshots and backups on a disk with little space: which of them fail, and how early.
+import { describe, expect, it } from 'vitest'
+import { errorOf } from '../../../support/test-cluster.js'
+import { ADD, DELETE, MIB, RESERVE, SpaceCluster, Volume } from './space-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+
+/** Makes the snapshot of node `id`'s part `x` this large, in chunks of 1 MiB. */
+function growSnapshot(cluster: SpaceCluster, id: string, mebibytes: number): void {
+  cluster.run(id).x.snapshot = async function* () {
+    for (let count = 0; count < mebibytes; count++) yield new TextEncoder().encode((count === 0 ? '1' : '').padEnd(MIB))
+  }
+}
+
+function backUp(cluster: SpaceCluster): Promise<unknown> {
+  const read = async (): Promise<number> => {
+    let sizeBytes = 0
+    for await (const chunk of cluster.run('a').node.backup()) sizeBytes += chunk.length
+    return sizeBytes
+  }
+  return cluster.settled(read())
+}
+
+/** Returns a cluster whose stopped node `c` needs a snapshot of 4 MiB. */
+async function withLaggingNode(): Promise<SpaceCluster> {
+  const cluster = await SpaceCluster.start(IDS, { snapshot: { trailingEntries: 0 } })
+  await cluster.stop(cluster.run('c'))
+  await cluster.clock.run(1_000)
+  await cluster.propose('a', 'x', ADD)
+  await cluster.settled(cluster.run('a').node.takeSnapshot())
+  growSnapshot(cluster, 'a', 4)
+  return cluster
+}
+
+describe('snapshots and the disk reserve', () => {
+  it('a backup fails before it writes anything if the state on disk is too large for a copy', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    await cluster.propose('a', 'x', ADD)
+    Object.assign(cluster.volume('a'), { stateBytes: 40 * MIB, freeBytes: 2 * RESERVE })
+    expect(await errorOf(backUp(cluster))).toMatchObject({ code: 'RAFT_NO_SPACE' })
+    expect(cluster.volume('a').peakSinkBytes).toBe(0)
+  })
+
+  it('a backup that outgrows its estimate stops above the reserve, and is not begun again until there is more space', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    const volume = Object.assign(cluster.volume('a'), { stateBytes: MIB, freeBytes: RESERVE + 8 * MIB })
+    await cluster.propose('a', 'x', ADD)
+    growSnapshot(cluster, 'a', 6)
+    expect(await errorOf(backUp(cluster))).toMatchObject({ code: 'RAFT_NO_SPACE' })
+    // A quarter of the reserve stays free in addition, give or take what is written between two checks.
+    expect(Math.abs(volume.peakSinkBytes - (8 * MIB - RESERVE / 4))).toBeLessThanOrEqual(RESERVE / 32)
+    expect(volume.sinkBytes).toBe(0)
+    volume.peakSinkBytes = 0
+    expect(await errorOf(backUp(cluster))).toMatchObject({ code: 'RAFT_NO_SPACE' })
+    expect(volume.peakSinkBytes).toBe(0)
+    volume.freeBytes += 4 * MIB
+    expect(await backUp(cluster)).toBeGreaterThan(6 * MIB)
+  })
+
+  it("a backup succeeds on the snapshot store's own volume while the log's volume is inside its reserve", async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    await cluster.propose('a', 'x', ADD)
+    cluster.disk('a').storage.snapshotStore.space = new Volume().space
+    await cluster.setFree(RESERVE / 2, 'a')
+    expect(await backUp(cluster)).toBeGreaterThan(1_000)
+  })
+
+  it('a checkpoint is written even on a full disk', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    const { index } = await cluster.propose('a', 'x', ADD)
+    await cluster.setFree(MIB, 'a')
+    expect(await cluster.settled(cluster.run('a').node.takeSnapshot())).toMatchObject({ lastIncludedIndex: index })
+  })
+
+  it.each([
+    [8, true],
+    [14, false],
+  ])(
+    'inside the reserve, a snapshot of %i MiB in memory follows a deletion unasked if it fits: %s',
+    async (mebibytes, fits) => {
+      const cluster = await SpaceCluster.start(['a'])
+      const { node, memory } = cluster.run('a')
+      memory.snapshotBytes = mebibytes * MIB
+      await cluster.setFree(RESERVE - MIB, 'a')
+      const { index } = await cluster.propose('a', 'memory', DELETE)
+      await cluster.clock.run(2_000)
+      expect([node.status().snapshotIndex === index, cluster.lines.includes('Snapshot failed')]).toEqual([fits, !fits])
+    },
+  )
+
+  it('a leader without space for a snapshot keeps serving, backs off, and sends it once there is space', async () => {
+    const cluster = await withLaggingNode()
+    cluster.volume('a').freeBytes = RESERVE + 6 * MIB
+    await cluster.boot('c')
+    await cluster.clock.run(5_000)
+    expect(cluster.lines.filter((line) => line === 'Snapshot failed').length).toBeOneOf([4, 5, 6])
+    expect(await cluster.propose('a', 'memory', ADD)).toMatchObject({ result: 1 })
+    cluster.volume('a').freeBytes = 2 * RESERVE
+    await cluster.until(() => cluster.run('c').x.total === 1)
+  })
+
+  it('a follower refuses a snapshot that fits only without its restored state, and accepts it once both fit', async () => {
+    const cluster = await withLaggingNode()
+    cluster.volume('c').freeBytes = RESERVE + 6 * MIB
+    await cluster.boot('c')
+    await cluster.until(() => cluster.lines.includes('Received snapshot dropped'))
+    expect([cluster.volume('c').peakSinkBytes, cluster.run('c').fatal]).toEqual([0, []])
+    cluster.volume('c').freeBytes = RESERVE + 9 * MIB
+    await cluster.until(() => cluster.run('c').x.total === 1)
+  })
+})
