@@ -198,6 +198,34 @@ tests:
       - eval_time: 8m
         alertname: RaftSlowDisk
         exp_alerts: []
+  # RaftSnapshotWouldNotFit and RaftDiskReserveInUse: a disk fills in two steps, and is then enlarged.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_disk_spare_bytes{job="atlas",node="node-1"}', values: "1000x7 -10x3 9000x3" }
+      - { series: 'raft_disk_spare_after_snapshot_bytes{job="atlas",node="node-1"}', values: "-500x7 -1500x3 7000x3" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RaftSnapshotWouldNotFit
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", severity: warning }
+            exp_annotations:
+              summary: "The disk of node-1 of atlas has no space for a full snapshot, which a backup or a lagging member needs."
+              fix: "Enlarge the volume, free up space on it, or delete data."
+              page: examples/atlas-kv/docs/run-in-production.md#disks
+      - eval_time: 6m
+        alertname: RaftDiskReserveInUse
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: RaftDiskReserveInUse
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", severity: critical }
+            exp_annotations:
+              summary: "The disk of node-1 of atlas has reached its reserve: once a majority has, writes that add data are refused."
+              fix: "Enlarge the volume, free up space on it, or delete data."
+              page: examples/atlas-kv/docs/run-in-production.md#disks
+      - eval_time: 13m
+        alertname: RaftDiskReserveInUse
+        exp_alerts: []
   # RaftStateCommitHangs: a commit of two states hangs for five minutes, and the node is idle afterwards. Another node is merely slow.
   - interval: 1m
     input_series:

@@ -89,6 +89,24 @@ groups:
           fix: "Stop the node and move its log to a local SSD that nothing else uses."
           page: examples/atlas-kv/docs/run-in-production.md#disks
 
+      - alert: RaftSnapshotWouldNotFit
+        expr: raft_disk_spare_after_snapshot_bytes < 0 and raft_disk_spare_bytes > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has no space for a full snapshot, which a backup or a lagging member needs."
+          fix: "Enlarge the volume, free up space on it, or delete data."
+          page: examples/atlas-kv/docs/run-in-production.md#disks
+
+      - alert: RaftDiskReserveInUse
+        expr: raft_disk_spare_bytes <= 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has reached its reserve: once a majority has, writes that add data are refused."
+          fix: "Enlarge the volume, free up space on it, or delete data."
+          page: examples/atlas-kv/docs/run-in-production.md#disks
+
       - alert: RaftStateCommitHangs
         # The gauge keeps the duration of the last commit, and rises only while a longer one is in progress.
         expr: max by (job, node) (raft_disk_state_commit_seconds >= 60 and raft_disk_state_commit_seconds > raft_disk_state_commit_seconds offset 1m)

@@ -47,6 +47,8 @@ function raftStatus(error: RaftError): ErrorStatus {
       return 429
     case 'RAFT_TOO_LARGE':
       return 413
+    case 'RAFT_NO_SPACE':
+      return 507
     case 'RAFT_INVALID_OPTION':
       return 400
     case 'RAFT_CONFIGURATION_PENDING':

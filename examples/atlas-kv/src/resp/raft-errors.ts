@@ -35,6 +35,8 @@ function rejectedLine(error: RaftError): string {
       return 'CLUSTERDOWN this node is not a member of the cluster (any more, or not yet); not applied'
     case 'RAFT_OVERLOADED':
       return BUSY
+    case 'RAFT_NO_SPACE':
+      return 'OOM the disks are nearly full; not applied, delete keys or free up disk space'
     case 'RAFT_STOPPED':
       return 'CLUSTERDOWN this node is shutting down; not applied'
     case 'RAFT_TOO_LARGE':

@@ -209,6 +209,26 @@ export function isQuery(command: SimpleCommand): command is KvQuery {
   return QUERIES.has(command.type)
 }
 
+const NON_ADDITIONS: ReadonlySet<KvCommand['type']> = new Set([
+  'delete',
+  'take',
+  'flush',
+  'flushAll',
+  'expire',
+  'persist',
+  'renew',
+  'tick',
+  'forgetScripts',
+] as const)
+
+/** Returns whether the command may make the data larger. Such commands are refused while the disks are nearly full. */
+export function addsData(command: KvCommand): boolean {
+  if (command.type === 'within' || command.type === 'once') return addsData(command.command)
+  if (command.type === 'transaction') return command.commands.some(addsData)
+  if (command.type === 'script') return command.mayWrite
+  return !NON_ADDITIONS.has(command.type) && !isQuery(command)
+}
+
 /**
  * The reason why an applied command changed nothing. It is a value rather than an exception, because replicas must
  * agree on it (H75).

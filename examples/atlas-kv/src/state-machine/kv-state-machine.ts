@@ -3,7 +3,7 @@
 // (H74, H75).
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from 'helios-raft'
 import type { ChangeListener } from './changes.js'
-import { type KvCommand, type KvResult, NEWEST_VERSION } from './command.js'
+import { addsData, type KvCommand, type KvResult, NEWEST_VERSION } from './command.js'
 import { execute } from './execute.js'
 import { ScriptCache } from './script-cache.js'
 import { KvState } from './kv-state.js'
@@ -55,6 +55,10 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
       return result
     }
     return result.finally(() => this.#listener?.applied(index))
+  }
+
+  addsData(command: KvCommand): boolean {
+    return addsData(command)
   }
 
   /** Reports all future changes to the given listener. Call it before the node starts. */

@@ -17,6 +17,24 @@ function machineAt(): { machine: KvStateMachine; run(command: KvCommand, timesta
   }
 }
 
+describe('addsData', () => {
+  const remove = { type: 'delete', keys: [] } as const
+  it.each<[string, boolean, KvCommand]>([
+    ['SET', true, set('k', 'v')],
+    ['DEL', false, remove],
+    ['DEL in another database', false, { type: 'within', database: 1, command: remove }],
+    [
+      'a transaction of DEL and FLUSHDB',
+      false,
+      { type: 'transaction', watched: [], commands: [remove, { type: 'flush' }] },
+    ],
+    ['a transaction of DEL and SET', true, { type: 'transaction', watched: [], commands: [remove, set('k', 'v')] }],
+    ['the tick that expires keys', false, { type: 'tick' }],
+  ])('on nearly full disks, %s counts as adding data: %s', (_, expected, command) => {
+    expect(new KvStateMachine().addsData(command)).toBe(expected)
+  })
+})
+
 describe('log time', () => {
   it("a key expires exactly when the timestamp of the latest applied log entry reaches the key's expiry time", () => {
     const { machine, run } = machineAt()
