@@ -58,6 +58,11 @@ export class LogBudget {
     return Math.max(0, this.#lastIndex - this.#appliedIndex)
   }
 
+  /** Payload of the entries that aren't durable yet, in bytes. */
+  get unpersistedBytes(): number {
+    return this.#logBytes - this.#persisted.bytes
+  }
+
   /** Whether usage is below half of each limit, so that producers may resume. */
   isHalfFree(isLeader: boolean): boolean {
     const isFewEntries = !isLeader || this.unappliedEntries < MAX_UNAPPLIED_ENTRIES / 2
@@ -76,7 +81,7 @@ export class LogBudget {
 
   /** Returns the entry bytes that may still be received from a leader, beyond `extraBytes`. */
   receivableBytes(extraBytes = 0): number {
-    return this.#remaining(this.#logBytes - this.#persisted.bytes + this.#committed.bytes + extraBytes)
+    return this.#remaining(this.unpersistedBytes + this.#committed.bytes + extraBytes)
   }
 
   /** Counts a proposal that is waiting to be appended, or was forwarded to the leader. */

@@ -38,6 +38,8 @@ export class DiskSpace {
   #volume: VolumeSpace | null = null
   #stateBytes = 0
   #writtenBytes = 0
+  /** The part of `#writtenBytes` that hadn't reached the disk at the last `poll`. */
+  #pendingBytes = 0
   #volumeMark = NEVER
   #statesMark = NEVER
   #measuringVolume: Promise<void> | null = null
@@ -94,8 +96,12 @@ export class DiskSpace {
     this.#writtenBytes += sizeBytes
   }
 
-  /** Begins the measurements that are due. Called at the end of each turn. */
-  poll(): void {
+  /**
+   * Begins the measurements that are due. Called at the end of each turn.
+   * @param pendingBytes - payload of the entries that still wait for the disk, which a measurement can't see
+   */
+  poll(pendingBytes = 0): void {
+    this.#pendingBytes = pendingBytes
     const { storePlace, stateFolders } = this.#context.options.logStore
     if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.reserveBytes))
       void this.refreshVolume()
@@ -122,7 +128,7 @@ export class DiskSpace {
 
   /** Like `refresh`, but leaves out the states, whose measurement may take seconds. */
   refreshVolume(): Promise<void> {
-    const mark = this.#mark()
+    const mark = this.#mark(this.#pendingBytes)
     this.#measuringVolume ??= this.measure().then((volume) => {
       const wasShort = this.spareBytes < 0
       this.#measuringVolume = null
@@ -135,7 +141,7 @@ export class DiskSpace {
 
   #measureStates(): Promise<void> {
     const { stateFolders } = this.#context.options.logStore
-    const mark = this.#mark()
+    const mark = this.#mark(0)
     this.#measuringStates ??= orNull(() => stateFolders?.sizeBytes?.()).then((sizeBytes) => {
       this.#measuringStates = null
       this.#statesMark = mark
@@ -144,8 +150,8 @@ export class DiskSpace {
     return this.#measuringStates
   }
 
-  #mark(): Mark {
-    return { at: this.#context.clock.now(), writtenBytes: this.#writtenBytes }
+  #mark(pendingBytes: number): Mark {
+    return { at: this.#context.clock.now(), writtenBytes: this.#writtenBytes - pendingBytes }
   }
 }
 

@@ -26,7 +26,7 @@ const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
 
 interface ReserveContext {
   readonly peers: Protocols
-  readonly budget: Pick<LogBudget, 'usedBytes'>
+  readonly budget: Pick<LogBudget, 'usedBytes' | 'unpersistedBytes'>
   readonly transfers: Pick<Transfers, 'offer'>
   readonly snapshots: Pick<Snapshots, 'take' | 'full' | 'facts'>
   readonly meter: Pick<ProposalMeter, 'failed'> | null
@@ -91,7 +91,7 @@ export class Reserve {
   endTurn(): void {
     const { diskSpace, state, settings, isClosed } = this.#runtime
     if (isClosed) return
-    diskSpace.poll()
+    diskSpace.poll(this.#context.budget.unpersistedBytes)
     this.#reports.endTurn()
     if (state.now < this.#checkAt) return
     this.#checkAt = state.now + settings.heartbeatIntervalMs

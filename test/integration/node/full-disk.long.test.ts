@@ -218,18 +218,23 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
 })
 
 describe.skipIf(!canMount).each([
-  ['level', levelStorage],
-  ['wal', walStorage],
-])('the %s store with the default reserve', (_, storage) => {
+  // A compaction of LevelDB takes up to about 32 MiB, which must fit in a quarter of the reserve.
+  ['level', levelStorage, { sizeMib: 48, limits: { diskReserveBytes: 128 * 1024 * 1024 } }],
+  ['wal', walStorage, { sizeMib: 32, limits: {} }],
+])('the %s store with a reserve', (_, storage, { sizeMib, limits }) => {
   async function startWithSmallDisk() {
     const [network, ids] = [new MemoryNetwork(), ['a', 'b', 'c']]
     const members = ids.map((id) => {
       const disk = smallDisk()
-      if (id === 'a') execFileSync('mount', ['-o', 'remount,size=32m', disk.path])
+      if (id === 'a') execFileSync('mount', ['-o', `remount,size=${sizeMib}m`, disk.path])
       else disk.enlarge()
       return {
         disk,
-        ...makeNode(id, ids, { network, storage: storage({ directory: join(disk.path, 'node') }), limits: {} }),
+        ...makeNode(id, ids, {
+          network,
+          storage: storage({ directory: join(disk.path, 'node') }),
+          limits: id === 'a' ? limits : {},
+        }),
       }
     })
     for (const { node } of members) nodes.push(node)

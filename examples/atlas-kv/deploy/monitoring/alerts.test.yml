@@ -224,6 +224,9 @@ tests:
               fix: "Enlarge the volume, free up space on it, or delete data."
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 13m
+        alertname: RaftSnapshotWouldNotFit
+        exp_alerts: []
+      - eval_time: 13m
         alertname: RaftDiskReserveInUse
         exp_alerts: []
   # RaftStateCommitHangs: a commit of two states hangs for five minutes, and the node is idle afterwards. Another node is merely slow.

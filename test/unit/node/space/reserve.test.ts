@@ -5,6 +5,7 @@ import { Registry } from 'prom-client'
 import { describe, expect, it } from 'vitest'
 import { samplesIn } from '../../../support/samples.js'
 import { errorOf } from '../../../support/test-cluster.js'
+import { gate } from '../disks/disk-cluster.js'
 import { ADD, DELETE, MIB, RESERVE, SpaceCluster } from './space-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -112,6 +113,16 @@ describe('disks that differ', () => {
     expect(cluster.lines).toContain('Disk is full')
     await cluster.setFree(RESERVE / 4 + MIB, 'c')
     expect(x.total).toBe(1)
+  })
+
+  it('entries that still wait for a slow disk count as written', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { logStore } = cluster.disk('c').storage
+    const [write, { wait }] = [logStore.write.bind(logStore), gate()]
+    logStore.write = (batch) => wait().then(() => write(batch))
+    await cluster.propose('a', 'x', new Uint8Array(MIB / 2))
+    await cluster.clock.run(1_500)
+    expect(cluster.run('c').node.status().diskSpace?.freeBytes).toBeLessThan(cluster.volume('c').freeBytes - MIB / 2)
   })
 
   it('a single follower inside its reserve still gets its additions committed', async () => {
