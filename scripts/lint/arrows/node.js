@@ -20,7 +20,11 @@ export const node = [
     values: ['codec', 'node/disks', 'node/platform', 'node/rules'],
     types: ['core', 'interfaces'],
   }),
-  folder('runtime', { values: ['core', 'node/rules'], types: ['interfaces', 'node/options', 'node/replicated'] }),
+  folder('space', { types: ['interfaces', 'node/options'] }),
+  folder('runtime', {
+    values: ['core', 'node/rules'],
+    types: ['interfaces', 'node/options', 'node/replicated', 'node/space'],
+  }),
   folder('log', {
     values: ['node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
@@ -62,7 +66,11 @@ export const node = [
       ...['core', 'codec', 'node/platform', 'node/rules', 'node/failures', 'node/options'],
       ...['node/log', 'node/calls', 'node/peers', 'node/disks'],
     ],
-    types: ['interfaces', 'node/runtime'],
+    types: ['interfaces', 'node/runtime', 'node/space'],
+  }),
+  folder('reserve', {
+    values: ['core', 'codec', 'node/platform', 'node/space'],
+    types: ['interfaces', 'node/runtime', 'node/log', 'node/calls', 'node/proposals', 'node/snapshots'],
   }),
   folder('recovery', {
     values: [
@@ -72,18 +80,30 @@ export const node = [
     types: ['interfaces', 'node/runtime'],
   }),
   folder('reporting', {
-    values: ['core', 'node/platform', 'node/failures', 'node/options', 'node/identity', 'node/bootstrap', 'node/peers'],
+    values: [
+      'core',
+      'node/platform',
+      'node/failures',
+      'node/options',
+      'node/identity',
+      'node/bootstrap',
+      'node/peers',
+      'node/space',
+    ],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots'],
   }),
   folder('driver', {
     values: [
       ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/runtime', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
-      ...['node/failures', 'node/identity', 'node/reporting'],
+      ...['node/failures', 'node/identity', 'node/reporting', 'node/space', 'node/reserve'],
     ],
     types: ['interfaces', 'node/recovery', 'node/digests'],
   }),
-  folder('diagnosis', { values: STATUS_FORMATTING, types: ['core', 'node/reporting'] }),
+  folder('diagnosis', {
+    values: [...STATUS_FORMATTING, 'node/space/space-status.ts'],
+    types: ['core', 'node/reporting'],
+  }),
   folder('api', {
     types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/reporting'],
   }),

@@ -2,7 +2,7 @@
 // measurement that fails is reported as unknown.
 import { lstat, readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 
 /** Resolves to the space on the directory's volume; null if unknown, as on FUSE mounts that report a size of zero. */
 export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | null> {
@@ -11,16 +11,6 @@ export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | nu
   // `bavail` excludes the blocks that only root may use. Some systems report it as negative once those are in use.
   const freeBlocks = stats.bavail > stats.blocks ? 0 : stats.bavail
   return { freeBytes: freeBlocks * stats.bsize, totalBytes: stats.blocks * stats.bsize }
-}
-
-/** Resolves to the free space of the directory's volume and its default reserve. Unknown space counts as unlimited. */
-export async function diskSpaceOf(
-  directory: string,
-): Promise<{ readonly freeBytes: number; readonly reserveBytes: number; readonly spareBytes: number }> {
-  const space = await volumeSpaceOf(directory)
-  const freeBytes = space?.freeBytes ?? Number.POSITIVE_INFINITY
-  const reserveBytes = space === null ? 0 : defaultReserveBytes(space)
-  return { freeBytes, reserveBytes, spareBytes: freeBytes - reserveBytes }
 }
 
 /** Resolves to the total size of the files in a directory and its subdirectories. Files may vanish meanwhile. */

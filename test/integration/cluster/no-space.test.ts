@@ -2,8 +2,6 @@
 import { createStateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { clusterOpener } from './cluster-opener.js'
-import { volumeSpaceOf } from '../../../src/stores/files/space.js'
-import { tempDirectory } from '../../support/temp-directory.js'
 
 describe('openCluster inside its disk reserve', () => {
   it('openCluster refuses new entries and jobs inside the reserve, while locks, stored jobs and deletions work', async () => {
@@ -16,7 +14,7 @@ describe('openCluster inside its disk reserve', () => {
     const [map, queue] = [cluster.map('pages'), cluster.queue<number, number>('jobs')]
     await Promise.all([map.set('one', 1), map.set('two', 2)])
     const job = await queue.add(20)
-    const { freeBytes } = (await volumeSpaceOf(tempDirectory()))!
+    const { freeBytes } = cluster.node.status().diskSpace!
     cluster.node.reconfigure({ limits: { diskReserveBytes: 2 * freeBytes } })
 
     const refused = { code: 'RAFT_NO_SPACE', outcome: 'rejected' }

@@ -5,8 +5,8 @@ import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfac
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
-import { type DiskSpace, FLOOR_SHARE, isPlausible, MARGIN_SHARE, orNull } from './disk-space.js'
-import { mebibytes, SPACE_ADVICE } from './space-status.js'
+import { type DiskSpace, FLOOR_SHARE, isPlausible, MARGIN_SHARE, orNull } from '../space/disk-space.js'
+import { mebibytes, SPACE_ADVICE } from '../space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */
 const CHECK_SHARE = 1 / 32

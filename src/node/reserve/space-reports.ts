@@ -103,8 +103,7 @@ export class SpaceReports {
     if (isRepeat && now - sent.at < settings.heartbeatIntervalMs) return
     this.#sent = isPlenty ? null : { term, at: now, spareBytes }
     for (const to of isAnnouncement ? state.progress.keys() : [leaderId]) {
-      if (to !== options.id && this.#reports(to))
-        this.#runtime.send(to, { type: 'spaceReport', term, isAnnouncement, spareBytes })
+      if (to !== options.id) this.#runtime.send(to, { type: 'spaceReport', term, isAnnouncement, spareBytes })
     }
   }
 

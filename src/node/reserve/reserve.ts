@@ -11,9 +11,9 @@ import { ignore } from '../platform/promises.js'
 import type { ProposalMeter } from '../proposals/proposal-meter.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Snapshots } from '../snapshots/snapshots.js'
-import { MARGIN_SHARE } from './disk-space.js'
+import { MARGIN_SHARE } from '../space/disk-space.js'
 import { type Protocols, SpaceReports, STORED_COPIES } from './space-reports.js'
-import { type DiskSpaceStatus, mebibytes, SPACE_ADVICE, spaceText } from './space-status.js'
+import { type DiskSpaceStatus, mebibytes, SPACE_ADVICE, spaceText } from '../space/space-status.js'
 
 /** The share of the reserve that one call may use. Without it, the last spare bytes would refuse only large calls. */
 const CALL_SHARE = 1 / 8
