@@ -1,6 +1,6 @@
 // Log compaction (§7): decides when the log drops entries that a snapshot covers. The snapshot must be durable, the
-// snapshot policy sets how many entries are retained, and a leader also retains entries that a live peer still needs.
-// The driver decides when to take a snapshot.
+// snapshot policy sets how many entries are retained, and a leader also retains entries that a peer still needs. The
+// driver decides when to take a snapshot.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { SnapshotTakenEvent } from './event.js'
@@ -16,7 +16,10 @@ import type { LogIndex } from './types.js'
  */
 export const MAX_ENTRIES_KEPT_FOR_PEERS = 1_048_576
 
-/** Handles `snapshotTaken`: a local snapshot became durable. A snapshot older than the newest is ignored (H119). */
+/**
+ * Handles `snapshotTaken`: a local snapshot became durable, or the newest one is reported again so that less log is
+ * retained. A snapshot older than the newest is ignored (H119).
+ */
 export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   const { state } = core
   const { lastIncludedIndex, compactableIndex, expendableIndex = 0 } = event
@@ -49,15 +52,16 @@ export function compactLog(core: Core): void {
 
 /**
  * Returns the lowest index that any peer may still need: the one after its matchIndex, or after the snapshot being sent
- * to it (H58). Peers not heard from within an election timeout are ignored, or one dead node would fill the other
- * nodes' disks.
+ * to it (H58). A peer not heard from within an election timeout gets only what the policy retains, unless it is
+ * catching up from a snapshot: a pause must not waste that transfer.
  */
 function firstNeeded({ state, options, rules }: Core): LogIndex {
   let first = Number.POSITIVE_INFINITY
   for (const progress of state.progress.values()) {
     const isLive = rules.isWaitedFor(state.now - heardAt(state, progress), options.electionTimeoutMs)
     const { state: mode, matchIndex } = progress
-    if (isLive) first = Math.min(first, mode === 'snapshot' ? firstIndexAfterTransfer(progress) : matchIndex + 1)
+    if (mode === 'snapshot') first = Math.min(first, firstIndexAfterTransfer(progress))
+    else if (isLive || progress.transferIndex > 0) first = Math.min(first, matchIndex + 1)
   }
   return first
 }

@@ -1,6 +1,6 @@
 // Decides when a leader sends a snapshot (§7): as soon as it hears from a peer that needs compacted entries. Each peer
-// has one transfer at a time, which is aborted if the peer stops responding or reports a failure. The backoff doubles
-// with each consecutive failure (H57). The driver opens the latest snapshot and sends the bytes.
+// has one transfer at a time, which outlasts the peer's silence for as long as the log after the snapshot is retained.
+// The backoff doubles with each consecutive failure (H57). The driver opens the latest snapshot and sends the bytes.
 import type { Core } from './core.js'
 import type { SnapshotUnsentEvent } from './event.js'
 import { heardAt, type Progress } from './progress.js'
@@ -17,6 +17,7 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
   const { state, output } = core
   if (progress.state !== 'snapshot') {
     progress.transfer = 0
+    if (progress.matchIndex >= state.commitIndex) progress.transferIndex = 0
     resetTransferBackoff(progress)
     return
   }
@@ -29,13 +30,13 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
 }
 
 /**
- * Aborts snapshot transfers to unresponsive peers. When a peer responds again, a new transfer starts with the latest
- * snapshot.
+ * Aborts a snapshot transfer to an unresponsive peer once the entries after that snapshot have been compacted. When the
+ * peer responds again, a new transfer starts with the latest snapshot.
  */
 export function checkSnapshotTransfers(core: Core): void {
   const { state, options } = core
   for (const progress of state.progress.values()) {
-    if (progress.transfer === 0) continue
+    if (progress.transfer === 0 || progress.transferIndex >= state.log.baseIndex) continue
     if (state.now - heardAt(state, progress) >= options.electionTimeoutMs)
       wait(core, progress, options.electionTimeoutMs)
   }

@@ -43,6 +43,19 @@ function failAndWait(node: SoloCore, stepMs = 10, boot = 1): number {
   return node.clock - failedAt
 }
 
+/** Commits two entries and takes a snapshot of them, then lets more than an election timeout pass without b. */
+function compactWhileSilent(node: SoloCore, expendableIndex: number): void {
+  node.propose('x', 'y')
+  const { lastIndex: index } = node.state.log
+  node.acknowledge('c', index)
+  const limits = { lastIncludedIndex: index, compactableIndex: index, expendableIndex }
+  node.step({ type: 'snapshotTaken', now: node.clock, ...limits })
+  for (let at = 0; at < 120; at += 30) {
+    node.tick(30)
+    receiveHeartbeatResponse(node, 'c')
+  }
+}
+
 describe('a peer that needs a snapshot', () => {
   it('the leader starts a single snapshot transfer as soon as a peer turns out to need one', () => {
     const node = leader()
@@ -137,10 +150,7 @@ describe('a peer that needs a snapshot', () => {
     const node = leader()
     node.receive('b', BEHIND)
     failAndWait(node)
-    for (let at = 0; at < 120; at += 30) {
-      node.tick(30)
-      receiveHeartbeatResponse(node, 'c')
-    }
+    compactWhileSilent(node, 8)
     expect(node.state.progress.get('b')).toMatchObject({ transfer: 0, transferPauseMs: 100 })
     expect(node.state.progress.get('b')?.transferAt).toBeLessThanOrEqual(node.clock + 100)
   })
@@ -173,13 +183,29 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')?.transfer).toBe(1)
   })
 
-  it('the leader abandons a snapshot transfer to an unresponsive peer, and starts another when the peer responds', () => {
+  it('the leader keeps a snapshot transfer to an unresponsive peer, and the log after that snapshot', () => {
     const node = leader()
     node.receive('b', BEHIND)
-    for (let at = 0; at < 120; at += 30) {
-      node.tick(30)
-      receiveHeartbeatResponse(node, 'c')
-    }
+    compactWhileSilent(node, 0)
+    expect([node.state.progress.get('b')?.transfer, node.state.log.baseIndex]).toEqual([1, 5])
+  })
+
+  it('the leader keeps the log for an unresponsive peer that has installed a snapshot, until that peer has caught up once', () => {
+    const node = leader()
+    node.receive('b', BEHIND)
+    node.acknowledge('c', 6)
+    node.receive('b', answer({ outcome: 'installed', index: 5 }))
+    compactWhileSilent(node, 0)
+    expect(node.state.log.baseIndex).toBe(5)
+    node.acknowledge('b', 8)
+    compactWhileSilent(node, 0)
+    expect(node.state.log.baseIndex).toBe(10)
+  })
+
+  it('the leader abandons a snapshot transfer to an unresponsive peer once the log after it is compacted, and starts another when the peer responds', () => {
+    const node = leader()
+    node.receive('b', BEHIND)
+    compactWhileSilent(node, 8)
     expect(node.state.progress.get('b')?.transfer).toBe(0)
     node.tick(70)
     receiveHeartbeatResponse(node, 'c')
