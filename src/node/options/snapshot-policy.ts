@@ -25,11 +25,15 @@ export interface SnapshotPolicy {
    * @defaultValue none
    */
   everyMs?: number | undefined
-  /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */
+  /**
+   * Entries that the log keeps after a snapshot, for followers that lag; `Infinity` keeps all. Fewer are kept while disk
+   * space is short.
+   * @defaultValue 10,000, or as many as are cheaper to replay than a snapshot of the state, if that is more
+   */
   trailingEntries?: number | undefined
   /**
    * Maximum payload of those entries, in bytes; `Infinity` for no limit.
-   * @defaultValue 64 MiB, or the size of the snapshot if that is more; no limit if `trailingEntries` is above its default
+   * @defaultValue 64 MiB, or the size of the state if that is more; no limit if `trailingEntries` is above 10,000
    */
   trailingBytes?: number | undefined
 }
@@ -46,7 +50,7 @@ interface SnapshotThresholds {
 /** A policy with the defaults filled in. */
 export interface ResolvedSnapshotPolicy extends SnapshotThresholds {
   /** Which options were set explicitly rather than defaulted. */
-  readonly isGiven: { readonly everyEntries: boolean; readonly everyBytes: boolean; readonly trailingBytes: boolean }
+  readonly isGiven: Readonly<Record<Exclude<keyof SnapshotThresholds, 'everyMs'>, boolean>>
 }
 
 /** Replaying an entry on restart takes as long as restoring this many bytes of a snapshot, on top of its payload. */
@@ -75,7 +79,7 @@ const MAX_INTERVAL_MS = 2 ** 30
 
 const NOTHING_GIVEN: ResolvedSnapshotPolicy = Object.freeze({
   ...SNAPSHOT_DEFAULTS,
-  isGiven: Object.freeze({ everyEntries: false, everyBytes: false, trailingBytes: false }),
+  isGiven: Object.freeze({ everyEntries: false, everyBytes: false, trailingEntries: false, trailingBytes: false }),
 })
 
 /**
@@ -96,19 +100,20 @@ export function resolveSnapshotPolicy(
   const isGiven = {
     everyEntries: base.isGiven.everyEntries || given.everyEntries !== undefined,
     everyBytes: base.isGiven.everyBytes || given.everyBytes !== undefined,
+    trailingEntries: base.isGiven.trailingEntries || given.trailingEntries !== undefined,
     trailingBytes: base.isGiven.trailingBytes || given.trailingBytes !== undefined,
   }
   return Object.freeze({ everyEntries, everyBytes, everyMs, trailingEntries, trailingBytes, isGiven })
 }
 
 /**
- * Returns how many payload bytes the log may keep after a snapshot of `snapshotBytes`. There is no limit if the user
+ * Returns how many payload bytes the log may keep after a snapshot of a state of `stateBytes`. There is no limit if the user
  * raised `trailingEntries` above its default without setting `trailingBytes`.
  */
-export function trailingBytesOf(policy: ResolvedSnapshotPolicy, snapshotBytes: number): number {
+export function trailingBytesOf(policy: ResolvedSnapshotPolicy, stateBytes: number): number {
   if (policy.isGiven.trailingBytes) return policy.trailingBytes
   if (policy.trailingEntries > SNAPSHOT_DEFAULTS.trailingEntries) return Number.POSITIVE_INFINITY
-  return Math.max(policy.trailingBytes, snapshotBytes)
+  return Math.max(policy.trailingBytes, stateBytes)
 }
 
 /** What was applied since the last snapshot, and how large that snapshot is. */

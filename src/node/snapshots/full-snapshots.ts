@@ -2,11 +2,18 @@
 // full snapshot may leave the node. A full snapshot is a second copy of the state, so it is written when a transfer or
 // a backup needs it, and replaced by a checkpoint soon afterwards. While no state on disk is in use, every snapshot is
 // full.
-import { heardAt } from '../../core/progress.js'
+import { heardAt, type Progress } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { isDiskShort } from './log-retention.js'
 
-/** A full snapshot is kept for this many election timeouts after its last use, so that a broken transfer can resume. */
+/**
+ * A full snapshot is kept for this many election timeouts after its last use, for the next backup or the next member to
+ * be added. A transfer counts as a use even while its peer is unreachable.
+ */
 export const FULL_SNAPSHOT_KEPT_TIMEOUTS = 20
+
+/** While disk space is short, a transfer is aborted once its peer has been silent for this many election timeouts. */
+const STALLED_TIMEOUTS = 4
 
 export class FullSnapshots {
   readonly #runtime: NodeRuntime
@@ -34,19 +41,36 @@ export class FullSnapshots {
     return this.#fullBytes
   }
 
+  /** Whether a state on disk is in use. */
+  get hasDiskStates(): boolean {
+    return this.#runtime.options.stateMachine.disks?.isUsed === true
+  }
+
   /** Whether a snapshot that began now would be full. */
   get isNextFull(): boolean {
-    return this.#userCount > 0 || !this.#hasDiskStates
+    return this.#userCount > 0 || !this.hasDiskStates
   }
 
   /** Whether the latest snapshot duplicates the states on disk. */
   get holdsCopy(): boolean {
-    return this.#isStoredFull && this.#hasDiskStates
+    return this.#isStoredFull && this.hasDiskStates
   }
 
-  /** Whether a peer or a backup may still need the stored full snapshot, and the log that follows it. */
+  /** Whether a peer or a backup may still need the stored full snapshot. On a full disk, only a current use counts. */
   get isCopyNeeded(): boolean {
-    return this.#userCount > 0 || this.#runtime.state.now < this.#keptUntil || this.#isPeerCatchingUp
+    const { state, diskSpace } = this.#runtime
+    return this.#userCount > 0 || (!isDiskShort(diskSpace) && (state.now < this.#keptUntil || this.#isPeerWaiting))
+  }
+
+  /** Aborts the transfers to unresponsive peers, so that their snapshots can be deleted. Called while disk space is short. */
+  abortStalledTransfers(): void {
+    for (const [peer, progress] of this.#runtime.state.progress) {
+      const { transfer } = progress
+      if (transfer === 0 || !this.#isSilent(progress, STALLED_TIMEOUTS)) continue
+      const fields = { peer, reason: 'the peer is unresponsive, and disk space is short' }
+      this.#runtime.report('warn', 'Snapshot not sent', fields, `unsent ${peer}`)
+      this.#runtime.push({ type: 'snapshotUnsent', peer, transfer })
+    }
   }
 
   /** Makes every snapshot full until the returned function is called. */
@@ -71,7 +95,7 @@ export class FullSnapshots {
     this.#isLatestFull = true
     this.#isStoredFull = true
     this.#fullBytes = sizeBytes
-    if (origin === 'local' && this.#hasDiskStates) this.#keep()
+    if (origin === 'local' && this.hasDiskStates) this.#keep()
   }
 
   /** Called when a checkpoint has been stored. */
@@ -79,18 +103,17 @@ export class FullSnapshots {
     this.#isStoredFull = false
   }
 
-  get #hasDiskStates(): boolean {
-    return this.#runtime.options.stateMachine.disks?.isUsed === true
-  }
-
-  /** Whether a live peer still needs entries that would be compacted after a new checkpoint. */
-  get #isPeerCatchingUp(): boolean {
-    const { state, settings } = this.#runtime
-    for (const progress of state.progress.values()) {
-      const isLive = state.now - heardAt(state, progress) < settings.electionTimeoutMs
-      if (isLive && progress.matchIndex < state.commitIndex - settings.snapshot.trailingEntries) return true
+  /** Whether a live peer needs a snapshot, as it does between a failed transfer and the next attempt. */
+  get #isPeerWaiting(): boolean {
+    for (const progress of this.#runtime.state.progress.values()) {
+      if (progress.state === 'snapshot' && !this.#isSilent(progress, 1)) return true
     }
     return false
+  }
+
+  #isSilent(progress: Pick<Progress, 'contactAt'>, timeoutCount: number): boolean {
+    const { state, settings } = this.#runtime
+    return state.now - heardAt(state, progress) >= timeoutCount * settings.electionTimeoutMs
   }
 
   #keep(): void {

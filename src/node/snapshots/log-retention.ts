@@ -1,17 +1,33 @@
-// Determines how much of the log is kept after a snapshot: the policy's trailing entries, plus more for a peer that is
-// catching up, each within a byte limit (H86). This file counts the bytes as they are applied; the core decides which
-// entries the peers need.
-import type { SnapshotTakenEvent } from '../../core/event.js'
+// Determines how much of the log is kept after a snapshot: the policy's trailing entries, by default as many as are
+// cheaper to replay than a snapshot, plus more for a peer that is catching up, each within a byte limit (H86). All of
+// it yields when disk space is short. This file counts the bytes as they are applied; the core decides which entries
+// the peers need.
 import type { LogIndex } from '../../core/types.js'
-import { type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
+import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
+import type { DiskSpace } from '../space/disk-space.js'
+import { LogCosts } from './log-costs.js'
+
+const MIB = 1024 * 1024
 
 /**
- * Maximum payload kept for lagging peers, in bytes; raised to twice the snapshot size if that is more. A peer needs the
+ * Maximum payload kept for lagging peers, in bytes; raised to twice the state's size if that is more. A peer needs the
  * entries written since the snapshot that it receives, plus those written during the transfer. Each part is at most
  * about as large as the snapshot, unless the peer is too slow ever to catch up (H58).
  */
-export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
+export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * MIB
+/**
+ * The log that is kept even on a full disk, in bytes: by every node, and for a peer that needs it. Without it, a
+ * follower that is only a moment behind would need a snapshot, for which there is no space.
+ */
+export const KEPT_ON_FULL_DISK: { readonly bytes: number; readonly bytesForPeers: number } = {
+  bytes: MIB,
+  bytesForPeers: 16 * MIB,
+}
+/** Disk space is short while the spare space is less than this share of the reserve. */
+const SHORT_SHARE = 1 / 4
+/** Between snapshots, the log is compacted once this share of it can go, unless disk space requires it sooner. */
+const COMPACTION_SHARE = 1 / 8
 /**
  * Sampling resolution: an (index, bytes) sample is taken each time 1/64 of the retention byte limit has been applied.
  * The log may therefore keep up to that much less than the limit.
@@ -31,6 +47,8 @@ interface RetentionRuntime {
   /** The settings are read on every use, because they can be reconfigured. */
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
   readonly rules: Pick<NodeRules, 'compactableIndex' | 'leastBytesForPeers'>
+  readonly state: { readonly log: { readonly baseIndex: LogIndex; readonly lastIndex: LogIndex } }
+  readonly diskSpace: Pick<DiskSpace, 'spareBytes' | 'reserveBytes'>
 }
 
 /** The state of the stores at startup. */
@@ -39,6 +57,37 @@ interface Beginning {
   readonly snapshotIndex: LogIndex
   /** Size of the whole log; 0 if the store doesn't report it. */
   readonly logBytes: number
+}
+
+/** What the policy retains before one snapshot, as of the moment when that snapshot began. */
+export interface Trailing {
+  readonly lastIncludedIndex: LogIndex
+  /** The index up to which the policy's limits allow compaction. A large state may keep earlier entries. */
+  readonly allowedIndex: LogIndex
+  /** The index up to which limits that the user has set require compaction. */
+  readonly requiredIndex: LogIndex
+  /** The index up to which the log exceeds the limit for lagging peers. */
+  readonly expendableIndex: LogIndex
+}
+
+/** The sizes that the log is measured against, in bytes. */
+export interface StateSizes {
+  /** Size of the state, in memory or on disk; Infinity until it has been measured. */
+  readonly stateBytes: number
+  /** Disk space that a full snapshot would still take. */
+  readonly neededBytes: number
+}
+
+/** The fields of the core's `snapshotTaken` event. */
+export interface CompactionLimits {
+  readonly lastIncludedIndex: LogIndex
+  readonly compactableIndex: LogIndex
+  readonly expendableIndex: LogIndex
+}
+
+/** Whether the disk is so near its reserve that log and snapshots kept for peers must go. */
+export function isDiskShort({ spareBytes, reserveBytes }: RetentionRuntime['diskSpace']): boolean {
+  return spareBytes < reserveBytes * SHORT_SHARE
 }
 
 export class LogRetention {
@@ -52,31 +101,106 @@ export class LogRetention {
    * `trailingEntries` commands were applied after the oldest sample. Never empty.
    */
   readonly #weights: { readonly index: LogIndex; readonly weight: number }[] = [{ index: 0, weight: 0 }]
+  #costs: LogCosts
+  /** What is retained before the latest snapshot. */
+  #latest: Trailing
 
   constructor(runtime: RetentionRuntime, beginning: Beginning) {
+    const { snapshotIndex, logBytes } = beginning
+    const { baseIndex, lastIndex } = runtime.state.log
+    const policy = runtime.settings.snapshot
     this.#runtime = runtime
     this.#trailing = new LogTail(beginning)
     this.#forPeers = new LogTail(beginning)
+    // The entries before the snapshot are never read at startup, so they are assumed to be of the log's average size.
+    const entryCost = Math.max(ENTRY_COST_BYTES, logBytes / Math.max(1, lastIndex - baseIndex))
+    const cost = snapshotIndex * ENTRY_COST_BYTES
+    this.#costs = new LogCosts(Math.min(baseIndex, snapshotIndex), cost - (snapshotIndex - baseIndex) * entryCost)
+    this.#costs.extend(snapshotIndex, cost)
+    const byDefault = Math.max(snapshotIndex - policy.trailingEntries, this.#costs.baseWithin(policy.trailingBytes))
+    const allowedIndex = policy.isGiven.trailingEntries || policy.isGiven.trailingBytes ? 0 : byDefault
+    this.#latest = { lastIncludedIndex: snapshotIndex, allowedIndex, requiredIndex: 0, expendableIndex: 0 }
   }
 
-  /** Called after each entry. @param snapshotBytes - size of the latest snapshot */
-  onApplied(applied: Applied, snapshotBytes: number): void {
-    this.#trailing.extend(applied, trailingBytesOf(this.#runtime.settings.snapshot, snapshotBytes))
-    const leastBytes = this.#runtime.rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
-    const limitBytes = Math.max(leastBytes, 2 * snapshotBytes, 2 * this.bytesForPeers)
+  /** Called after each entry. */
+  onApplied(applied: Applied, stateBytes: number): void {
+    const { settings, rules } = this.#runtime
+    // By default, the state's size is applied at each compaction instead, so that the log shrinks with the state.
+    const scaleBytes = settings.snapshot.isGiven.trailingEntries ? stateBytes : 0
+    this.#trailing.extend(applied, trailingBytesOf(settings.snapshot, scaleBytes))
+    const leastBytes = rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
+    const limitBytes = Math.max(leastBytes, 2 * stateBytes, 2 * this.bytesForPeers)
     this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : leastBytes)
     const { appliedIndex: index, appliedWeight: weight = index } = applied
     if (weight !== index) this.#sampleWeight(index, weight)
+    this.#costs.extend(index, costOf(applied))
   }
 
-  /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
-  compactionLimits(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
-    this.onApplied(applied, snapshotBytes)
+  /** Called when a snapshot of the applied state begins. Pass the result to `taken`. */
+  began(applied: Applied, stateBytes: number): Trailing {
+    this.onApplied(applied, stateBytes)
     const { settings, rules } = this.#runtime
+    const { trailingEntries, isGiven } = settings.snapshot
     const { appliedIndex: lastIncludedIndex } = applied
-    const byEntries = Math.max(this.#weights[0]?.index ?? 0, lastIncludedIndex - settings.snapshot.trailingEntries)
-    const compactableIndex = rules.compactableIndex({ byEntries, byBytes: this.#trailing.baseIndex })
-    return { lastIncludedIndex, compactableIndex, expendableIndex: this.#forPeers.baseIndex }
+    const byEntries = Math.max(this.#weights[0]?.index ?? 0, lastIncludedIndex - trailingEntries)
+    const byBytes = this.#trailing.baseIndex
+    const allowedIndex = rules.compactableIndex({ byEntries, byBytes })
+    const byGivenBytes = isGiven.trailingBytes ? Math.min(allowedIndex, byBytes) : 0
+    const requiredIndex = isGiven.trailingEntries ? allowedIndex : byGivenBytes
+    return { lastIncludedIndex, allowedIndex, requiredIndex, expendableIndex: this.#forPeers.baseIndex }
+  }
+
+  /** Called when a local snapshot is durable. Returns how far the log may be compacted. */
+  taken(trailing: Trailing, sizes: StateSizes): CompactionLimits {
+    this.#latest = trailing
+    return this.#limits(sizes)
+  }
+
+  /** Called when the leader's snapshot has replaced the log. */
+  installed(lastIncludedIndex: LogIndex, applied: Applied): void {
+    this.#costs = new LogCosts(applied.appliedIndex, costOf(applied))
+    this.#latest = { lastIncludedIndex, allowedIndex: 0, requiredIndex: 0, expendableIndex: 0 }
+  }
+
+  /**
+   * Returns the limits for the latest snapshot if they have moved far enough from `current`, because the log has grown,
+   * the state has shrunk or the disk has filled; otherwise null.
+   */
+  tighterLimits(current: Omit<CompactionLimits, 'lastIncludedIndex'>, sizes: StateSizes): CompactionLimits | null {
+    const limits = this.#limits(sizes)
+    if (limits.expendableIndex > current.expendableIndex) return limits
+    if (limits.compactableIndex <= current.compactableIndex) return null
+    if (this.indexByDisk(sizes) > current.compactableIndex) return limits
+    const before = this.#costs.after(current.compactableIndex)
+    return before - this.#costs.after(limits.compactableIndex) >= before * COMPACTION_SHARE ? limits : null
+  }
+
+  /**
+   * Returns the index up to which the log must be compacted for the sake of disk space, whether or not a snapshot
+   * covers it. The log stays one reserve away from the reserve, and takes at most half of the remaining space. It also
+   * leaves space for a full snapshot, unless that wouldn't fit anyway: then only the log lets a follower catch up.
+   */
+  indexByDisk({ neededBytes }: StateSizes): LogIndex {
+    const { diskSpace, state } = this.#runtime
+    if (diskSpace.spareBytes === Number.POSITIVE_INFINITY) return 0
+    const usableBytes = this.#costs.after(state.log.baseIndex) + diskSpace.spareBytes
+    const halfBytes = (usableBytes - diskSpace.reserveBytes) / 2
+    const besideSnapshotBytes = usableBytes - neededBytes - diskSpace.reserveBytes * SHORT_SHARE
+    const limitBytes = besideSnapshotBytes > 0 ? Math.min(halfBytes, besideSnapshotBytes) : halfBytes
+    return this.#costs.baseWithin(Math.max(limitBytes, KEPT_ON_FULL_DISK.bytes))
+  }
+
+  #limits(sizes: StateSizes): CompactionLimits {
+    const { diskSpace, state } = this.#runtime
+    const { lastIncludedIndex, allowedIndex, requiredIndex, expendableIndex } = this.#latest
+    this.#costs.compacted(state.log.baseIndex)
+    const byPolicy = Math.max(requiredIndex, Math.min(allowedIndex, this.#costs.baseWithin(sizes.stateBytes)))
+    const despitePeers = isDiskShort(diskSpace) ? this.#costs.baseWithin(KEPT_ON_FULL_DISK.bytesForPeers) : 0
+    return {
+      lastIncludedIndex,
+      compactableIndex: Math.min(lastIncludedIndex, Math.max(byPolicy, this.indexByDisk(sizes))),
+      expendableIndex: Math.min(lastIncludedIndex, Math.max(expendableIndex, despitePeers)),
+    }
   }
 
   #sampleWeight(index: LogIndex, weight: number): void {
@@ -85,6 +209,11 @@ export class LogRetention {
     if (weight - (samples.at(-1)?.weight ?? 0) > trailingEntries / SAMPLES_PER_LIMIT) samples.push({ index, weight })
     while (samples[1] !== undefined && weight - samples[1].weight >= trailingEntries) samples.shift()
   }
+}
+
+/** Returns the cost of replaying everything applied so far, in bytes of snapshot. Only differences are meaningful. */
+function costOf({ appliedIndex, appliedBytes, appliedWeight = appliedIndex }: Applied): number {
+  return appliedBytes + appliedWeight * ENTRY_COST_BYTES
 }
 
 /** Tracks the newest applied entries that fit within a byte limit. */

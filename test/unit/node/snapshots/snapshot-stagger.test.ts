@@ -115,7 +115,7 @@ describe('staggered thresholds', () => {
         commits,
         transfers: { offer: async () => undefined },
       })
-      while (!schedule.isDue(0)) {
+      while (!schedule.isDue(0, false)) {
         log.appliedWeight = ++log.appliedIndex
         commits.receiptsRatio = log.appliedIndex / limitIndex
       }
