@@ -201,7 +201,8 @@ export class Journal {
   /** Removes spare files that exceed the limit or differ from the segment size. */
   async tidy(): Promise<void> {
     const { files, segmentBytes } = this.#options
-    const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === segmentBytes).slice(0, MAX_SPARES)
+    const maxSpares = await this.#maxSpares()
+    const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === segmentBytes).slice(0, maxSpares)
     // Never remove the spare file that has the next segment's name. Once a segment is sealed (closed), recovery
     // requires the next one to exist, even if it is empty.
     const next = segmentName(this.segment + 1)
@@ -226,6 +227,16 @@ export class Journal {
     await this.#file?.close()
     this.#file = null
     await this.#markFile.close()
+  }
+
+  /** Returns how many spare files to keep. Near the volume's reserve, that is only the one for the next segment. */
+  async #maxSpares(): Promise<number> {
+    const { files, segmentBytes } = this.#options
+    const space = this.#spares.length === 0 ? null : await files.storePlace?.space?.().catch(() => null)
+    if (space === null || space === undefined) return MAX_SPARES
+    const isShort = space.freeBytes < 2 * defaultReserveBytes(space) + MAX_SPARES * segmentBytes
+    if (!isShort) return MAX_SPARES
+    return this.#next === null ? 1 : 0
   }
 
   /**

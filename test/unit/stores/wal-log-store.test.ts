@@ -24,6 +24,29 @@ describe('WalLogStore', () => {
     expect(await next.read(1, 2, ALL)).toEqual([entry(1, 1, 3500), entry(2, 1, 30)])
   })
 
+  test.each([
+    [8, 900],
+    [1, 300],
+  ])(
+    'after a compaction, the WAL keeps %d of its free segments if %d of 1,000 MB are free',
+    async (spareCount, freeMb) => {
+      const space = async () => ({ freeBytes: freeMb * 1e6, totalBytes: 1e9 })
+      const storePlace = { lost: new Promise<Error>(() => undefined), warnings: [], space }
+      const disk = new VirtualFiles()
+      const files = Object.assign(
+        disk.attach(immediateAccess(disk), () => 1),
+        { storePlace },
+      )
+      const store = new WalLogStore({ directory: 'log', segmentBytes: SEGMENT_BYTES, files })
+      await store.open()
+      for (let index = 1; index <= 12; index++)
+        await store.write({ entries: [{ ...entry(index, 1, 3500), type: 'command' }] })
+      await store.write({ entries: [entry(13, 1, 1000)] })
+      await store.compact(12)
+      expect(store.sizeBytes).toBe((1 + spareCount) * SEGMENT_BYTES)
+    },
+  )
+
   test('WalLogStore rejects a write too large to read back at startup, before allocating memory for it', async () => {
     const store = openStore(new VirtualFiles())
     await store.open()
