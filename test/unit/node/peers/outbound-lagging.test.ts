@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { settle } from '../../../support/test-cluster.js'
-import { leader, range } from './outbound-leader.js'
+import { entry, leader, range } from './outbound-leader.js'
 
 describe('Outbound with a lagging peer', () => {
   test('the leader merges consecutive entries queued for a lagging follower into one disk read, up to the maximum number of entries per message', async () => {
@@ -18,6 +18,27 @@ describe('Outbound with a lagging peer', () => {
       [7, 8, 13],
       [13, 14, 19],
       [19, 20, 20],
+    ])
+  })
+
+  test.each([
+    ['twice what the log has grown since the last read', 1_000, 8],
+    ['no more than its byte window', 50, 7],
+  ])('a lagging follower is sent %s, in messages of the usual size', async (_, inflightBytes, last) => {
+    const limits = { appendEntries: 2, appendBytes: 20, inflightBytes }
+    const { outbound, state, cache, spans, acknowledge } = await leader(limits, 20)
+    state.progress.get('b')!.state = 'replicate'
+    for (let first = 1; first < 19; first += 2) outbound.send([{ to: 'b', message: range(first, first + 1) }])
+    await settle()
+    cache.append([21, 22, 23].map((index) => entry(index, 5, 10)))
+    state.log.lastIndex = 23
+    acknowledge(2)
+    await settle()
+    expect(spans()).toEqual([
+      [0, 1, 2],
+      [2, 3, 4],
+      [4, 5, 6],
+      [6, 7, last],
     ])
   })
 
