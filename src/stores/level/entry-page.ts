@@ -1,12 +1,13 @@
 // Reads one page of log entries with a new iterator, and distinguishes an I/O error from a missing entry.
 import type { LogIndex } from '../../core/types.js'
+import { sliceBytesOf } from '../read-slices.js'
 import { BYTES, type LevelDatabase } from './database.js'
 import { keyOf, TABLE } from './keys.js'
 
-/** Maximum number of entries per iterator call. */
+/** Maximum number of entries per iterator call of a scan. */
 export const PAGE_ENTRIES = 256
-/** Maximum bytes per iterator call, which always returns at least one entry. */
-const PAGE_BYTES = 256 * 1024
+/** A page of a read holds at most one entry for each this many of its bytes, because small entries take time too. */
+const MIN_ENTRY_BYTES = 256
 
 /**
  * The caller's response to a record: `more` asks for the next record, `enough` ends the read, and `mismatch` means that
@@ -20,12 +21,13 @@ export type Taken = 'more' | 'enough' | 'mismatch'
  */
 export async function readPage(
   database: LevelDatabase,
-  { first, last }: { readonly first: LogIndex; readonly last: LogIndex },
+  { first, last, maxBytes }: { readonly first: LogIndex; readonly last: LogIndex; readonly maxBytes: number },
   take: (key: Uint8Array, record: Uint8Array) => Taken,
 ): Promise<Taken> {
-  const count = Math.min(PAGE_ENTRIES, last - first + 1)
+  const pageBytes = sliceBytesOf(maxBytes)
+  const count = Math.min(Math.floor(pageBytes / MIN_ENTRY_BYTES), last - first + 1)
   const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count) }
-  const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: PAGE_BYTES })
+  const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: pageBytes })
   try {
     let taken: Taken = 'mismatch'
     for (const [key, record] of await iterator.nextv(count)) {

@@ -414,8 +414,10 @@ export class LevelLogStore implements LogStore {
     }
     try {
       let taken: Taken = 'more'
-      while (taken === 'more' && first + found.length <= end)
-        taken = await this.#fence.read(() => readPage(this.#database, { first: first + found.length, last: end }, take))
+      while (taken === 'more' && first + found.length <= end) {
+        const rest = { first: first + found.length, last: end, maxBytes: maxBytes - bytes }
+        taken = await this.#fence.read(() => readPage(this.#database, rest, take))
+      }
       return taken === 'mismatch' ? null : found
     } catch (error) {
       throw databaseFailure(this.#location, `Reading the entries ${first}..${end}`, error)
