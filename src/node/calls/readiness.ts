@@ -1,6 +1,6 @@
 // Tracks whether this node could serve a linearizable read without catching up: it is a member, knows a leader, and has
 // applied everything that was committed when it first heard from that leader. An internal probe read verifies this once
-// per leader and term.
+// per leader and term, and again after the node has lost its leader or fallen far behind.
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId, Term } from '../../core/types.js'
 import type { ReadCall } from './read-call.js'
@@ -12,6 +12,9 @@ interface Leadership {
   readonly term: Term
   readonly leaderId: NodeId
 }
+
+/** A follower is far behind if its log lacks entries that were committed this many election timeouts ago. */
+export const FAR_BEHIND_TIMEOUTS = 10
 
 const PROBE_OPTIONS = {
   consistency: 'linearizable',
@@ -42,7 +45,7 @@ export class Readiness {
     return this.#proven !== null && this.#isCurrent(this.#proven)
   }
 
-  /** Starts a new probe if the leader or term has changed. */
+  /** Starts a new probe if the leader or term has changed, or if this node is no longer far behind. */
   probeLeader(): void {
     // This runs on every turn, so it must be cheap when nothing has changed.
     if (this.#isCurrent(this.#probed)) return
@@ -50,6 +53,7 @@ export class Readiness {
     this.#probe?.reject(undefined)
     this.#probe = undefined
     this.#probed = leadership
+    this.#proven = null
     if (leadership === null) return
     try {
       this.#probe = this.#reads.read(() => {
@@ -62,10 +66,10 @@ export class Readiness {
     }
   }
 
-  /** Returns the current leader and term; null if there is no leader or this node isn't a member. */
+  /** Returns the current leader and term; null if there is no leader, or this node isn't a member or is far behind. */
   #leadership(): Leadership | null {
     const { leaderId, currentTerm: term } = this.#runtime.state
-    return leaderId === null || !this.#isActiveMember() ? null : { term, leaderId }
+    return leaderId === null || !this.#isActiveMember() || this.#isFarBehind() ? null : { term, leaderId }
   }
 
   /** Whether this node is a member of a cluster that has finished bootstrapping. */
@@ -78,10 +82,22 @@ export class Readiness {
     return this.#isMember && !this.#runtime.isBootstrapping
   }
 
+  /**
+   * Whether replication to this node lags far behind the leader. The lag is measured in time, because heavy load makes
+   * a healthy follower lag by many entries. Entries that only wait to be applied don't count: overload gives every node
+   * such a backlog, and would make them all unready.
+   */
+  #isFarBehind(): boolean {
+    const { state, settings } = this.#runtime
+    const { freshPending: known } = state
+    if (known === null || state.commitIndex >= known.commitIndex || state.role === 'leader') return false
+    return state.now - known.at >= FAR_BEHIND_TIMEOUTS * settings.electionTimeoutMs
+  }
+
   /** Whether `known` matches the current leader and term. */
   #isCurrent(known: Leadership | null): boolean {
     const { leaderId, currentTerm } = this.#runtime.state
-    if (leaderId === null || !this.#isActiveMember()) return known === null
+    if (leaderId === null || !this.#isActiveMember() || this.#isFarBehind()) return known === null
     return known !== null && known.term === currentTerm && known.leaderId === leaderId
   }
 }

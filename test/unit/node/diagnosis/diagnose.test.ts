@@ -76,12 +76,12 @@ test('diagnose reports a slow disk until a minute after its last slow write', as
   expect(findingsOf(...nodesOf(cluster))).toEqual([])
 })
 
-test('diagnose does not report a lagging member within its 30 s grace period', async () => {
+test('diagnose reports a lagging member only as not ready within its 30 s grace period', async () => {
   const cluster = await startCluster()
   cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
   await cluster.settled(cluster.leader.propose(bytes(1)))
   await cluster.clock.run(20_000)
-  expect(findingsOf(...nodesOf(cluster))).toEqual([])
+  expect(findingsOf(...nodesOf(cluster))).toMatchObject([{ kind: 'waiting', members: ['b'] }])
 })
 
 test('diagnose names the isolated node in a symmetric partition, even if it was the leader', async () => {

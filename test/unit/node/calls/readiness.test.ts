@@ -1,0 +1,55 @@
+// When a follower that was ready stops being ready, and when it is ready again.
+import { afterEach, describe, expect, test } from 'vitest'
+import { FAR_BEHIND_TIMEOUTS } from '../../../../src/node/calls/readiness.js'
+import { bytes, TestCluster } from '../../../support/test-cluster.js'
+
+const FAR_BEHIND_MS = FAR_BEHIND_TIMEOUTS * 150
+
+let cluster: TestCluster
+afterEach(() => cluster.stop())
+
+describe('Readiness', () => {
+  test('a follower that hears its leader but lacks committed entries for ten election timeouts is not ready until it has caught up', async () => {
+    cluster = await new TestCluster().start()
+    const { leader, network, clock } = cluster
+    const follower = cluster.followers[0]!
+    network.isLost = ({ to, message }) => to === follower.id && message.type === 'appendEntries'
+    await cluster.settled(leader.propose(bytes(1)))
+    await clock.run(FAR_BEHIND_MS - 200)
+    expect(follower.status().ready).toBe(true)
+    await clock.run(400)
+    expect(follower.status()).toMatchObject({ ready: false, explanation: expect.stringContaining('catching up') })
+    network.heal()
+    await cluster.settled(follower.ready())
+    expect(follower.status().lastApplied).toBe(leader.status().commitIndex)
+  })
+
+  test('a follower that returns to the same leader after a partition is not ready until it has caught up', async () => {
+    cluster = await new TestCluster().start()
+    const { leader, network, clock } = cluster
+    const follower = cluster.followers[0]!
+    network.isolate(follower.id)
+    await cluster.settled(leader.propose(bytes(1)))
+    await clock.run(600)
+    network.isLost = ({ to, message }) => to === follower.id && message.type === 'appendEntries'
+    await clock.run(200)
+    expect(follower.status()).toMatchObject({ ready: false, leader: { id: leader.id } })
+    network.heal()
+    await cluster.settled(follower.ready())
+  })
+
+  test('a follower stays ready under steady writes, although it always lacks the newest entries', async () => {
+    cluster = await new TestCluster().start()
+    const { leader, network, clock } = cluster
+    const follower = cluster.followers[0]!
+    const seen = new Set<boolean>()
+    network.latencyMs = 30
+    for (let elapsedMs = 0; elapsedMs < 2 * FAR_BEHIND_MS; elapsedMs += 10) {
+      leader.propose(bytes(1)).catch(() => undefined)
+      await clock.run(10)
+      seen.add(follower.status().ready)
+    }
+    expect([...seen]).toEqual([true])
+    expect(follower.status().lastApplied).toBeLessThan(leader.status().commitIndex)
+  })
+})
