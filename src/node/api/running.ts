@@ -60,7 +60,7 @@ export interface Running {
 
   /**
    * Resolves once this node can serve: it is a member, knows a leader, and has applied everything that was committed when it first heard
-   * from that leader. Without `timeoutMs` it waits indefinitely.
+   * from that leader, and its log doesn't lag by ten election timeouts. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT (the message says what is missing), RAFT_ABORTED, RAFT_STOPPED
    * @example
    * await node.ready({ timeoutMs: 10_000 })
