@@ -5,7 +5,6 @@
 import type { LogIndex } from '../../core/types.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import type { DiskSpace } from '../space/disk-space.js'
 import { LogCosts } from './log-costs.js'
 
 const MIB = 1024 * 1024
@@ -48,7 +47,7 @@ interface RetentionRuntime {
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
   readonly rules: Pick<NodeRules, 'compactableIndex' | 'leastBytesForPeers'>
   readonly state: { readonly log: { readonly baseIndex: LogIndex; readonly lastIndex: LogIndex } }
-  readonly diskSpace: Pick<DiskSpace, 'spareBytes' | 'reserveBytes'>
+  readonly diskSpace: { readonly spareBytes: number; readonly reserveBytes: number }
 }
 
 /** The state of the stores at startup. */
