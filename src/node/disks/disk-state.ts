@@ -29,6 +29,7 @@ export interface DiskOwner {
   /** Whether a state on disk must be left out of a snapshot. The snapshot is identified by its abort signal. */
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
   readonly logProgress?: ProgressLog
+  readonly reserveBytes?: number | undefined
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
 }
@@ -118,7 +119,7 @@ export class DiskState implements Machine {
     this.#owner = owner
     const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
     const logProgress: ProgressLog = (fields, message) => owner.logProgress?.({ state: name, ...fields }, message)
-    const context: NodeOpenContext = { folder, reportCorruption, logProgress }
+    const context: NodeOpenContext = { folder, reportCorruption, logProgress, reserveBytes: owner.reserveBytes }
     let receipts: readonly Receipt[]
     try {
       receipts = decodeAll(await this.#disk.open(context))

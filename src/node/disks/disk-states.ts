@@ -33,6 +33,8 @@ export class DiskStates implements DiskOwner {
   keepAfter: LogIndex = 0
   /** Set before `open` if there is a logger. */
   logProgress: ProgressLog = ignore
+  /** The configured disk reserve. Set before `open`. */
+  reserveBytes: number | undefined
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** Each state's stored commit records (receipts), kept from `open` until `check` has verified them. */
