@@ -6,6 +6,7 @@ export type {
   ChangesOptions,
   DatabaseEncodings,
   EntriesOptions,
+  KeyRangeOptions,
   KeyspaceOptions,
   LevelChange,
   LevelSource,

@@ -142,6 +142,12 @@ export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
   readonly sublevel?: AbstractSublevel<any, any, K, V> | undefined
 }
 
+/** Options of `ReplicatedLevel.approximateSize` and `ReplicatedLevel.compactRange`. */
+export interface KeyRangeOptions<K> {
+  /** The encoding of `start` and `end`: a name or an encoding object. @defaultValue the database's key encoding */
+  readonly keyEncoding?: string | Transcoder.PartialEncoding<K> | undefined
+}
+
 /** Options of `ReplicatedLevel.changes`. */
 export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
   /**

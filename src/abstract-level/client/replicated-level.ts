@@ -18,6 +18,7 @@ import { KeySpace } from '../keys.js'
 import { type Sealed, valueOf } from '../state/records.js'
 import type {
   ChangesOptions,
+  KeyRangeOptions,
   KeyspaceOptions,
   LevelChange,
   LevelSource,
@@ -198,6 +199,29 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     })
   }
 
+  /**
+   * Estimates the bytes that the keys from `start` up to but excluding `end` use on this member's disk, as in
+   * classic-level. It includes deleted data that is not yet compacted, and may exclude the last 16 MiB of writes.
+   * @throws LevelError
+   */
+  async approximateSize<Key = K>(start: Key, end: Key, options?: KeyRangeOptions<Key>): Promise<number> {
+    if (this.status === 'opening') return this.deferAsync(() => this.approximateSize(start, end, options))
+    const [gte, lt] = this.#boundsOf([start, end], options)
+    return await this.#link.store.approximateSize({ gte, lt })
+  }
+
+  /**
+   * Frees the space of the deleted and overwritten data from `start` to `end`, inclusive, on this member only. It covers
+   * every write that a read would see. Each member also compacts deleted data by itself, so this is rarely needed.
+   * @throws LevelError LEVEL_IO_ERROR if the disk has too little free space for a compaction
+   */
+  async compactRange<Key = K>(start: Key, end: Key, options?: KeyRangeOptions<Key>): Promise<void> {
+    if (this.status === 'opening') return this.deferAsync(() => this.compactRange(start, end, options))
+    const [first, last] = this.#boundsOf([start, end], options)
+    await this.#link.barrier()
+    await this.#link.store.compactRange({ first, last })
+  }
+
   /** @internal */
   protected async _close(): Promise<void> {
     this.#endFeeds()
@@ -279,6 +303,13 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     return new Snapshot(options, this.#link.store, this.#reads.view())
   }
 
+  #boundsOf<Key>([start, end]: readonly [Key, Key], options: KeyRangeOptions<Key> | undefined): [string, string] {
+    if (start === undefined || end === undefined) throw new TypeError("The arguments 'start' and 'end' are required")
+    if (this.status !== 'open') throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
+    const keys = coderOf<Key>(options?.keyEncoding ?? this.keyEncoding())
+    return [this.#space.keyOf(keys.encode(start)), this.#space.keyOf(keys.encode(end))]
+  }
+
   #endFeeds(): void {
     this.#opened.abort()
     this.#opened = new AbortController()
@@ -320,7 +351,7 @@ function manifestFor({ consistency }: Link): object {
     explicitSnapshots: true,
     getSync: consistency === 'local',
     signals: { iterators: true },
-    additionalMethods: { update: true, transact: true, changes: true },
+    additionalMethods: { update: true, transact: true, changes: true, approximateSize: true, compactRange: true },
   }
 }
 

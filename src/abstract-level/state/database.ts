@@ -11,8 +11,34 @@ export type Operation =
   | { readonly type: 'put'; readonly key: string; readonly value: Buffer }
   | { readonly type: 'del'; readonly key: string }
 
+/** One of LevelDB's table files. */
+export interface Table {
+  readonly level: number
+  readonly sizeBytes: number
+  /** The table's first key. It may be inexact, so use it only as a hint. */
+  readonly firstKey: string
+}
+
+/** The table files of a database. */
+export interface Tables {
+  /** The size at which LevelDB ends a table. */
+  readonly tableBytes: number
+  list(): Table[]
+  /** Estimates the bytes that the tables use for a range of LevelDB keys. */
+  sizeOf(gte: string, lt: string): Promise<number>
+  /** Measures the free space on the volume, and the part of it that optional work must leave free. */
+  space(): Promise<{ readonly freeBytes: number; readonly reserveBytes: number }>
+  /**
+   * Starts to compact the LevelDB keys `first..last`. This flushes the memtable, so it counts as a write until the
+   * returned promise resolves. From then on, writes may continue.
+   */
+  startCompaction(first: string, last: string): Promise<{ readonly done: Promise<void> }>
+}
+
 export interface Database {
   readonly reader: Reader
+  /** Omitted by a database in memory, which needs neither compaction nor verification. */
+  readonly tables?: Tables
   /** Writes the operations atomically, and resolves once they are durable. Calls never overlap. */
   write(operations: readonly Operation[]): Promise<void>
   close(): Promise<void>

@@ -2,9 +2,9 @@
 // iterators. This rule (the fence) avoids the bug google/leveldb#320 in classic-level's LevelDB 1.20. If a snapshot is
 // older than a write in a compaction's input tables, the compaction keeps several versions of a key, and may split them
 // over two tables. A later compaction can then expose the old version, or undo a deletion. The rule suffices because a
-// write reaches a table only after the next write has begun.
+// write reaches a table only after the next write has begun. The start of a requested compaction counts as a write.
 import type { AbstractSnapshot } from 'abstract-level'
-import type { Database, Operation, Reader } from './database.js'
+import type { Database, Reader } from './database.js'
 
 /**
  * Which content a read returns: the latest, or the content before the last write. `previous` requires that the last
@@ -41,18 +41,18 @@ export class FencedDatabase {
   }
 
   /**
-   * Waits for the reads in progress, and then writes. Reads that start after this call don't wait for the write, and
+   * Waits for the reads in progress, and then calls `write`. Reads that start after this call don't wait for the write, and
    * don't delay it. Calls never overlap.
    * @param options - `keepsPrevious` keeps the content from before this write readable until the next write
    */
-  async write(
-    operations: readonly Operation[],
+  async asWrite(
+    write: () => Promise<void>,
     { keepsPrevious = false }: { readonly keepsPrevious?: boolean } = {},
   ): Promise<void> {
     const expired = this.#previous
     this.#previous = keepsPrevious ? this.#database.reader.snapshot() : undefined
     await Promise.allSettled(this.#reads)
     await expired?.close()
-    await this.#database.write(operations)
+    await write()
   }
 }

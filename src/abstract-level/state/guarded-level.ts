@@ -15,7 +15,8 @@ import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.
 import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { hasCode } from '../../values.js'
 import { notOpenError } from '../errors.js'
-import type { Database, Operation } from './database.js'
+import type { Database, Operation, Tables } from './database.js'
+import { levelTables, tableBytesFor } from './level-tables.js'
 
 export interface GuardedLevelOptions {
   /** Size of LevelDB's cache of uncompressed blocks. */
@@ -25,6 +26,8 @@ export interface GuardedLevelOptions {
    * verified.
    */
   readonly verifiedBytes: number
+  /** The node's disk reserve; undefined for the default. */
+  readonly reserveBytes?: number | undefined
 }
 
 const MIB = 1024 * 1024
@@ -38,6 +41,7 @@ const TUNING = {
   // Small blocks are faster to decompress on a cache miss, but need a larger index.
   blockSize: 8 * 1024,
 }
+type Tuning = typeof TUNING & { readonly cacheSize: number }
 /** A file that counts crashes: each start appends one byte, and a clean close or a full verification resets it. */
 const STARTS = 'unclosed-starts'
 /** LevelDB aborts the process on some damaged blocks, so after this many crashes in a row every table is verified. */
@@ -53,7 +57,8 @@ interface Opened {
 
 export class GuardedLevel implements Database {
   readonly location: string
-  readonly #cacheBytes: number
+  readonly tables: Tables
+  readonly #tuning: Tuning
   /**
    * The open LevelDB. When it is reopened, this field changes only after the reopening is complete. Until then LevelDB
    * may lack the writes of a write-ahead log file that it skipped, and must not be read.
@@ -61,16 +66,28 @@ export class GuardedLevel implements Database {
   #opened: Opened
   /** Whether LevelDB rejects every write until it is reopened. */
   #mustReopen = false
+  /** Set once a write has failed. It may have left part of a record in the journal, which would hide later writes. */
+  #failure: { readonly error: unknown } | null = null
 
-  private constructor(location: string, cacheBytes: number, opened: Opened) {
+  private constructor(location: string, tuning: Tuning, opened: Opened, reserveBytes: number | undefined) {
     this.location = location
-    this.#cacheBytes = cacheBytes
+    this.#tuning = tuning
     this.#opened = opened
+    this.tables = levelTables(location, {
+      level: () => this.reader,
+      tableBytes: tuning.maxFileSize,
+      reserveBytes,
+      around: (compact) => this.#opened.journal.compact(compact),
+    })
   }
 
   /** Opens the database in `location`, or creates one. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; LevelDB's errors */
-  static async open(location: string, { cacheBytes, verifiedBytes }: GuardedLevelOptions): Promise<GuardedLevel> {
+  static async open(location: string, options: GuardedLevelOptions): Promise<GuardedLevel> {
+    const { cacheBytes, verifiedBytes, reserveBytes } = options
     await ensureDirectory(location)
+    const maxFileSize = await tableBytesFor(location, TUNING.maxFileSize)
+    const writeBufferSize = Math.min(TUNING.writeBufferSize, 2 * maxFileSize)
+    const tuning = { ...TUNING, maxFileSize, writeBufferSize, cacheSize: cacheBytes }
     const crashes = await retryOnExhaustion(() => crashesIn(location))
     const isSuspect = crashes >= MAX_CRASHES
     if (isSuspect) {
@@ -81,9 +98,9 @@ export class GuardedLevel implements Database {
     const opened = await retryOnExhaustion(async () => {
       const verified = await verify(location, isSuspect ? Number.POSITIVE_INFINITY : verifiedBytes)
       await writeFile(join(location, STARTS), '.'.repeat(isSuspect ? 1 : crashes + 1))
-      return await openVerified(location, verified, cacheBytes)
+      return await openVerified(location, verified, tuning)
     }, lacksFiles)
-    return new GuardedLevel(location, cacheBytes, opened)
+    return new GuardedLevel(location, tuning, opened, reserveBytes)
   }
 
   get reader(): Level<string, Buffer> {
@@ -91,6 +108,7 @@ export class GuardedLevel implements Database {
   }
 
   async write(operations: readonly Operation[]): Promise<void> {
+    if (this.#failure !== null) throw this.#failure.error
     // A write that failed for lack of file descriptors has not reached the disk, so it is safe to retry.
     await retryOnExhaustion(async () => {
       if (this.#mustReopen) await this.#reopen()
@@ -100,6 +118,7 @@ export class GuardedLevel implements Database {
         )
       } catch (error) {
         this.#mustReopen = lacksFiles(error)
+        if (!this.#mustReopen) this.#failure = { error }
         throw error
       }
     }, lacksFiles)
@@ -127,7 +146,7 @@ export class GuardedLevel implements Database {
     // Check for free file descriptors before closing the database, so that reads keep working during a shortage.
     await needDescriptors(this.location, OPENING_FILES)
     await this.#closeFiles()
-    this.#opened = await openVerified(this.location, await verify(this.location, 0), this.#cacheBytes)
+    this.#opened = await openVerified(this.location, await verify(this.location, 0), this.#tuning)
     this.#mustReopen = false
   }
 }
@@ -160,8 +179,8 @@ export async function verify(folder: string, verifiedBytes: number): Promise<Ver
   return await verifyDatabase(folder, verifiedBytes, { folder }, { verifiesIndexes: true }).catch(failDamaged)
 }
 
-async function openVerified(folder: string, verified: VerifiedJournals | null, cacheSize: number): Promise<Opened> {
-  const options = { ...TUNING, cacheSize, keyEncoding: 'utf8', valueEncoding: 'buffer' }
+async function openVerified(folder: string, verified: VerifiedJournals | null, tuning: Tuning): Promise<Opened> {
+  const options = { ...tuning, keyEncoding: 'utf8', valueEncoding: 'buffer' }
   const level = await openWithJournals<string, Buffer>(folder, verified, options).catch(failDamaged)
   try {
     return { level, journal: new JournalWriter(folder, await newestJournal(folder), { lock: NO_LOCK }) }

@@ -60,7 +60,7 @@ export class LevelDatabases implements Databases {
   }
 
   openScratch(): Promise<Database> {
-    return openScratchLevel(this.#nextLocation())
+    return openScratchLevel(this.#nextLocation(), this.#options.reserveBytes)
   }
 
   async makeCurrent(database: Database): Promise<void> {

@@ -73,8 +73,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     if (cacheBytes >= 2 ** 32) refuse(`cacheBytes is ${cacheBytes}: LevelDB takes less than 4 GiB`)
     if (verifiedBytes !== Number.POSITIVE_INFINITY) checkCount('verifiedBytes', verifiedBytes, 0)
     if ('apply' in new.target.prototype) refuse('a subclass of LevelState has a method `apply`: name it `execute`')
-    const onDisk = (folder: string | undefined): LevelDatabases =>
-      new LevelDatabases(folder, { cacheBytes, verifiedBytes })
+    const onDisk = (folder: string | undefined, reserveBytes?: number): LevelDatabases =>
+      new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
     this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
     storeOfState.set(this, this.#store)
     this.disk = this.#store.disk

@@ -4,16 +4,17 @@
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import type { NodeOpenContext } from '../../node/disks/open-context.js'
+import type { NodeOpenContext, ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
 import { fromReadError, isShortage, notOpenError } from '../errors.js'
-import { ALL_KEYS } from '../keys.js'
+import { ALL_KEYS, type Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import { ChangeLog, type Writes } from './change-log.js'
 import type { Database, Databases, Operation } from './database.js'
+import { DELETED_RANGES_KEY, type Span } from './deleted-ranges.js'
 import { Generations } from './generations.js'
 import type { Direction } from './pinned-scan.js'
 import {
@@ -28,7 +29,10 @@ import {
   type Sealed,
   type Summary,
   SUMMARY_KEY,
+  VALUES,
+  WITNESSES,
 } from './records.js'
+import { Scrubber } from './scrubber.js'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.js'
 import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
@@ -36,7 +40,7 @@ import { ViewBudget } from './view-budget.js'
 import { WriteBuffer } from './write-buffer.js'
 
 export interface LevelStoreOptions {
-  readonly databasesIn: (folder: string | undefined) => Databases
+  readonly databasesIn: (folder: string | undefined, reserveBytes?: number) => Databases
   readonly feedBytes: number
 }
 
@@ -44,12 +48,15 @@ export interface LevelStoreOptions {
 interface Opened {
   readonly databases: Databases
   readonly reportCorruption: StateOpenContext['reportCorruption']
+  readonly log: ProgressLog
   database: VersionedDatabase
   /** The database that holds the last commit. After a restore, it is the old database until the next commit. */
   committed: VersionedDatabase
   /** The write buffers, newest first: one takes new writes, and another exists while a commit is storing it. */
   layers: readonly [Layer, ...Layer[]]
   receiptKeys: string[]
+  /** Called when the next commit ends, or the store closes. */
+  readonly commitWaiters: (() => void)[]
 }
 
 export class LevelStore {
@@ -69,6 +76,7 @@ export class LevelStore {
   readonly #generations = new Generations<VersionedDatabase>()
   readonly #views = new ViewBudget()
   #opened: Opened | null = null
+  #scrubber: Scrubber | undefined
   #summary: Summary = { hash: 0, index: 0 }
 
   constructor({ databasesIn, feedBytes }: LevelStoreOptions) {
@@ -163,6 +171,37 @@ export class LevelStore {
     return new View(database.pin(scan), layers, this.#summary, { failure, release })
   }
 
+  /** Estimates the bytes that the table files use for a range of keys. @throws LevelError */
+  async approximateSize({ gte, lt }: Pick<Range, 'gte' | 'lt'>): Promise<number> {
+    const opened = this.#required()
+    const { tables } = opened.database.database
+    if (tables === undefined) return 0
+    try {
+      const [values, witnesses] = await Promise.all([
+        tables.sizeOf(VALUES + gte, VALUES + lt),
+        tables.sizeOf(WITNESSES + gte, WITNESSES + lt),
+      ])
+      return values + witnesses
+    } catch (error) {
+      throw this.#failure(opened, error)
+    }
+  }
+
+  /** Compacts the keys `first..last`, once the writes applied so far are committed. @throws LevelError */
+  async compactRange({ first, last }: Span): Promise<void> {
+    const opened = this.#required()
+    const { database } = opened
+    const buffers = buffersOf(opened.layers).filter(({ sizeBytes }) => sizeBytes > 0)
+    while (opened === this.#opened && opened.layers.some(({ buffer }) => buffers.includes(buffer)))
+      await new Promise<void>((resolve) => opened.commitWaiters.push(resolve))
+    try {
+      if (first <= last) await database.compactor?.compact({ first: VALUES + first, last: VALUES + last })
+    } catch (error) {
+      // A restore has replaced the database with one that holds no deleted data.
+      if (database === opened.database) throw this.#failure(opened, error)
+    }
+  }
+
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const view = this.view(ALL_KEYS)
     try {
@@ -174,7 +213,7 @@ export class LevelStore {
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const opened = this.#required()
-    const next = this.#hold(await opened.databases.openNext().catch(failRestore), opened.databases)
+    const next = this.#hold(await opened.databases.openNext().catch(failRestore), opened)
     try {
       this.#summary = await fill(next.database, chunks)
     } catch (error) {
@@ -185,24 +224,42 @@ export class LevelStore {
     opened.database = next
     opened.layers = [{ buffer: new WriteBuffer() }]
     opened.receiptKeys = []
+    this.#startScrubber(opened)
     this.changes.reset(this.#summary)
   }
 
-  async #open({ folder, reportCorruption, logProgress = ignore }: NodeOpenContext): Promise<Uint8Array[]> {
-    const databases = this.#databasesIn(folder)
-    const database = this.#hold(await databases.openCurrent(logProgress), databases)
+  async #open({
+    folder,
+    reportCorruption,
+    reserveBytes,
+    logProgress: log = ignore,
+  }: NodeOpenContext): Promise<Uint8Array[]> {
+    const databases = this.#databasesIn(folder, reserveBytes)
+    const database = this.#hold(await databases.openCurrent(log), { databases, log })
     const { reader } = database.database
     const records = await retryOnExhaustion(
-      () => reader.iterator({ gte: SUMMARY_KEY, lt: RECEIPTS.lt }).all(),
+      () => reader.iterator({ gte: SUMMARY_KEY, lte: DELETED_RANGES_KEY }).all(),
       lacksFiles,
     )
     const summary = records.find(([key]) => key === SUMMARY_KEY)?.[1]
-    const receipts = records.filter(([key]) => key >= RECEIPTS.gte)
+    const receipts = records.filter(([key]) => key >= RECEIPTS.gte && key < RECEIPTS.lt)
     if ((summary === undefined) !== (receipts.length === 0)) throw corruptionError()
     this.#summary = summary === undefined ? { hash: 0, index: 0 } : decodeSummary(summary)
     const layers = [{ buffer: new WriteBuffer() }] as const
     const receiptKeys = receipts.map(([key]) => key)
-    this.#opened = { databases, reportCorruption, database, committed: database, layers, receiptKeys }
+    const opened = {
+      databases,
+      reportCorruption,
+      log,
+      database,
+      committed: database,
+      layers,
+      receiptKeys,
+      commitWaiters: [],
+    }
+    this.#opened = opened
+    database.compactor?.resume(records.find(([key]) => key === DELETED_RANGES_KEY)?.[1])
+    this.#startScrubber(opened)
     this.changes.reset(this.#summary)
     return receipts.map(([, receipt]) => receipt)
   }
@@ -224,6 +281,7 @@ export class LevelStore {
     operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary) })
     await database.commit(operations, stored.buffer.keys())
     opened.layers = [next]
+    for (const resolve of opened.commitWaiters.splice(0)) resolve()
     if (database === committed) return
     await opened.databases.makeCurrent(database.database)
     opened.committed = database
@@ -231,13 +289,24 @@ export class LevelStore {
   }
 
   async #close(): Promise<void> {
+    for (const resolve of this.#opened?.commitWaiters ?? []) resolve()
+    this.#scrubber?.stop()
     this.#opened = null
     this.changes.reset(this.#summary)
     await this.#generations.close()
   }
 
-  #hold(database: Database, databases: Databases): VersionedDatabase {
-    return this.#generations.hold(new VersionedDatabase(database, databases))
+  #hold(database: Database, { databases, log }: Pick<Opened, 'databases' | 'log'>): VersionedDatabase {
+    return this.#generations.hold(new VersionedDatabase(database, databases, log))
+  }
+
+  #startScrubber(opened: Opened): void {
+    if (opened !== this.#opened) return
+    const { database, reportCorruption, log } = opened
+    const tables = database.database.tables?.list()
+    this.#scrubber?.stop()
+    this.#scrubber =
+      tables && new Scrubber({ tables, readPage: (range, count) => database.page(range, count), reportCorruption, log })
   }
 
   #required(): Opened {

@@ -1,13 +1,18 @@
 // A LevelDB for data that no restart needs. Its writes aren't synced, and its files are never opened a second time.
+// It is optional work, so it refuses writes that would use the node's disk reserve.
 import { rm } from 'node:fs/promises'
 import { Level } from 'level'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
-import type { Database } from './database.js'
+import type { Database, Operation } from './database.js'
 import { writeEncoded } from './guarded-level.js'
+import { levelTables } from './level-tables.js'
+
+/** LevelDB's default size of a table. */
+const TABLE_BYTES = 2 * 1024 * 1024
 
 /** Creates the database in `location`. Closing it deletes it. @throws LevelDB's errors */
-export function openScratchLevel(location: string): Promise<Database> {
+export function openScratchLevel(location: string, reserveBytes: number | undefined): Promise<Database> {
   return retryOnExhaustion(async () => {
     const level = new Level<string, Buffer>(location, { keyEncoding: 'utf8', valueEncoding: 'buffer' })
     const destroy = async (): Promise<void> => {
@@ -18,6 +23,14 @@ export function openScratchLevel(location: string): Promise<Database> {
       await destroy()
       throw error
     })
-    return { reader: level, write: (operations) => writeEncoded(level, operations, {}), close: destroy, destroy }
+    const tables = levelTables(location, { level: () => level, tableBytes: TABLE_BYTES, reserveBytes })
+    const write = async (operations: readonly Operation[]): Promise<void> => {
+      const space = await tables.space()
+      const sizeBytes = operations.reduce((sum, each) => sum + (each.type === 'put' ? each.value.length : 0), 0)
+      if (space.freeBytes - sizeBytes < space.reserveBytes)
+        throw new Error(`${space.freeBytes} bytes are free on the disk, and its reserve is ${space.reserveBytes}`)
+      await writeEncoded(level, operations, {})
+    }
+    return { reader: level, tables, write, close: destroy, destroy }
   }, lacksFiles)
 }

@@ -2,8 +2,11 @@
 // in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
 // verified like an ordinary value. An undo entry holds a commit's version, and the checksum and size (the witness) of
 // the key's value before that commit. The old value itself is a separate record.
+import { ignore } from '../../node/platform/promises.js'
+import { Serial } from '../../stores/serial.js'
 import { ALL_KEYS, isEmpty, lowerBound, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
+import { Compactor } from './compactor.js'
 import type { Database, Operation } from './database.js'
 import { FencedDatabase } from './fenced-database.js'
 import {
@@ -15,6 +18,7 @@ import {
   type Sealed,
   sizeIn,
   valueOf,
+  VALUES,
   WITNESS_BYTES,
   witnessOf,
 } from './records.js'
@@ -47,7 +51,12 @@ const ENTRY_BYTES = VERSION_BYTES + WITNESS_BYTES
 const ABSENT = Buffer.alloc(WITNESS_BYTES)
 
 export class UndoStore {
+  readonly #scratch: Database
   readonly #database: FencedDatabase
+  readonly #writes = new Serial()
+  readonly #compactor: Compactor | undefined
+  /** The keys that the next write deletes, with the sizes of their values. */
+  readonly #deletions: [key: string, sizeBytes: number][] = []
   /** The versions that open views read, in ascending order, as of the last `save`. */
   #views: readonly number[] = []
   #unswept: Range = { ...ALL_KEYS, lt: ALL_KEYS.gte }
@@ -55,7 +64,16 @@ export class UndoStore {
   #hasGarbage = false
 
   constructor(database: Database) {
+    this.#scratch = database
     this.#database = new FencedDatabase(database)
+    const host = { asWrite: (work: () => Promise<void>) => this.#asWrite(work), pinsTables: () => false, log: ignore }
+    this.#compactor = database.tables && new Compactor(database, database.tables, host)
+  }
+
+  /** Deletes the scratch database. */
+  async destroy(): Promise<void> {
+    await this.#compactor?.stop()
+    await this.#scratch.destroy()
   }
 
   getSync(key: string, version: number): Replaced {
@@ -122,11 +140,23 @@ export class UndoStore {
           if (sealed !== undefined) operations.push({ type: 'put', key: recordKey(key, entry), value: sealed })
           addList(operations, key, [...this.#prune(operations, key, needed.get(key) as UndoEntry[]), entry])
         }
-        await this.#database.write(operations)
+        await this.#write(operations)
       }
     }
     // Sweep more keys than a commit can add, so that the store stays bounded even if views are open at all times.
     await this.#sweep(2 * keys.length)
+  }
+
+  #write(operations: readonly Operation[]): Promise<void> {
+    const deletions = this.#deletions.splice(0)
+    return this.#asWrite(() => {
+      if (deletions.length > 0) this.#compactor?.recordDeletions(deletions)
+      return this.#scratch.write(operations)
+    })
+  }
+
+  #asWrite(work: () => Promise<void>): Promise<void> {
+    return this.#writes.run(() => this.#database.asWrite(work))
   }
 
   async #valuesOf(found: readonly (readonly [string, UndoEntry | undefined])[]): Promise<Replaced[]> {
@@ -150,8 +180,9 @@ export class UndoStore {
         const entries = decodeList(list)
         const kept = this.#prune(operations, key, entries)
         if (kept.length < entries.length) addList(operations, key, kept)
+        if (kept.length === 0) this.#deletions.push([VALUES + key, list.length])
       }
-      if (operations.length > 0) await this.#database.write(operations)
+      if (operations.length > 0) await this.#write(operations)
       this.#unswept = remainder(this.#unswept, page.range)
       left -= page.entries.length
     }
@@ -163,7 +194,9 @@ export class UndoStore {
   #prune(operations: Operation[], key: string, entries: readonly UndoEntry[]): UndoEntry[] {
     return entries.filter((entry, at) => {
       if (hasViewIn(this.#views, { gte: entries[at - 1]?.version ?? 0, lt: entry.version })) return true
-      if (hasValue(entry)) operations.push({ type: 'del', key: recordKey(key, entry) })
+      if (!hasValue(entry)) return false
+      operations.push({ type: 'del', key: recordKey(key, entry) })
+      this.#deletions.push([recordKey(key, entry), sizeIn(entry.witness)])
       return false
     })
   }

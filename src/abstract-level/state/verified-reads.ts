@@ -3,7 +3,7 @@
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { type Range, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import type { Reader } from './database.js'
+import type { Operation, Reader } from './database.js'
 import type { Read } from './fenced-database.js'
 import { agree, corruptionError, type Sealed, sizeIn, VALUES, WITNESSES } from './records.js'
 
@@ -83,6 +83,26 @@ export async function* readBounded(
       bytes = 0
     }
   }
+}
+
+/**
+ * Returns the keys that operations delete, with the sizes of their current values. Witnesses are left out. The sizes
+ * aren't verified.
+ */
+export async function readDeletions(
+  reader: Reader,
+  operations: readonly Operation[],
+): Promise<[key: string, sizeBytes: number][]> {
+  const keys = operations.filter(({ type, key }) => type === 'del' && key < WITNESSES).map(({ key }) => key)
+  if (keys.length === 0) return []
+  // Sizes only guide compaction, so a failed read must not fail the write.
+  const records = await reader
+    .getMany(keys.map((key) => (key < VALUES ? key : WITNESSES + key.slice(1))))
+    .catch(() => [])
+  return keys.map((key, at) => {
+    const record = records[at]
+    return [key, record === undefined ? 0 : key < VALUES ? record.length : sizeIn(record)]
+  })
 }
 
 /** Reads up to `count` entries, from the snapshot if one is given and otherwise as of the call. */

@@ -4,17 +4,20 @@
 // the limit. For all other views, each commit first saves in an `UndoStore` the values that the previous commit
 // replaced.
 import { textOf } from '../../errors.js'
+import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
-import { LevelError } from '../errors.js'
+import { Serial } from '../../stores/serial.js'
+import { LevelError, notOpenError } from '../errors.js'
 import { contains, type Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
+import { Compactor } from './compactor.js'
 import type { Database, Databases, Operation } from './database.js'
 import { FencedDatabase, type ReadPoint } from './fenced-database.js'
 import { warnOfLeftover } from './generations.js'
 import { type Direction, PinnedScan } from './pinned-scan.js'
 import type { Sealed } from './records.js'
 import { type UndoCommit, UndoStore } from './undo-store.js'
-import { type Page, readBounded, readMany, readPage, readSync, withChanges } from './verified-reads.js'
+import { type Page, readBounded, readDeletions, readMany, readPage, readSync, withChanges } from './verified-reads.js'
 
 /**
  * Verified reads of committed keys. They may or may not include a commit in progress, so callers must check that
@@ -29,6 +32,8 @@ export interface Lookups {
 export interface Version extends Lookups {
   /** Reads up to about `count` entries from the start of a range. */
   page(range: Range, count: number): Promise<Page>
+  /** Promises that only this range will still be read. It has no effect unless the view was opened for a scan. */
+  narrow(range: Range): void
   /** Must be called once, after the last read has ended. */
   close(): void
 }
@@ -40,29 +45,42 @@ interface Scanner extends Direction {
 
 export class VersionedDatabase implements Lookups {
   readonly database: Database
+  /** Undefined for a database in memory. */
+  readonly compactor: Compactor | undefined
+  readonly #writes = new Serial()
   readonly #fenced: FencedDatabase
   readonly #databases: Pick<Databases, 'openScratch'>
-  /** The number of open views of each version, in ascending order. A version is the number of `commit` calls so far. */
+  /** The number of open views of each version, in ascending order. A version is the number of writes so far. */
   readonly #views = new Map<number, number>()
   /** The range-only views (scanners) that were opened too recently to need a `PinnedScan`. */
   readonly #youngScanners = new Set<Scanner>()
   /** The scanners that have a `PinnedScan`. They aren't counted in `#views`. */
   readonly #scans = new Map<Scanner, PinnedScan>()
+  /** What remains to be read by the scanners in `#views` that have promised it. */
+  readonly #unread = new Map<Scanner, Range>()
   #version = 0
   /**
    * The last commit whose write has begun. `keys` is empty unless a view of an earlier version was open at that time.
    */
   #written: { readonly version: number; readonly keys: readonly string[] } = { version: 0, keys: [] }
-  #undo: { readonly store: UndoStore; readonly scratch: Database } | null = null
+  #undo: UndoStore | null = null
+  #hasEnded = false
   #saving: Promise<void> | null = null
   #deleting: Promise<void> = Promise.resolve()
   /** Set when saving replaced values has failed: views older than `version` can't be read any more. */
   #loss: { readonly version: number; readonly error: unknown } = { version: 0, error: null }
 
-  constructor(database: Database, databases: Pick<Databases, 'openScratch'>) {
+  constructor(database: Database, databases: Pick<Databases, 'openScratch'>, log: ProgressLog) {
     this.database = database
     this.#fenced = new FencedDatabase(database)
     this.#databases = databases
+    this.compactor =
+      database.tables &&
+      new Compactor(database, database.tables, {
+        asWrite: (work) => this.#asWrite(work, []),
+        pinsTables: () => this.#scans.size > 0,
+        log,
+      })
   }
 
   getSync(key: string, point: ReadPoint = 'latest'): Sealed | undefined {
@@ -71,6 +89,11 @@ export class VersionedDatabase implements Lookups {
 
   getMany(keys: readonly string[], point: ReadPoint = 'latest'): Promise<(Sealed | undefined)[]> {
     return this.#fenced.read(point, (reader, snapshot) => readMany(reader, keys, snapshot))
+  }
+
+  /** Reads a page of the latest data, which may or may not include a commit in progress. */
+  page(range: Range, count: number): Promise<Page> {
+    return this.#fenced.read('latest', (reader) => readPage(reader, undefined, range, count))
   }
 
   /**
@@ -85,12 +108,21 @@ export class VersionedDatabase implements Lookups {
     return {
       getSync: (key) => this.#getSyncAt(version, key),
       getMany: (keys) => this.#getManyAt(version, keys),
-      page: (range, count) => this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(version, range, count),
+      page: async (range, count) => {
+        const page = await (this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(version, range, count))
+        this.compactor?.recordRead(page.range)
+        return page
+      },
+      narrow: (range) => {
+        if (scan !== undefined && !this.#scans.has(scanner)) this.#unread.set(scanner, range)
+      },
       close: () => {
         // Closing an idle iterator does no I/O, and can't fail.
         void this.#scans.get(scanner)?.close()
         this.#youngScanners.delete(scanner)
-        if (!this.#scans.delete(scanner)) this.#unpin(version)
+        this.#unread.delete(scanner)
+        if (this.#scans.delete(scanner)) this.compactor?.onTablesReleased()
+        else this.#unpin(version)
       },
     }
   }
@@ -99,28 +131,43 @@ export class VersionedDatabase implements Lookups {
    * Writes the operations atomically, and resolves once they are durable. Calls never overlap.
    * @param keys - the keys whose values the operations change
    */
-  async commit(operations: readonly Operation[], keys: readonly string[]): Promise<void> {
-    const version = ++this.#version
-    if (this.#hasViewBefore(this.#written.version)) {
-      this.#saving = this.#preserveOldViews()
-      await this.#saving
-      this.#saving = null
-    }
-    const keepsPrevious = this.#hasViewBefore(version)
-    this.#written = { version, keys: keepsPrevious ? keys : [] }
-    this.#deleteUnusedUndo()
-    await this.#fenced.write(operations, { keepsPrevious })
+  commit(operations: readonly Operation[], keys: readonly string[]): Promise<void> {
+    const { compactor, database } = this
+    return this.#asWrite(async () => {
+      if (compactor === undefined) return await database.write(operations)
+      const deletions = await readDeletions(database.reader, operations)
+      await database.write(deletions.length === 0 ? operations : [...operations, compactor.recordDeletions(deletions)])
+    }, keys)
   }
 
   close(): Promise<void> {
-    return this.#end(this.database.close())
+    return this.#end(() => this.database.close())
   }
 
   destroy(): Promise<void> {
-    return this.#end(this.database.destroy())
+    return this.#end(() => this.database.destroy())
   }
 
-  async #end(ending: Promise<void>): Promise<void> {
+  /** Runs a write, which creates the next version. */
+  #asWrite(write: () => Promise<void>, keys: readonly string[]): Promise<void> {
+    return this.#writes.run(async () => {
+      if (this.#hasEnded) throw notOpenError()
+      const version = ++this.#version
+      if (this.#hasViewBefore(this.#written.version)) {
+        this.#saving = this.#preserveOldViews()
+        await this.#saving
+        this.#saving = null
+      }
+      const keepsPrevious = this.#hasViewBefore(version)
+      this.#written = { version, keys: keepsPrevious ? keys : [] }
+      this.#deleteUnusedUndo()
+      await this.#fenced.asWrite(write, { keepsPrevious })
+    })
+  }
+
+  async #end(end: () => Promise<void>): Promise<void> {
+    this.#hasEnded = true
+    const ending = this.compactor?.stop().then(end) ?? end()
     await Promise.allSettled([ending, this.#saving])
     this.#deleteUndo()
     await this.#deleting
@@ -161,7 +208,7 @@ export class VersionedDatabase implements Lookups {
   #sourcesOf(version: number): { readonly point: ReadPoint; readonly undo: UndoStore | undefined } {
     if (version < this.#loss.version) throw this.#loss.error
     const age = this.#written.version - version
-    return { point: age > 0 ? 'previous' : 'latest', undo: age > 1 ? this.#undo?.store : undefined }
+    return { point: age > 0 ? 'previous' : 'latest', undo: age > 1 ? (this.#undo ?? undefined) : undefined }
   }
 
   #unpin(version: number): void {
@@ -184,7 +231,8 @@ export class VersionedDatabase implements Lookups {
     const { version, keys } = this.#written
     try {
       this.#pinScans(version)
-      if (keys.length > 0 && this.#hasViewBefore(version)) await this.#saveReplaced(version, keys)
+      const needed = this.#keysForViewsBefore(version, keys)
+      if (needed.length > 0) await this.#saveReplaced(version, needed)
     } catch (error) {
       this.#loss = { version, error: undoError(error) }
       for (const view of this.#views.keys()) if (view < version) this.#views.delete(view)
@@ -200,19 +248,28 @@ export class VersionedDatabase implements Lookups {
       if (this.#scans.size >= LEVEL_LIMITS.pinnedScans) continue
       const scan = this.#fenced.readSync('previous', (reader, snapshot) => new PinnedScan(reader, snapshot, scanner))
       this.#scans.set(scanner, scan)
+      this.#unread.delete(scanner)
       this.#unpin(scanner.version)
     }
   }
 
+  /** Returns the keys that an older view may still read. A `clear` never needs the keys that it has deleted. */
+  #keysForViewsBefore(version: number, keys: readonly string[]): readonly string[] {
+    let viewCount = 0
+    for (const [view, count] of this.#views) if (view < version) viewCount += count
+    const unread = [...this.#unread].filter(
+      ([scanner]) => scanner.version < version && this.#views.has(scanner.version),
+    )
+    if (unread.length < viewCount) return keys
+    return keys.filter((key) => unread.some(([, range]) => contains(range, key)))
+  }
+
   async #saveReplaced(version: number, keys: readonly string[]): Promise<void> {
-    if (this.#undo === null) {
-      const scratch = await this.#databases.openScratch()
-      this.#undo = { store: new UndoStore(scratch), scratch }
-    }
+    this.#undo ??= new UndoStore(await this.#databases.openScratch())
     const readReplaced: UndoCommit['readReplaced'] = (some) =>
       readBounded((read) => this.#fenced.read('previous', read), some)
     // Sort the keys, so that neighbours are read from the same cached block.
-    await this.#undo.store.save({ version, keys: keys.toSorted(), readReplaced }, [...this.#views.keys()])
+    await this.#undo.save({ version, keys: keys.toSorted(), readReplaced }, [...this.#views.keys()])
   }
 
   #deleteUnusedUndo(): void {
@@ -220,7 +277,7 @@ export class VersionedDatabase implements Lookups {
   }
 
   #deleteUndo(): void {
-    const deletion = this.#undo?.scratch.destroy().catch(warnOfLeftover)
+    const deletion = this.#undo?.destroy().catch(warnOfLeftover)
     this.#deleting = Promise.all([this.#deleting, deletion]).then(ignore)
     this.#undo = null
   }
@@ -236,5 +293,7 @@ function failUndo(error: unknown): never {
  */
 function undoError(error: unknown): LevelError {
   const text = `the earlier values that an open iterator or snapshot needs could not be saved or read (${textOf(error)})`
-  return new LevelError('LEVEL_IO_ERROR', `${text}: check the disk, and start the read again`, { retryable: true })
+  return new LevelError('LEVEL_IO_ERROR', `${text}: check the disk and its free space, and start the read again`, {
+    retryable: true,
+  })
 }

@@ -1,0 +1,250 @@
+// Compacts the key ranges of a database in which enough was deleted (see `deleted-ranges.ts`), and those that the
+// application asks for. A range is compacted in pieces, one at a time in the whole process, so that compactions occupy
+// at most one thread of libuv's pool and `close` waits for at most one piece. Writes wait only until a piece has begun.
+import { textOf } from '../../errors.js'
+import type { ProgressLog } from '../../node/disks/open-context.js'
+import { ignore } from '../../node/platform/promises.js'
+import { Serial } from '../../stores/serial.js'
+import { LevelError, notOpenError } from '../errors.js'
+import { ALL_KEYS, type Range } from '../keys.js'
+import type { Database, Operation, Table, Tables } from './database.js'
+import { bestSpan, budgetOf, DELETED_RANGES_KEY, DeletedRanges, type Span } from './deleted-ranges.js'
+import { REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
+
+/** What a compactor needs from the owner of its database. */
+export interface CompactorHost {
+  /** Runs `work` as a write that changes no key of the state, under the rules of `FencedDatabase`. */
+  asWrite(work: () => Promise<void>): Promise<void>
+  /** Whether a long iterator keeps replaced tables on the disk. */
+  pinsTables(): boolean
+  readonly log: ProgressLog
+}
+
+/** Time from a deletion to the check whether to compact, and between two automatic compactions. */
+const CHECK_DELAY_MS = 1_000
+/** The size of a piece, in tables. Each piece also rewrites up to about this many tables outside its range. */
+const PIECE_TABLES = 8
+/** A span without keys. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
+const NO_KEYS: Span = { first: '\x09', last: '\x09' }
+/**
+ * Deletions of two keys that can't exist, on either side of all data. LevelDB rewrites a table of the deepest level only
+ * if a higher table overlaps it, and a table that a flush has placed there can hold both values and their tombstones.
+ */
+const OVERLAP: readonly Operation[] = [
+  { type: 'del', key: `\x00${ALL_KEYS.lt}` },
+  { type: 'del', key: REPLACED_VALUES + ALL_KEYS.lt },
+]
+
+const piecesOfProcess = new Serial()
+
+export class Compactor {
+  readonly #database: Database
+  readonly #tables: Tables
+  readonly #host: CompactorHost
+  readonly #deleted = new DeletedRanges()
+  readonly #runs = new Serial()
+  #timer: NodeJS.Timeout | null = null
+  /** The write in progress, which never rejects. */
+  #writing: Promise<void> = Promise.resolve()
+  /** Whether a long iterator has kept the files that a compaction replaced. */
+  #hasLeftovers = false
+  #isChecking = false
+  #isCheckDue = false
+  #hasLoggedFailure = false
+  #isStopped = false
+
+  constructor(database: Database, tables: Tables, host: CompactorHost) {
+    this.#database = database
+    this.#tables = tables
+    this.#host = host
+  }
+
+  /** Resumes the work that an earlier process has left, from the record under `DELETED_RANGES_KEY`. */
+  resume(record: Buffer | undefined): void {
+    this.#deleted.load(record)
+    if (this.#deleted.waiting.length > 0) this.#schedule()
+  }
+
+  /**
+   * Records deletions, as LevelDB keys with the sizes of their values. Call it from within the write that makes them.
+   * Returns an operation for that write, which lets `resume` find them.
+   */
+  recordDeletions(deletions: readonly (readonly [key: string, sizeBytes: number])[]): Operation {
+    this.#deleted.add(deletions)
+    this.#schedule()
+    return this.#record()
+  }
+
+  recordRead(range: Range): void {
+    if (this.#deleted.recordRead(range)) this.#schedule()
+  }
+
+  /** Call it when a long iterator has closed, because LevelDB doesn't delete that iterator's files by itself. */
+  onTablesReleased(): void {
+    if (this.#hasLeftovers) this.#schedule()
+  }
+
+  /** Compacts a span, and the witnesses of its values. @throws LevelError; LevelDB's errors */
+  compact(span: Span): Promise<void> {
+    return this.#runs.run(() => this.#compact(span))
+  }
+
+  /** Starts no further work, and resolves once the database may be closed. Closing it waits for the current piece. */
+  stop(): Promise<void> {
+    this.#isStopped = true
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    return this.#writing
+  }
+
+  #schedule(): void {
+    this.#isCheckDue = true
+    if (this.#isStopped || this.#isChecking) return
+    this.#timer ??= setTimeout(() => void this.#check(), CHECK_DELAY_MS).unref()
+  }
+
+  async #check(): Promise<void> {
+    this.#timer = null
+    this.#isChecking = true
+    this.#isCheckDue = false
+    try {
+      await this.#runs.run(async () => {
+        const span = await this.#choose()
+        if (span !== null) await this.#compact(span)
+        else if (this.#hasLeftovers && !this.#host.pinsTables()) await this.#deleteLeftovers()
+      })
+      this.#hasLoggedFailure = false
+    } catch (error) {
+      // A fault of the disk also fails the next commit, which stops the node.
+      if (!this.#hasLoggedFailure && !this.#isStopped)
+        this.#host.log({ reason: textOf(error) }, 'Compaction of deleted data postponed')
+      this.#hasLoggedFailure = true
+      this.#isCheckDue = true
+    }
+    this.#isChecking = false
+    if (this.#isCheckDue) this.#schedule()
+  }
+
+  async #choose(): Promise<Span | null> {
+    const ranges = this.#deleted.waiting
+    const { tableBytes } = this.#tables
+    const totalBytes = sizeOfTables(this.#tables.list())
+    const costOf = (spanBytes: number): number =>
+      Math.max(tableBytes, Math.min(totalBytes, spanBytes + 2 * PIECE_TABLES * tableBytes))
+    if (budgetOf(ranges) < costOf(0)) return null
+    const offsets = new Map<string, number>()
+    for (const key of ranges.flatMap(({ first, last }) => [first, last])) {
+      const witnessBytes = key < VALUES ? 0 : await this.#tables.sizeOf(WITNESSES, witnessKeyOf(key))
+      offsets.set(key, (await this.#tables.sizeOf('', key)) + witnessBytes)
+    }
+    return bestSpan(ranges, ({ first, last }) => costOf((offsets.get(last) as number) - (offsets.get(first) as number)))
+  }
+
+  async #compact(span: Span): Promise<void> {
+    await this.#requireSpace()
+    try {
+      // Take the ranges in a write, because a write in progress may have recorded deletions that it hasn't yet made.
+      await this.#write(async () => this.#deleted.take(span))
+      await this.#compactPiece(NO_KEYS)
+      await this.#write(() => this.#database.write(OVERLAP))
+      for (const piece of withWitnesses(span).flatMap((each) => piecesOf(each, this.#tables))) {
+        await this.#requireSpace()
+        this.#hasLeftovers = true
+        await this.#compactPiece(piece)
+      }
+      this.#deleted.settle({ isCompacted: true })
+      // LevelDB reports a failed compaction only by rejecting the next write.
+      await this.#write(() => this.#database.write([this.#record()]))
+      await this.#deleteLeftovers()
+    } finally {
+      this.#deleted.settle({ isCompacted: false })
+      this.#schedule()
+    }
+  }
+
+  async #deleteLeftovers(): Promise<void> {
+    const isPinned = this.#host.pinsTables()
+    await this.#compactPiece(NO_KEYS)
+    this.#hasLeftovers = isPinned
+  }
+
+  /** Throws unless the largest step of a compaction fits on the disk, because LevelDB can't recover from a full disk. */
+  async #requireSpace(): Promise<void> {
+    const { freeBytes, reserveBytes } = await this.#tables.space()
+    if (this.#isStopped) throw notOpenError()
+    // While tables are pinned, a compaction frees nothing, so it must not use the reserve.
+    const neededBytes = temporaryBytesOf(this.#tables) + (this.#host.pinsTables() ? reserveBytes : 0)
+    if (freeBytes >= neededBytes) return
+    if (this.#hasLeftovers && !this.#host.pinsTables()) {
+      await this.#deleteLeftovers()
+      return await this.#requireSpace()
+    }
+    const text = `a compaction needs ${neededBytes} bytes of free disk space, but only ${freeBytes} are free`
+    throw new LevelError('LEVEL_IO_ERROR', `${text}: close long iterators, or add disk space`, { retryable: true })
+  }
+
+  #compactPiece({ first, last }: Span): Promise<void> {
+    return piecesOfProcess.run(async () => {
+      let done: Promise<void> | undefined
+      await this.#write(async () => void ({ done } = await this.#tables.startCompaction(first, last)))
+      await done
+    })
+  }
+
+  async #write(work: () => Promise<void>): Promise<void> {
+    if (this.#isStopped) throw notOpenError()
+    await this.#host.asWrite(() => {
+      if (this.#isStopped) throw notOpenError()
+      const writing = work()
+      this.#writing = writing.catch(ignore)
+      return writing
+    })
+  }
+
+  #record(): Operation {
+    return { type: 'put', key: DELETED_RANGES_KEY, value: this.#deleted.encode() }
+  }
+}
+
+/** Returns the span, and the span of the witnesses of the values in it. */
+function withWitnesses(span: Span): readonly Span[] {
+  if (span.last < VALUES || span.first >= WITNESSES || span.last >= WITNESSES) return [span]
+  return [span, { first: witnessKeyOf(span.first), last: witnessKeyOf(span.last) }]
+}
+
+/** Returns the key of a value's witness. For a key before or after all values, it returns a bound of the witnesses. */
+function witnessKeyOf(key: string): string {
+  return WITNESSES + (key.startsWith(VALUES) ? key.slice(1) : key < VALUES ? '' : ALL_KEYS.lt)
+}
+
+/** Splits a span at the starts of tables. */
+function piecesOf(span: Span, tables: Tables): Span[] {
+  const inside = tables.list().filter(({ firstKey }) => firstKey > span.first && firstKey < span.last)
+  const pieces: Span[] = []
+  let [first, pieceBytes] = [span.first, 0]
+  for (const { firstKey, sizeBytes } of inside.sort((one, other) => (one.firstKey < other.firstKey ? -1 : 1))) {
+    if (pieceBytes >= PIECE_TABLES * tables.tableBytes) {
+      pieces.push({ first, last: firstKey })
+      first = firstKey
+      pieceBytes = 0
+    }
+    pieceBytes += sizeBytes
+  }
+  return [...pieces, { first, last: span.last }]
+}
+
+/**
+ * Estimates the most that one step of a compaction writes before it deletes its input. A step merges either all of
+ * levels 0 and 1, or one table with those that it overlaps in the next level: ten, and one more at each end.
+ */
+function temporaryBytesOf(tables: Tables): number {
+  const all = tables.list()
+  const largestBytes = all.reduce((most, { sizeBytes }) => Math.max(most, sizeBytes), 0)
+  const upperBytes = sizeOfTables(all.filter(({ level }) => level <= 1))
+  const stepBytes = Math.max(upperBytes, 10 * tables.tableBytes + 3 * largestBytes)
+  // Add the memtable, which is flushed first.
+  return Math.min(sizeOfTables(all), stepBytes) + 2 * tables.tableBytes
+}
+
+function sizeOfTables(tables: readonly Table[]): number {
+  return tables.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+}
