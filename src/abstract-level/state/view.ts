@@ -59,9 +59,11 @@ export class View {
     const { pageEntries } = LEVEL_LIMITS
     return this.#using(async () => {
       // Grow the page while it comes back empty, so that skipping many uncommitted deletions takes few LevelDB reads.
-      for (let size = Math.min(count, pageEntries); ; size = Math.min(8 * size, pageEntries)) {
-        const page = await this.#page(range, size)
-        if (page.entries.length > 0 || size === pageEntries || isEmpty(remainder(range, page.range))) return page
+      for (let [left, size] = [range, Math.min(count, pageEntries)]; ; size = Math.min(8 * size, pageEntries)) {
+        const { entries, range: read } = await this.#page(left, size)
+        left = remainder(left, read)
+        if (entries.length === 0 && size < pageEntries && !isEmpty(left)) continue
+        return { entries, range: range.reverse ? { ...range, gte: read.gte } : { ...range, lt: read.lt } }
       }
     })
   }
