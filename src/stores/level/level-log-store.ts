@@ -41,7 +41,7 @@ export interface LevelLogStoreOptions {
  * `clear` deletes this many in a single write, which `ReadFence` relies on.
  */
 const TRIM_ENTRIES = 1000
-/** Minimum bytes written between two requests to reclaim the space of deleted entries. */
+/** Minimum bytes written, or deleted, between two requests to reclaim the space of deleted entries. */
 const RECLAIM_BYTES = 32 * 1024 * 1024
 
 /** Databases that a store in this process has open. A second store on the same database is rejected (H85). */
@@ -64,6 +64,8 @@ export class LevelLogStore implements LogStore {
   #addedBytes = 0
   /** Bytes present at startup or written since space was last reclaimed. */
   #unreclaimedBytes = 0
+  /** Highest index whose space has been reclaimed since startup. */
+  #reclaimedIndex: LogIndex = 0
   #isReclaiming = false
   /** First index that the write in progress replaces. Until it resolves, the database may or may not reflect it. */
   #replacedFrom: LogIndex = Number.POSITIVE_INFINITY
@@ -124,6 +126,7 @@ export class LevelLogStore implements LogStore {
       this.#failure = null
       this.#shape = shape
       this.#trimmedIndex = 0
+      this.#reclaimedIndex = 0
       if (options.readOnly === true) this.#shape = shapeCompacted(shape, discards.index)
       else if (discards.index > 0) await this.compact(discards.index)
       if (this.#database.sizeBytes !== undefined) await this.#measure()
@@ -245,15 +248,28 @@ export class LevelLogStore implements LogStore {
    * the background, because awaiting it would block reads. If it fails, the next write reports the disk problem.
    */
   async #reclaim(): Promise<void> {
-    if (this.#isReclaiming || this.#unreclaimedBytes < RECLAIM_BYTES || !this.#opened || this.#failure !== null) return
+    if (this.#isReclaiming || !this.#opened || this.#failure !== null || !this.#isWorthReclaiming()) return
     this.#isReclaiming = true
     this.#unreclaimedBytes = 0
+    this.#reclaimedIndex = this.#trimmedIndex
     const [first, last] = [keyOf(TABLE.entry, 0), keyOf(TABLE.entry, this.#trimmedIndex)]
     await this.#fence
       .compact(async () => await this.#database.compactRange?.(first, last, BYTES))
       .catch(() => undefined)
-    this.#isReclaiming = false
     await this.#measure()
+    this.#isReclaiming = false
+    // Check again, because entries may have been deleted meanwhile, and no further call may follow.
+    if (this.#trimmedIndex > this.#reclaimedIndex) await this.#reclaim()
+  }
+
+  /**
+   * A long log may be cut without any further write, as on a nearly full disk. So the deleted entries count too,
+   * estimated as their share of the log's size.
+   */
+  #isWorthReclaiming(): boolean {
+    const deletedShare = (this.#trimmedIndex - this.#reclaimedIndex) / (this.#shape.lastIndex - this.#reclaimedIndex)
+    const deletedBytes = deletedShare > 0 ? deletedShare * (this.sizeBytes ?? 0) : 0
+    return Math.max(this.#unreclaimedBytes, deletedBytes) >= RECLAIM_BYTES
   }
 
   /** Updates the estimate for `sizeBytes`. A failure doesn't affect the log. */

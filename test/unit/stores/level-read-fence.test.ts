@@ -78,6 +78,21 @@ test('LevelLogStore begins to reclaim space only once the iterators of its reads
   expect(database.compactRange).toHaveBeenCalledOnce()
 })
 
+test('LevelLogStore reclaims space each time a long log is cut, even if nothing is written in between', async () => {
+  const compactRange = vi.fn(async () => undefined)
+  const database = Object.assign(new WatchedDatabase(), { compactRange, sizeBytes: async () => 100 * 1024 * 1024 })
+  const store = new LevelLogStore({ database })
+  await store.open()
+  await store.write({ entries: commands(1, 100, 1) })
+  const calls: number[] = []
+  for (const index of [1, 2, 60]) {
+    await store.compact(index)
+    await nextTurn()
+    calls.push(compactRange.mock.calls.length)
+  }
+  expect(calls).toEqual([1, 1, 2])
+})
+
 test('no read overlaps a write while LevelLogStore reclaims space, because LevelDB may then flush at any moment', async () => {
   const { database, store, holdRead } = await filledStore(RECLAIMED)
   await store.compact(1)
