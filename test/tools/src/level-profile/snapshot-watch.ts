@@ -1,13 +1,13 @@
 // Checks that no LevelDB snapshot stays open across two writes. In real LevelDB, that can trigger a compaction bug that
 // brings back old values (google/leveldb#320).
-import type { Database, Reader } from '../../../../dist/abstract-level/state/database.js'
+import type { Database, Reader, Tables } from '../../../../dist/abstract-level/state/database.js'
 
 /**
  * Wraps a database with the check. As in classic-level, `getMany` and iterators take an implicit snapshot unless the
- * caller passes a snapshot.
+ * caller passes a snapshot. The start of a compaction counts as a write.
  */
 export function watchSnapshots(database: Database, fail: (problem: string) => void): Database {
-  const { reader } = database
+  const { reader, tables } = database
   /** The open snapshots, each with the number of writes that had ended when it was taken. */
   const open = new Set<{ readonly writes: number }>()
   let writes = 0
@@ -22,7 +22,15 @@ export function watchSnapshots(database: Database, fail: (problem: string) => vo
     return resource
   }
   const getMany = (keys: string[], options = {}): Promise<unknown> => reader.getMany(keys, options).finally(take())
+  const checkFence = (): void => {
+    if ([...open].some((snapshot) => snapshot.writes < writes)) fail('a LevelDB snapshot is open across two writes')
+  }
+  const startCompaction: Tables['startCompaction'] = (first, last) => {
+    checkFence()
+    return (tables as Tables).startCompaction(first, last).finally(() => (writes += 1))
+  }
   return {
+    ...(tables && { tables: { ...tables, startCompaction } }),
     reader: {
       getSync: reader.getSync.bind(reader),
       getMany: getMany as Reader['getMany'],
@@ -30,7 +38,7 @@ export function watchSnapshots(database: Database, fail: (problem: string) => vo
       iterator: (options) => (options.snapshot ? reader.iterator(options) : untilClosed(reader.iterator(options))),
     },
     write: async (operations) => {
-      if ([...open].some((snapshot) => snapshot.writes < writes)) fail('a LevelDB snapshot is open across two writes')
+      checkFence()
       await database.write(operations)
       writes += 1
     },

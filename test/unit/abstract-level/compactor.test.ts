@@ -1,0 +1,89 @@
+// Tests how a compaction is split into pieces, and how the tables of a LevelDB are listed and sized.
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Compactor } from '../../../src/abstract-level/state/compactor.js'
+import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
+import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
+import { tableBytesFor } from '../../../src/abstract-level/state/level-tables.js'
+import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
+import { ignore } from '../../../src/node/platform/promises.js'
+import * as space from '../../../src/stores/files/space.js'
+import { turn } from '../../support/level-driver.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { errorOf } from '../../support/test-cluster.js'
+
+const MIB = 1024 * 1024
+const ALL = { first: `${VALUES}0`, last: `${VALUES}9` }
+
+/** Returns a compactor for 20 tables of values, with the first keys 10 to 29. */
+function compactorOf(onPiece: (first: string, last: string) => Promise<void>): Compactor {
+  const tables: Tables = {
+    tableBytes: 1,
+    list: () => Array.from({ length: 20 }, (_, at) => ({ level: 3, sizeBytes: 1, firstKey: VALUES + (10 + at) })),
+    sizeOf: async () => 0,
+    space: async () => ({ freeBytes: MIB, reserveBytes: 0 }),
+    startCompaction: async (first, last) => ({ done: first > '\x08' ? Promise.resolve() : onPiece(first, last) }),
+  }
+  const database = { write: async () => undefined } as unknown as Database
+  const compactor = new Compactor(database, tables, { asWrite: (work) => work(), pinsTables: () => false, log: ignore })
+  onTestFinished(() => compactor.stop())
+  return compactor
+}
+
+async function openGuarded(): Promise<GuardedLevel> {
+  const database = await GuardedLevel.open(tempDirectory(), { cacheBytes: 0, verifiedBytes: 0 })
+  onTestFinished(() => database.close())
+  return database
+}
+
+describe('Compactor', () => {
+  it('a range is compacted in pieces of eight tables, followed by its witnesses', async () => {
+    const pieces: string[] = []
+    await compactorOf(async (first, last) => void pieces.push(first + last)).compact(ALL)
+    const [v, w] = [VALUES, WITNESSES]
+    expect(pieces).toEqual([`${v}0${v}18`, `${v}18${v}26`, `${v}26${v}9`, `${w}0${w}9`])
+  })
+
+  it('the compactions of all databases in a process run one piece at a time', async () => {
+    let [running, most] = [0, 0]
+    const onPiece = async () => {
+      most = Math.max(most, ++running)
+      await turn()
+      running -= 1
+    }
+    await Promise.all([compactorOf(onPiece).compact(ALL), compactorOf(onPiece).compact(ALL)])
+    expect(most).toBe(1)
+  })
+
+  it('a stopped compactor starts no further piece', async () => {
+    const onPiece = vi.fn(async () => void compactor.stop())
+    const compactor: Compactor = compactorOf(onPiece)
+    expect(await errorOf(compactor.compact(ALL))).toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
+    expect(onPiece).toHaveBeenCalledOnce()
+  })
+})
+
+describe('the LevelDB of a state', () => {
+  it.each([
+    [100, 1],
+    [1_000, 8],
+    [100_000, 16],
+  ])('a volume of %i MiB gets tables of %i MiB', async (volumeMib, tableMib) => {
+    const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: volumeMib * MIB })
+    onTestFinished(() => volume.mockRestore())
+    expect(await tableBytesFor('', 16 * MIB)).toBe(tableMib * MIB)
+  })
+
+  it("the list of tables has each table's level and first key", async () => {
+    const database = await openGuarded()
+    await database.write([{ type: 'put', key: '\x00', value: Buffer.of() }])
+    await (await database.tables.startCompaction('\x09', '\x09')).done
+    expect(database.tables.list()).toEqual([{ level: 2, sizeBytes: expect.any(Number), firstKey: '\x00' }])
+  })
+
+  it('no write is accepted after a failed one, which may have torn the journal', async () => {
+    const database = await openGuarded()
+    const failure = new Error('no space left')
+    vi.spyOn(database.reader as unknown as { _batch(): Promise<void> }, '_batch').mockRejectedValueOnce(failure)
+    expect([await errorOf(database.write([])), await errorOf(database.write([]))]).toEqual([failure, failure])
+  })
+})

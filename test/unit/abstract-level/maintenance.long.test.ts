@@ -1,0 +1,258 @@
+// Tests the background work of a LevelState on real LevelDB: compaction of deleted data, and verification of records.
+import { randomBytes } from 'node:crypto'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
+import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
+import type { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
+import { LevelDatabases } from '../../../src/abstract-level/state/level-databases.js'
+import { databasesOfOptions, LevelState } from '../../../src/abstract-level/state/level-state.js'
+import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
+import { journalsAmong } from '../../../src/stores/level/file-names.js'
+import { keysInTable } from '../../../src/stores/level/table.js'
+import { Driver, gate } from '../../support/level-driver.js'
+import { errorOf } from '../../support/test-cluster.js'
+import { watchSnapshots } from '../../tools/src/level-profile/snapshot-watch.js'
+
+const MIB = 1024 * 1024
+const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 50 })
+const keyOf = (at: number) => String(1e6 + at)
+const newestJournal = (folder: string) => journalsAmong(readdirSync(folder)).at(-1)
+const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
+
+/**
+ * Opens a LevelState whose databases the test can observe. Compaction is scaled down to tables of 64 KiB, and the
+ * snapshot fence is checked.
+ */
+async function open({ reserveBytes = 0 } = {}) {
+  const databases: Database[] = []
+  const log: string[] = []
+  const violations: string[] = []
+  const hooks = { freeBytes: Number.POSITIVE_INFINITY, pieces: 0, pieceEnd: Promise.resolve() }
+  const observed = (database: Database): Database => {
+    const real = database.tables as Tables
+    const tables: Tables = {
+      ...real,
+      tableBytes: 64 * 1024,
+      space: async () => ({ freeBytes: hooks.freeBytes, reserveBytes: 0 }),
+      startCompaction: async (first, last) => {
+        const { location } = database as Partial<GuardedLevel>
+        const journal = location && newestJournal(location)
+        const { done } = await real.startCompaction(first, last)
+        if (location && journal === newestJournal(location))
+          violations.push('writes continue before the memtable is switched')
+        if (first > '\x08') return { done }
+        hooks.pieces += 1
+        return { done: done.then(() => hooks.pieceEnd) }
+      },
+    }
+    databases.push(Object.assign(database, { tables }))
+    return watchSnapshots(database, (problem) => violations.push(problem))
+  }
+  const options = {}
+  databasesOfOptions.set(options, (folder) => {
+    const real = new LevelDatabases(folder, { cacheBytes: 0, verifiedBytes: 0, reserveBytes })
+    return {
+      openCurrent: (progress) => real.openCurrent(progress).then(observed),
+      openNext: () => real.openNext(),
+      openScratch: () => real.openScratch().then(observed),
+      makeCurrent: (database) => real.makeCurrent(database),
+    }
+  })
+  const state = new LevelState(options)
+  const openDisk = state.disk.open
+  state.disk.open = (context) =>
+    openDisk({ ...context, logProgress: (_: object, text: string) => log.push(text) } as never)
+  const driver = await Driver.open(state)
+  onTestFinished(() => expect(violations).toEqual([]))
+  driver.commandBytes = Number.POSITIVE_INFINITY
+  const db = driver.level<string, Buffer>('db', { consistency: 'local', valueEncoding: 'buffer' })
+  await db.open()
+  const put = async (keys: number[], sizeBytes: number) => {
+    await db.batch(keys.map((at) => ({ type: 'put', key: keyOf(at), value: randomBytes(sizeBytes) })))
+    await driver.commit()
+  }
+  const del = async (keys: number[]) => {
+    await db.batch(keys.map((at) => ({ type: 'del', key: keyOf(at) })))
+    await driver.commit()
+  }
+  const files = (pattern: RegExp, name = 'db-0') =>
+    readdirSync(join(driver.folder, name))
+      .filter((file) => pattern.test(file))
+      .map((file) => join(driver.folder, name, file))
+  const diskBytes = (name?: string) => files(/\.(ldb|log)$/, name).reduce((sum, path) => sum + statSync(path).size, 0)
+  /** Counts the values, witnesses and their tombstones in the tables. Fails while the journal holds any. */
+  const recordCount = async () => {
+    expect(files(/\.log$/).map((path) => statSync(path).size)).toEqual([0])
+    let count = 0
+    for (const path of files(/\.ldb$/))
+      for await (const keys of keysInTable(path, statSync(path).size))
+        count += keys.filter(([prefix]) => [VALUES, WITNESSES].includes(String.fromCharCode(prefix!))).length
+    return count
+  }
+  const expectKeys = (count: number) => eventually(async () => expect(await recordCount()).toBe(2 * count))
+  return { driver, db, databases, log, hooks, put, del, files, diskBytes, expectKeys }
+}
+
+describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
+  it('cleared values, witnesses and tombstones leave the disk without a further write', async () => {
+    const { driver, db, put, expectKeys } = await open()
+    await put(numbers(500), 1_000)
+    await db.clear()
+    await driver.commit()
+    await expectKeys(0)
+  })
+
+  it('scattered deletions are compacted after a restart', async () => {
+    const { driver, db, put, del, expectKeys } = await open()
+    await put(numbers(1_000), 1_000)
+    await del(numbers(500).map((at) => 2 * at))
+    await driver.reopen()
+    await expectKeys(500)
+    expect(await db.keys().all()).toEqual(numbers(500).map((at) => keyOf(2 * at + 1)))
+  })
+
+  it('a single deleted large value is compacted', async () => {
+    const { db, put, del, expectKeys } = await open()
+    await put(numbers(100), 1_000)
+    await put([9_000], MIB)
+    await db.compactRange('0', '9')
+    await del([9_000])
+    await expectKeys(100)
+  })
+
+  it('the tombstones at the head of a queue are compacted once reads have to skip them', async () => {
+    const { db, put, del, expectKeys } = await open()
+    await put(numbers(101), 1)
+    await del(numbers(100))
+    for (let read = 0; read < 100; read++) expect(await db.keys({ limit: 1 }).all()).toEqual([keyOf(100)])
+    await expectKeys(1)
+  })
+
+  it('deleted commit records leave the disk', async () => {
+    const { driver, diskBytes } = await open()
+    await driver.state.disk.commit({ index: ++driver.index, receipt: randomBytes(MIB), keepAfter: 0 })
+    await driver.commit(driver.index)
+    await eventually(() => expect(diskBytes()).toBeLessThan(10_000))
+  })
+
+  it('old views keep their data during a compaction, and its files leave the disk when they close', async () => {
+    const { driver, db, put, del, diskBytes } = await open()
+    await put(numbers(500), 1_000)
+    await db.compactRange('0', '9')
+    const [iterator, snapshot] = [db.keys(), db.snapshot()]
+    await del(numbers(500))
+    await db.compactRange('0', '9')
+    expect(diskBytes()).toBeGreaterThan(500_000)
+    expect(await db.keys({ snapshot }).all()).toHaveLength(500)
+    expect(await iterator.all()).toHaveLength(500)
+    await snapshot.close()
+    await eventually(() => expect(diskBytes()).toBeLessThan(10_000))
+    expect(driver.corruptions).toEqual([])
+  })
+
+  it('commits, reads and close do not wait for a compaction, which resumes after the restart', async () => {
+    const { driver, db, put, del, hooks, expectKeys } = await open()
+    const { opened, open: endPiece } = gate()
+    hooks.pieceEnd = opened
+    onTestFinished(endPiece)
+    await put(numbers(500), 1_000)
+    await del(numbers(500))
+    await eventually(() => expect(hooks.pieces).toBe(1))
+    await put([600], 1)
+    expect(await db.keys().all()).toEqual([keyOf(600)])
+    await driver.reopen()
+    endPiece()
+    await expectKeys(1)
+  })
+
+  it('a compaction that would not fit on the disk is refused or postponed until it fits', async () => {
+    const { db, put, del, hooks, log, expectKeys } = await open()
+    hooks.freeBytes = 1_000
+    await put(numbers(500), 1_000)
+    await del(numbers(500))
+    expect(await errorOf(db.compactRange('0', '9'))).toMatchObject({ code: 'LEVEL_IO_ERROR', retryable: true })
+    await eventually(() => expect(log).toEqual(['Compaction of deleted data postponed']))
+    expect(hooks.pieces).toBe(0)
+    hooks.freeBytes = Number.POSITIVE_INFINITY
+    await expectKeys(0)
+  })
+
+  it('compactRange waits for uncommitted deletions, and approximateSize shows its effect', async () => {
+    const { driver, db, put } = await open()
+    await put(numbers(200), 10_000)
+    await db.compactRange('0', '9')
+    const [start, end] = [Buffer.from(keyOf(0)).toString('hex'), Buffer.from(keyOf(100)).toString('hex')]
+    expect((await db.approximateSize(start, end, { keyEncoding: 'hex' })) / 1e6).toBeCloseTo(1, 1)
+    expect(await driver.level('other').approximateSize('0', '9')).toBe(0)
+    await db.clear({ lt: keyOf(10) })
+    let isCompacted = false
+    const compacting = db.compactRange(keyOf(0), keyOf(9)).then(() => (isCompacted = true))
+    await driver.level('other').get('a')
+    expect(isCompacted).toBe(false)
+    await driver.commit()
+    await compacting
+    expect((await db.approximateSize('0', '9')) / 1e6).toBeCloseTo(1.9, 1)
+    await db.close()
+    expect(await errorOf(db.approximateSize('0', '9'))).toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
+  })
+})
+
+describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
+  it('a long snapshot fails instead of using the disk reserve, and commits continue', async () => {
+    const { db, put } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
+    const snapshot = db.snapshot()
+    for (const at of numbers(3)) await put([at], 1)
+    const error = await errorOf(db.get(keyOf(0), { snapshot }))
+    expect(error).toMatchObject({ code: 'LEVEL_IO_ERROR', message: expect.stringContaining('reserve') })
+    expect(await db.keys().all()).toHaveLength(3)
+  })
+
+  it('a clear needs no scratch database, even when all long iterators are taken', async () => {
+    const { driver, db, put, databases } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
+    await put(numbers(50), MIB / 10)
+    const iterators = numbers(LEVEL_LIMITS.pinnedScans).map(() => db.iterator())
+    driver.beforeProposal = () => driver.commit()
+    await db.clear()
+    expect(await db.keys().all()).toEqual([])
+    expect(databases).toHaveLength(1)
+    await Promise.all(iterators.map((iterator) => iterator.close()))
+  })
+
+  it('the values saved for a closed snapshot leave the disk while another snapshot stays open', async () => {
+    const { db, put, diskBytes } = await open()
+    await put(numbers(20), MIB / 10)
+    const first = db.snapshot()
+    await put(numbers(20), 1)
+    const second = db.snapshot()
+    for (const _ of numbers(2)) await put([100], 1)
+    expect(diskBytes('db-1')).toBeGreaterThan(MIB)
+    await first.close()
+    for (const _ of numbers(2)) await put(numbers(20), 2)
+    await eventually(() => expect(diskBytes('db-1')).toBeLessThan(20_000))
+    expect(await db.get(keyOf(0), { snapshot: second })).toHaveLength(1)
+  })
+})
+
+describe('background verification of a LevelState', { timeout: 120_000 }, () => {
+  it('a flipped bit in a table that nothing reads is reported, but a read that lacks file descriptors is not', async () => {
+    const { driver, db, put, files, databases, log } = await open()
+    await put(numbers(30), MIB / 10)
+    const value = (await db.get(keyOf(25)))!
+    await db.compactRange('0', '9')
+    const shortage = Object.assign(new Error('IO error: 000005.ldb: Too many open files'), { code: 'LEVEL_IO_ERROR' })
+    const iterator = vi.spyOn(databases[0]!.reader, 'iterator').mockImplementation(() => {
+      throw shortage
+    })
+    await eventually(() => expect(log).toEqual(['Verification of the state postponed']))
+    expect(driver.corruptions).toEqual([])
+    for (const path of files(/\.ldb$/)) {
+      const bytes = readFileSync(path)
+      const at = bytes.indexOf(value.subarray(1_000, 1_016))
+      if (at !== -1) writeFileSync(path, bytes.fill(bytes[at]! ^ 1, at, at + 1), { flag: 'r+' })
+    }
+    iterator.mockRestore()
+    await eventually(() => expect(driver.corruptions).toMatchObject([{ code: 'LEVEL_CORRUPTION' }]))
+  })
+})
