@@ -31,6 +31,7 @@ export interface GuardedLevelOptions {
 }
 
 const MIB = 1024 * 1024
+/** On a small volume, the write buffer and the tables are smaller (see `tableBytesFor`). */
 const TUNING = {
   // This size affects memory use and startup time: LevelDB keeps up to two write buffers in memory, and replays their
   // writes at startup.
@@ -86,8 +87,7 @@ export class GuardedLevel implements Database {
     const { cacheBytes, verifiedBytes, reserveBytes } = options
     await ensureDirectory(location)
     const maxFileSize = await tableBytesFor(location, TUNING.maxFileSize)
-    const writeBufferSize = Math.min(TUNING.writeBufferSize, 2 * maxFileSize)
-    const tuning = { ...TUNING, maxFileSize, writeBufferSize, cacheSize: cacheBytes }
+    const tuning = { ...TUNING, maxFileSize, writeBufferSize: maxFileSize, cacheSize: cacheBytes }
     const crashes = await retryOnExhaustion(() => crashesIn(location))
     const isSuspect = crashes >= MAX_CRASHES
     if (isSuspect) {

@@ -40,7 +40,8 @@ export interface Version extends Lookups {
 
 /** A view that reads only ranges, in one direction. */
 interface Scanner extends Direction {
-  readonly version: number
+  /** Advances past each write that changes nothing that the scanner may still read. */
+  version: number
 }
 
 export class VersionedDatabase implements Lookups {
@@ -109,7 +110,7 @@ export class VersionedDatabase implements Lookups {
       getSync: (key) => this.#getSyncAt(version, key),
       getMany: (keys) => this.#getManyAt(version, keys),
       page: async (range, count) => {
-        const page = await (this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(version, range, count))
+        const page = await (this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(scanner.version, range, count))
         this.compactor?.recordRead(page.range)
         return page
       },
@@ -122,7 +123,7 @@ export class VersionedDatabase implements Lookups {
         this.#youngScanners.delete(scanner)
         this.#unread.delete(scanner)
         if (this.#scans.delete(scanner)) this.compactor?.onTablesReleased()
-        else this.#unpin(version)
+        else this.#unpin(scanner.version)
       },
     }
   }
@@ -230,7 +231,7 @@ export class VersionedDatabase implements Lookups {
   async #preserveOldViews(): Promise<void> {
     const { version, keys } = this.#written
     try {
-      this.#pinScans(version)
+      this.#pinScans(version, keys)
       const needed = this.#keysForViewsBefore(version, keys)
       if (needed.length > 0) await this.#saveReplaced(version, needed)
     } catch (error) {
@@ -241,9 +242,17 @@ export class VersionedDatabase implements Lookups {
     }
   }
 
-  #pinScans(written: number): void {
+  #pinScans(written: number, keys: readonly string[]): void {
     for (const scanner of this.#youngScanners) {
-      if (scanner.version >= written) return
+      if (scanner.version >= written) continue
+      const unread = this.#unread.get(scanner)
+      // A `PinnedScan` keeps replaced tables on the disk, which a `clear` on a nearly full disk can't afford.
+      if (unread !== undefined && !keys.some((key) => contains(unread, key))) {
+        this.#views.set(written, (this.#views.get(written) ?? 0) + 1)
+        this.#unpin(scanner.version)
+        scanner.version = written
+        continue
+      }
       this.#youngScanners.delete(scanner)
       if (this.#scans.size >= LEVEL_LIMITS.pinnedScans) continue
       const scan = this.#fenced.readSync('previous', (reader, snapshot) => new PinnedScan(reader, snapshot, scanner))

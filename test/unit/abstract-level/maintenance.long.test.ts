@@ -209,16 +209,42 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
     expect(await db.keys().all()).toHaveLength(3)
   })
 
-  it('a clear needs no scratch database, even when all long iterators are taken', async () => {
-    const { driver, db, put, databases } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
+  it('a clear neither needs a scratch database nor keeps the tables that it has emptied', async () => {
+    const { driver, db, put, databases, diskBytes } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
     await put(numbers(50), MIB / 10)
-    const iterators = numbers(LEVEL_LIMITS.pinnedScans).map(() => db.iterator())
-    driver.beforeProposal = () => driver.commit()
+    await db.compactRange('0', '9')
+    const sizes: number[] = []
+    driver.beforeProposal = async () => {
+      await driver.commit()
+      await db.compactRange('0', '9')
+      sizes.push(diskBytes())
+    }
     await db.clear()
     expect(await db.keys().all()).toEqual([])
     expect(databases).toHaveLength(1)
-    await Promise.all(iterators.map((iterator) => iterator.close()))
+    expect(sizes.at(-1)).toBeLessThan(2 * MIB)
   })
+
+  it.each([0, LEVEL_LIMITS.pinnedScans])(
+    'beside %i long iterators, a clear spares a key that was added meanwhile, and saves none of its own deletions',
+    async (count) => {
+      const { driver, db, put, databases, diskBytes } = await open()
+      await put(numbers(80), MIB / 10)
+      const iterators = numbers(count).map(() => db.iterator())
+      const other = driver.level('db', { consistency: 'local' })
+      let [proposals, scratchBytes] = [0, 0]
+      driver.beforeProposal = async () => {
+        if (++proposals === 3) await other.put(keyOf(100), 'new')
+        await driver.commit()
+        if (databases.length > 1) scratchBytes = diskBytes('db-1')
+      }
+      await db.clear()
+      expect(await db.keys().all()).toEqual([keyOf(100)])
+      expect(databases).toHaveLength(count === 0 ? 1 : 2)
+      expect(scratchBytes).toBeLessThan(1_000)
+      await Promise.all(iterators.map((iterator) => iterator.close()))
+    },
+  )
 
   it('the values saved for a closed snapshot leave the disk while another snapshot stays open', async () => {
     const { db, put, diskBytes } = await open()
