@@ -238,11 +238,11 @@ function piecesOf(span: Span, tables: Tables): Span[] {
  */
 function temporaryBytesOf(tables: Tables): number {
   const all = tables.list()
-  const largestBytes = all.reduce((most, { sizeBytes }) => Math.max(most, sizeBytes), 0)
+  const largestBytes = all.reduce((most, { level, sizeBytes }) => (level > 1 ? Math.max(most, sizeBytes) : most), 0)
   const upperBytes = sizeOfTables(all.filter(({ level }) => level <= 1))
-  const stepBytes = Math.max(upperBytes, 10 * tables.tableBytes + 3 * largestBytes)
+  const stepBytes = Math.max(upperBytes, 11 * tables.tableBytes + 2 * largestBytes)
   // Add the memtable, which is flushed first.
-  return Math.min(sizeOfTables(all), stepBytes) + 2 * tables.tableBytes
+  return Math.min(sizeOfTables(all), stepBytes) + tables.tableBytes
 }
 
 function sizeOfTables(tables: readonly Table[]): number {
