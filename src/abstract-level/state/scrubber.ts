@@ -12,6 +12,8 @@ import type { Page } from './verified-reads.js'
 /** One page is read per interval. A page ends at `PAGE_ENTRIES`, or at `LEVEL_LIMITS.pageBytes`. */
 const INTERVAL_MS = 1_000
 const PAGE_ENTRIES = 1_024
+/** The first page waits longer, so that it doesn't compete with the node's startup, which has just verified tables. */
+const START_DELAY_MS = 10_000
 
 interface ScrubberOptions {
   readonly readPage: (range: Range, count: number) => Promise<Page>
@@ -22,7 +24,7 @@ interface ScrubberOptions {
 
 export class Scrubber {
   readonly #options: Omit<ScrubberOptions, 'tables'>
-  readonly #timer: NodeJS.Timeout
+  #timer: NodeJS.Timeout
   #left: Range
   #hasLoggedFailure = false
   #isStopped = false
@@ -32,7 +34,7 @@ export class Scrubber {
     const start = tables[Math.floor(Math.random() * tables.length)]?.firstKey ?? ''
     this.#options = options
     this.#left = { ...ALL_KEYS, gte: start < VALUES ? '' : start.slice(1) }
-    this.#timer = setTimeout(() => void this.#verifyPage(), INTERVAL_MS).unref()
+    this.#timer = setTimeout(() => void this.#verifyPage(), START_DELAY_MS).unref()
   }
 
   stop(): void {
@@ -53,6 +55,6 @@ export class Scrubber {
       if (!this.#hasLoggedFailure) this.#options.log({ reason: textOf(error) }, 'Verification of the state postponed')
       this.#hasLoggedFailure = true
     }
-    if (!this.#isStopped) this.#timer.refresh()
+    if (!this.#isStopped) this.#timer = setTimeout(() => void this.#verifyPage(), INTERVAL_MS).unref()
   }
 }

@@ -9,11 +9,14 @@ import { promisify } from 'node:util'
 import { consoleLogger } from 'helios-raft'
 import { LevelState, type LevelStateOptions, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { openCluster } from 'helios-raft/cluster'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Driver } from '../../support/level-driver.js'
+
+// Turn off the background verification, which could find a flipped bit before the read that a test expects to find it.
+vi.mock('../../../src/abstract-level/state/scrubber.js')
 
 const program = (name: string) => fileURLToPath(new URL(name, import.meta.url))
 const TRIALS = Number(process.env['LEVEL_FLIPS'] ?? 150)
