@@ -22,6 +22,15 @@ import { equalBytes, hasCode } from '../../values.js'
 
 const OWNER_ONLY = 0o600
 
+/**
+ * Bytes written for each sync. A local snapshot shares the disk with the log, whose writes wait for each sync. A node
+ * that receives a snapshot appends nothing meanwhile, so it can use larger syncs, which cost far less for each byte.
+ */
+export const SYNC_BYTES: { readonly local: number; readonly received: number } = {
+  local: 512 * 1024,
+  received: 8 * 1024 * 1024,
+}
+
 /** A sink's destination, and the callbacks into its store. */
 interface SinkPlan {
   readonly directory: string
@@ -56,7 +65,10 @@ export class FileSink implements SnapshotSink {
     this.#path = join(plan.directory, plan.name)
     this.#handle = handle
     this.#hash = start.hash
-    this.#content = new WriteBehind(handle, start.headerBytes + start.writtenBytes)
+    this.#content = new WriteBehind(handle, {
+      position: start.headerBytes + start.writtenBytes,
+      syncBytes: plan.source === undefined ? SYNC_BYTES.local : SYNC_BYTES.received,
+    })
     this.#writtenBytes = start.writtenBytes
   }
 

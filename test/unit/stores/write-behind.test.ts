@@ -1,6 +1,8 @@
 // How snapshot content is written to disk. Syncs are kept small, because log writes have to wait for each one.
 import type { FileHandle } from 'node:fs/promises'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
+import { SYNC_BYTES } from '../../../src/stores/files/snapshot-sink.js'
 import { WriteBehind } from '../../../src/stores/files/write-behind.js'
 
 const LIMIT = 512 * 1024
@@ -28,7 +30,7 @@ it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])(
   'the snapshot file writer (WriteBehind) syncs after at most 512 KiB when it is given chunks of %d bytes',
   async (size) => {
     const file = memoryFile()
-    const content = new WriteBehind(file.handle, 7)
+    const content = new WriteBehind(file.handle, { position: 7, syncBytes: SYNC_BYTES.local })
     const count = Math.ceil((4 * LIMIT) / size)
     for (let at = 0; at < count; at++) await content.append(new Uint8Array(size).fill(1 + (at % 255)))
     await content.flush()
@@ -46,8 +48,26 @@ it('the snapshot file writer (WriteBehind) returns before a large chunk is fully
   const file = memoryFile()
   let fail = (_: Error): void => {}
   const syncs = [Promise.resolve(), new Promise<void>((_, reject) => (fail = reject))]
-  const content = new WriteBehind({ ...file.handle, datasync: () => syncs.shift()! } as FileHandle, 0)
+  const content = new WriteBehind({ ...file.handle, datasync: () => syncs.shift()! } as FileHandle, {
+    position: 0,
+    syncBytes: LIMIT,
+  })
   await content.append(new Uint8Array(2 * LIMIT))
   fail(new Error('the disk is full'))
   await expect(content.flush()).rejects.toThrow('the disk is full')
+})
+
+it('the snapshot file writer (WriteBehind) keeps writing during a sync, and blocks when the next sync is due', async () => {
+  const file = memoryFile()
+  let finishSync = (): void => {}
+  const stalled = new Promise<void>((resolve) => (finishSync = resolve))
+  const datasync = () => file.handle.datasync().then(() => stalled)
+  const content = new WriteBehind({ ...file.handle, datasync } as FileHandle, { position: 0, syncBytes: 3 * LIMIT })
+  const appending = content.append(new Uint8Array(10 * LIMIT))
+  await nextTurn()
+  expect([file.synced, file.dirty()]).toEqual([[3 * LIMIT], 3 * LIMIT])
+  finishSync()
+  await appending
+  await content.flush()
+  expect([file.synced, file.dirty()]).toEqual([[3 * LIMIT, 3 * LIMIT, 3 * LIMIT], LIMIT])
 })
