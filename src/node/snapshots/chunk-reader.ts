@@ -4,6 +4,8 @@ import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { joined } from '../platform/chunk-buffer.js'
 
 const NOTHING = new Uint8Array(0)
+/** A chunk above this share of the requested size counts as full. */
+const FULL_SHARE = 0.75
 
 export class ChunkReader {
   readonly #snapshot: StoredSnapshot
@@ -33,11 +35,15 @@ export class ChunkReader {
     await held?.return?.()
   }
 
-  /** Returns the next bytes, at most `maxBytes`; empty only at the end. @throws what the store throws */
+  /**
+   * Returns the next bytes, at most `maxBytes`; empty only at the end. Joining pieces costs a copy, so it stops once it
+   * has more than three quarters of `maxBytes`.
+   * @throws what the store throws
+   */
   async next(maxBytes: number): Promise<Uint8Array> {
     const pieces: Uint8Array[] = []
     let length = 0
-    while (length < maxBytes && (this.#rest.length > 0 || (await this.#fill()))) {
+    while (length <= FULL_SHARE * maxBytes && (this.#rest.length > 0 || (await this.#fill()))) {
       const piece = this.#rest.subarray(0, maxBytes - length)
       this.#rest = this.#rest.subarray(piece.length)
       pieces.push(piece)

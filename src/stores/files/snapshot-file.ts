@@ -14,15 +14,18 @@ import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 import { equalBytes } from '../../values.js'
 
-/** Bytes of each chunk that a read yields; the last one may be smaller. */
-export const READ_CHUNK_BYTES: number = 256 * 1024
-/** Number of chunks to prefetch, equal to what a leader sends in one message by default. */
-const CHUNKS_AHEAD = 4
+/**
+ * Bytes of each chunk that a read yields; the last one may be smaller. A chunk nearly fills a message of the default
+ * size, so that a leader needs one file read and no copy for each message.
+ */
+export const READ_CHUNK_BYTES: number = 1000 * 1024
+/** Number of chunks to prefetch. */
+const CHUNKS_AHEAD = 2
 /**
  * The running hash of a snapshot file is saved at every multiple of this many bytes, so that a later read can resume
  * there.
  */
-export const RESUME_BYTES: number = 32 * READ_CHUNK_BYTES
+export const RESUME_BYTES: number = 8 * READ_CHUNK_BYTES
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
 /** Sort key of a committed snapshot. */

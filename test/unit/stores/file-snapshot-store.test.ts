@@ -6,10 +6,13 @@ import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
+import { READ_CHUNK_BYTES } from '../../../src/stores/files/snapshot-file.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { sized } from '../../support/sized.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+
+const SEVERAL_CHUNKS_BYTES = 3.5 * READ_CHUNK_BYTES
 
 let directory = ''
 beforeEach(() => {
@@ -44,7 +47,7 @@ describe('FileSnapshotStore directory', () => {
 
   test('a replaced snapshot file is deleted when its last reader finishes', async () => {
     const store = make()
-    const old = await commit(store, 5, contentOf(600_000, 1))
+    const old = await commit(store, 5, contentOf(SEVERAL_CHUNKS_BYTES, 1))
     const reads = [old.read()[Symbol.asyncIterator](), old.read()[Symbol.asyncIterator]()]
     for (const read of reads) await read.next()
     await commit(store, 9, contentOf(100, 2))
@@ -236,19 +239,22 @@ describe('FileSnapshotStore corruption', () => {
   })
 
   test('reading a corrupt snapshot file from any offset fails with RAFT_CORRUPTION before the last chunk is returned', async () => {
-    await commit(make(), 5, contentOf(1_000_000, 1))
+    await commit(make(), 5, contentOf(SEVERAL_CHUNKS_BYTES, 1))
     const path = join(directory, nameAt(5, 1))
     const bytes = await readFile(path)
-    bytes.writeUInt8(bytes.readUInt8(bytes.length - 999_000) ^ 1, bytes.length - 999_000)
+    bytes.writeUInt8(
+      bytes.readUInt8(bytes.length - SEVERAL_CHUNKS_BYTES + 1_000) ^ 1,
+      bytes.length - SEVERAL_CHUNKS_BYTES + 1_000,
+    )
     await writeFile(path, bytes)
     const snapshot = await make().latest()
-    for (const offset of [0, 500_000, 999_999]) {
+    for (const offset of [0, SEVERAL_CHUNKS_BYTES / 2, SEVERAL_CHUNKS_BYTES - 1]) {
       let received = 0
       const reading = async () => {
         for await (const chunk of snapshot?.read(offset) ?? nothing()) received += chunk.byteLength
       }
       expect(await rejection(reading()), `from ${offset}`).toMatchObject({ code: 'RAFT_CORRUPTION' })
-      expect(received).toBeLessThan(1_000_000 - offset)
+      expect(received).toBeLessThan(SEVERAL_CHUNKS_BYTES - offset)
     }
   })
 
@@ -330,7 +336,7 @@ describe('FileSnapshotStore misuse', () => {
 
   test('a snapshot read in progress fails with RAFT_STOPPED when the store is closed', async () => {
     const store = make()
-    const snapshot = await commit(store, 5, contentOf(600_000, 1))
+    const snapshot = await commit(store, 5, contentOf(SEVERAL_CHUNKS_BYTES, 1))
     const read = snapshot.read()[Symbol.asyncIterator]()
     await read.next()
     await store.close()
