@@ -21,6 +21,11 @@ const CRC_OFFSET = 8
 const KINDS: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'ping', 'pong', 'refused']
 /** Initial buffer size for a frame that arrives in several chunks. */
 const FIRST_BODY_BYTES = 128 * 1024
+/**
+ * Maximum ratio of that buffer to the bytes received. One socket read of 64 KiB justifies the whole buffer for a
+ * snapshot chunk of the default size, so that its bytes are copied only once.
+ */
+const BODY_GROWTH = 20
 
 const NOTHING = new Uint8Array(0)
 
@@ -70,7 +75,7 @@ export class FrameParser {
   readonly #view = new DataView(this.#header.buffer)
   readonly #checkedHeader = this.#header.subarray(0, CRC_OFFSET)
   #headerBytes = 0
-  /** Buffer for a payload that arrives in several chunks; at most twice the size of the data received. */
+  /** Buffer for a payload that arrives in several chunks; it grows with the data received. */
   #body = NOTHING
   #bodyBytes = 0
   #isDone = false
@@ -144,7 +149,7 @@ export class FrameParser {
   #collect(piece: Uint8Array, length: number): void {
     const needed = this.#bodyBytes + piece.byteLength
     if (needed > this.#body.byteLength) {
-      const size = Math.min(length, Math.max(FIRST_BODY_BYTES, needed * 2))
+      const size = Math.min(length, Math.max(FIRST_BODY_BYTES, needed * BODY_GROWTH))
       const larger = new Uint8Array(size)
       larger.set(this.#body.subarray(0, this.#bodyBytes))
       this.#body = larger
