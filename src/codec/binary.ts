@@ -66,12 +66,15 @@ export class ByteReader {
   readonly #view: DataView
   /** Description of the input, used in error messages. */
   readonly #subject: string
+  readonly #isImmutable: boolean
   #offset = 0
   /** Copy of the input from the first payload onwards. `#payloadsOffset` is its offset in the input. */
   #payloads: Uint8Array<ArrayBuffer> | null = null
   #payloadsOffset = 0
 
-  constructor(bytes: Uint8Array, subject: string) {
+  /** @param isImmutable - whether the caller never modifies `bytes` afterwards */
+  constructor(bytes: Uint8Array, subject: string, isImmutable: boolean = false) {
+    this.#isImmutable = isImmutable
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#subject = subject
@@ -127,6 +130,13 @@ export class ByteReader {
     copy.set(this.#bytes.subarray(this.#offset, this.#offset + length))
     this.#offset += length
     return copy
+  }
+
+  /** Like `copy`, but returns a view if the input is immutable. The view keeps the whole input in memory. */
+  viewOrCopy(length: number, name: string): Uint8Array {
+    if (!this.#isImmutable) return this.copy(length, name)
+    const { buffer, byteOffset } = this.view(length, name)
+    return new Uint8Array(buffer, byteOffset, length)
   }
 
   /**

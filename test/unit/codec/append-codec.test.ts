@@ -138,6 +138,14 @@ describe('append codec', () => {
     expect([2 * encoded.length, 2 * encoded.length + 1].map(isInPlace)).toEqual([true, false])
   })
 
+  it('decodeReceived leaves a snapshot chunk in the receive buffer, while decodeMessage copies it', () => {
+    const message = samples.installSnapshot
+    const encoded = encodeMessage(message)
+    const decoded = [decodeReceived(encoded), decodeMessage(encoded)] as (typeof message)[]
+    expect(decoded).toEqual([message, message])
+    expect(decoded.map(({ chunk }) => chunk.buffer === encoded.buffer)).toEqual([true, false])
+  })
+
   it('decodeMessage copies entry payloads, and retains no more memory than the message size (H96)', () => {
     const slab = new Uint8Array(100_000)
     const encoded = encodeMessage(commandsOnly)
