@@ -7,6 +7,7 @@ import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/
 import type { NodeOpenContext, ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
+import { readAhead } from '../../stores/files/read-ahead.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
 import { fromReadError, isShortage, notOpenError } from '../errors.js'
@@ -34,6 +35,7 @@ import {
 } from './records.js'
 import { Scrubber } from './scrubber.js'
 import { decodeSnapshot, encodeSnapshot } from './snapshot-format.js'
+import type { Entry } from './verified-reads.js'
 import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
@@ -205,7 +207,7 @@ export class LevelStore {
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const view = this.view(ALL_KEYS)
     try {
-      yield* encodeSnapshot(view.pages(ALL_KEYS), this.#summary)
+      yield* encodeSnapshot(readAhead(view.pages(ALL_KEYS), 1), this.#summary)
     } finally {
       view.close()
     }
@@ -326,23 +328,40 @@ function buffersOf(layers: readonly Layer[]): WriteBuffer[] {
   return layers.map(({ buffer }) => buffer)
 }
 
-/** Writes a snapshot's entries into an empty database, a page at a time. */
+/** Size of a batch that a restore writes, in pages. Each batch costs a sync, and two are in memory at a time. */
+const RESTORE_BATCH_PAGES = 4
+
+/** Writes a snapshot's entries into an empty database. The next batch is decoded while the last one is written. */
 async function fill(database: Database, chunks: AsyncIterable<Uint8Array>): Promise<Summary> {
   let operations: Operation[] = []
   let bytes = 0
-  const summary = await decodeSnapshot(chunks, async (entries) => {
+  let writing = Promise.resolve()
+  const beginWrite = async (): Promise<void> => {
+    await writing
+    writing = database.write(operations).catch(failRestore)
+    // Avoid an unhandled rejection. The next batch awaits this write and reports its failure.
+    writing.catch(ignore)
+    operations = []
+    bytes = 0
+  }
+  const store = async (entries: readonly Entry[]): Promise<void> => {
     for (const [key, sealed] of entries) {
       // Copy the value, because the stream may reuse its chunks.
       addRecords(operations, key, Buffer.from(sealed))
       bytes += key.length + sealed.length
-      if (bytes < LEVEL_LIMITS.pageBytes && operations.length < 2 * LEVEL_LIMITS.pageEntries) continue
-      await database.write(operations).catch(failRestore)
-      operations = []
-      bytes = 0
+      const pages = Math.max(bytes / LEVEL_LIMITS.pageBytes, operations.length / (2 * LEVEL_LIMITS.pageEntries))
+      if (pages >= RESTORE_BATCH_PAGES) await beginWrite()
     }
-  })
-  await database.write(operations).catch(failRestore)
-  return summary
+  }
+  try {
+    const summary = await decodeSnapshot(chunks, store)
+    await beginWrite()
+    await writing
+    return summary
+  } finally {
+    // After a failure, the caller deletes the database, so no write may still be running.
+    await writing.catch(ignore)
+  }
 }
 
 /**
