@@ -1,0 +1,77 @@
+// Tests one small round of `npm run endurance` on the built package, and a run that must fail.
+import { spawn, spawnSync } from 'node:child_process'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { describe, expect, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+const PROGRAM = fileURLToPath(new URL('../../tools/dist/endurance/endurance-main.js', import.meta.url))
+/** The run has deadlines of its own, whose messages say more. */
+const TIMEOUT_MS = 1_200_000
+
+const canMount = [['--mount'], ['--user', '--map-root-user', '--mount']].some(
+  (flags) => spawnSync('unshare', [...flags, 'true']).status === 0,
+)
+
+async function run(...args: readonly string[]) {
+  const directory = tempDirectory()
+  const program = spawn(process.execPath, [PROGRAM, '--minutes', '0', '--directory', directory, ...args])
+  const exit = new Promise((resolve) => program.on('exit', resolve))
+  const [stdout, stderr] = await Promise.all([text(program.stdout), text(program.stderr)])
+  return { code: await exit, stdout, stderr, left: readdirSync(directory) }
+}
+
+describe.skipIf(!canMount)('npm run endurance (needs unshare)', () => {
+  test(
+    'a LevelState keeps every value through reboots, a long iterator, a backup, a replaced member and a slow link',
+    async () => {
+      const { code, stdout, stderr, left } = await run('--state-mib', '16')
+      expect(stdout, stderr).toMatch(/^minutes=\S+ rounds=1 .* violations=0$/m)
+      expect({ code, left }).toEqual({ code: 0, left: [] })
+    },
+    TIMEOUT_MS,
+  )
+
+  test(
+    'an endurance run whose library stops a healthy node fails, and names the cause',
+    async () => {
+      const { code, stdout, stderr } = await run('--state-mib', '8', '--library', failingLibrary())
+      expect(stdout, stderr).toMatch(/^violation: loading: [abc] stopped with RAFT_STATE_MACHINE: .*seeded bug/m)
+      expect(code).toBe(1)
+    },
+    TIMEOUT_MS,
+  )
+})
+
+/** Returns a checkout that exports this library, but with a LevelState whose commands throw. */
+function failingLibrary(): string {
+  const directory = tempDirectory()
+  const files = {
+    '.': ['dist/index.js', `export * from '${urlOf('helios-raft')}'`],
+    './tcp': ['dist/tcp.js', `export * from '${urlOf('helios-raft/tcp')}'`],
+    './wal': ['dist/wal.js', `export * from '${urlOf('helios-raft/wal')}'`],
+    './abstract-level': [
+      'dist/level.js',
+      `import * as level from '${urlOf('helios-raft/abstract-level')}'
+      export const { ReplicatedLevel } = level
+      export class LevelState extends level.LevelState {
+        constructor() {
+          super()
+          this.apply = () => { throw new Error('a seeded bug') }
+        }
+      }`,
+    ],
+  } as const
+  mkdirSync(join(directory, 'dist'))
+  for (const [file, source] of Object.values(files)) writeFileSync(join(directory, file), source)
+  const exports = Object.fromEntries(Object.entries(files).map(([name, [file]]) => [name, `./${file}`]))
+  writeFileSync(join(directory, 'package.json'), JSON.stringify({ name: 'helios-raft', type: 'module', exports }))
+  return directory
+}
+
+function urlOf(name: string): string {
+  return pathToFileURL(createRequire(import.meta.url).resolve(name)).href
+}

@@ -1,0 +1,130 @@
+// The three members on their volumes, and what an operator does with them. The waits here have no deadline of their
+// own: the run limits each step as a whole.
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { RaftStatus } from '../../../../dist/index.js'
+import { freePort, HOST, Links } from './links.js'
+import { CallError, Member } from './member.js'
+
+const POLL_MS = 500
+
+/**
+ * Drift shows only in what lives long. So the process of `a` is never stopped, and the disk of `b` is never replaced.
+ */
+export const MEMBER_IDS = ['a', 'b', 'c'] as const
+export type MemberId = (typeof MEMBER_IDS)[number]
+
+export interface ClusterOptions {
+  /** The run's directory. It has a volume for each member, named by its id. */
+  readonly directory: string
+  readonly library: string
+  readonly onFailure: (error: Error) => void
+}
+
+export class Cluster {
+  readonly links = new Links()
+  readonly members: Member[] = []
+  /** What the current step is waiting for. */
+  waitingFor: string | null = null
+  /** The number of calls that failed and were repeated, by error code. */
+  readonly retries = new Map<string, number>()
+  readonly #options: ClusterOptions
+  readonly #ports: number[] = []
+  #restored: Member | null = null
+
+  constructor(options: ClusterOptions) {
+    this.#options = options
+  }
+
+  async start(): Promise<void> {
+    const nodes: { id: string; port: number }[] = []
+    for (const id of MEMBER_IDS) nodes.push({ id, port: await this.#newPort() })
+    for (const { id, port } of nodes) {
+      const proxyPorts: Record<number, number> = {}
+      for (const peer of nodes) if (peer.id !== id) proxyPorts[peer.port] = await this.links.open(id, peer)
+      this.members.push(this.#newMember(id, port, proxyPorts))
+    }
+    const bootstrap = this.members.map(({ settings: { id, address } }) => ({ id, address }))
+    for (const member of this.members) member.bootstrap = bootstrap
+    await Promise.all(this.members.map((member) => member.start()))
+    await this.catchUp()
+  }
+
+  async kill(): Promise<void> {
+    await Promise.all([...this.members, this.#restored].map(async (member) => member?.stop('SIGKILL')))
+  }
+
+  member(id: MemberId): Member {
+    return this.members[MEMBER_IDS.indexOf(id)] as Member
+  }
+
+  /** Returns a new node outside the cluster, on which to restore a backup. */
+  async newRestoredNode(): Promise<Member> {
+    this.#restored = this.#newMember('restored', await this.#newPort(), {})
+    return this.#restored
+  }
+
+  /** Repeats a call until it succeeds, unless a healthy cluster wouldn't have failed it. */
+  async retry<T>(call: () => Promise<T>): Promise<T> {
+    for (;;) {
+      try {
+        return await call()
+      } catch (error) {
+        if (!(error instanceof CallError && error.isTransient)) throw error
+        this.retries.set(error.failure.code, (this.retries.get(error.failure.code) ?? 0) + 1)
+        await sleep(POLL_MS)
+      }
+    }
+  }
+
+  async until(description: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+    this.waitingFor = description
+    while (!(await isDone())) await sleep(POLL_MS)
+    this.waitingFor = null
+  }
+
+  statuses(): Promise<RaftStatus[]> {
+    return Promise.all(this.members.filter(({ isUp }) => isUp).map((member) => member.call('status')))
+  }
+
+  async makeLeader(id: MemberId): Promise<void> {
+    await this.until(`${id} to become leader`, () =>
+      this.retry(async () => {
+        const statuses = await this.statuses()
+        if (statuses.every(({ leader }) => leader?.id === id)) return true
+        const leader = statuses.find(({ role }) => role === 'leader')
+        if (leader !== undefined && leader.id !== id)
+          await this.member(leader.id as MemberId).call('transferLeadership', id)
+        return false
+      }),
+    )
+  }
+
+  /** Waits until every member is a ready voter that lags by less than one poll, and lets the writers call it. */
+  async catchUp(): Promise<void> {
+    let commitIndex = Number.POSITIVE_INFINITY
+    await this.until('all members to catch up', async () => {
+      const statuses = await this.statuses()
+      const isDone = statuses.every(
+        (each) => each.ready && each.suffrage === 'voter' && each.lastApplied >= commitIndex,
+      )
+      commitIndex = Math.max(...statuses.map((each) => each.commitIndex))
+      const lags = statuses.map((each) => `${each.id} is at ${each.lastApplied} (${each.explanation ?? each.role})`)
+      this.waitingFor = `all members to catch up with index ${commitIndex}: ${lags.join(', ')}`
+      return isDone
+    })
+    for (const member of this.members) member.isServing = true
+  }
+
+  async #newPort(): Promise<number> {
+    const port = await freePort(this.#ports)
+    this.#ports.push(port)
+    return port
+  }
+
+  #newMember(id: string, port: number, proxyPorts: Readonly<Record<number, number>>): Member {
+    const { directory, library, onFailure } = this.#options
+    const settings = { id, address: `${HOST}:${port}`, library, directory: join(directory, id, 'data'), proxyPorts }
+    return new Member({ settings, logFile: join(directory, `${id}.log`), onFailure })
+  }
+}

@@ -1,0 +1,130 @@
+// One member of `npm run endurance`: a RaftNode with a LevelState, in a process that the run controls over IPC. It uses
+// only the public API, so that it can run the library of another checkout. Its log lines go to stdout.
+import { createReadStream, createWriteStream } from 'node:fs'
+import { createRequire } from 'node:module'
+import { Socket } from 'node:net'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { pathToFileURL } from 'node:url'
+import type * as Level from '../../../../dist/abstract-level/index.js'
+import type * as Raft from '../../../../dist/index.js'
+import type * as Wal from '../../../../dist/stores/wal/index.js'
+import type * as Tcp from '../../../../dist/transports/tcp/index.js'
+import type { CallFailure, MemberCalls, MemberMessage, MemberSettings, Request } from './member-protocol.js'
+import { MISSING, valueOf, type Versioned, versionOf } from './values.js'
+
+/** Long enough that other programs on the machine cause no election. */
+const TIMING = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 }
+const PAGE_ENTRIES = 128
+
+const { id, address, library, directory, proxyPorts } = JSON.parse(process.argv[2] as string) as MemberSettings
+const { RaftNode, restoreBackup } = await load<typeof Raft>('helios-raft')
+const { LevelState, ReplicatedLevel } = await load<typeof Level>('helios-raft/abstract-level')
+const { TcpTransport } = await load<typeof Tcp>('helios-raft/tcp')
+const { walStorage } = await load<typeof Wal>('helios-raft/wal')
+
+let node: Raft.RaftNode<unknown, unknown>
+let db: Level.ReplicatedLevel<string, Buffer>
+let iterator: { nextv(size: number): Promise<[string, Buffer][]>; close(): Promise<void> } | null = null
+
+const calls: MemberCalls = {
+  async start(bootstrap) {
+    const machine = new LevelState()
+    node = new RaftNode({
+      id,
+      stateMachine: machine,
+      transport: new TcpTransport({ listen: address }),
+      logger: { debug() {}, info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
+      ...walStorage({ directory }),
+      ...TIMING,
+      ...(bootstrap && { bootstrap }),
+    })
+    node.on('fatal', ({ code, message }) => send({ type: 'fatal', reason: `stopped with ${code}: ${message}` }))
+    node.on('diverged', (found) => send({ type: 'fatal', reason: `found different states: ${JSON.stringify(found)}` }))
+    node.on('snapshot', (_meta, origin) => origin === 'leader' && send({ type: 'snapshotReceived' }))
+    process.once('SIGTERM', () => void node.stop().then(() => process.exit(0)))
+    await node.start()
+    db = new ReplicatedLevel<string, Buffer>({ node, machine }, 'endurance', { valueEncoding: 'buffer' })
+    await db.open()
+  },
+  status: async () => node.status(),
+  transferLeadership: async (to) => void (await node.transferLeadership(to)),
+  addMember: async (member) => void (await node.addMember(member)),
+  removeMember: async (member) => void (await node.removeMember(member)),
+  async write([counterKey, expected], writes) {
+    const snapshot = db.snapshot({ track: true })
+    try {
+      const found = versionOf(counterKey, await db.get(counterKey, { snapshot }))
+      if (found !== expected) return { found, sizeBytes: 0 }
+      const operations = writes.map(([key, version]) =>
+        version === MISSING
+          ? { type: 'del' as const, key }
+          : { type: 'put' as const, key, value: valueOf([key, version]) },
+      )
+      await db.batch(operations, { ifUnchanged: snapshot })
+      return { found, sizeBytes: operations.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) }
+    } finally {
+      await snapshot.close()
+    }
+  },
+  async get(keys) {
+    const values = await db.getMany([...keys])
+    return keys.map((key, at) => [key, versionOf(key, values[at])])
+  },
+  first: async (prefix) => versionsOf(await db.iterator({ gte: prefix, lt: `${prefix}~`, limit: 1 }).all()),
+  async scan() {
+    iterator ??= db.iterator()
+    const entries = await iterator.nextv(PAGE_ENTRIES)
+    if (entries.length === 0) {
+      await iterator.close()
+      iterator = null
+    }
+    return { page: versionsOf(entries), sizeBytes: entries.reduce((sum, [, value]) => sum + value.length, 0) }
+  },
+  backUp: (file) => pipeline(node.backup(), createWriteStream(file)),
+  async restore(file) {
+    await restoreBackup({ ...walStorage({ directory }), member: { id, address }, backup: createReadStream(file) })
+  },
+}
+
+async function load<Module>(name: string): Promise<Module> {
+  const file = createRequire(join(library, 'package.json')).resolve(name)
+  // eslint-disable-next-line helios/layers -- the command line chooses the library
+  return (await import(pathToFileURL(file).href)) as Module
+}
+
+function logAt(level: string): (fields: object, message: string) => void {
+  return (fields, message) => console.log(new Date().toISOString(), level, message, JSON.stringify(fields))
+}
+
+function versionsOf(entries: readonly (readonly [string, Buffer])[]): Versioned[] {
+  return entries.map(([key, value]) => [key, versionOf(key, value)])
+}
+
+function send(message: MemberMessage): void {
+  if (process.connected) process.send?.(message)
+}
+
+async function answer(request: Request): Promise<void> {
+  try {
+    const call = calls[request.name] as (...args: readonly unknown[]) => Promise<unknown>
+    send({ type: 'result', id: request.id, value: await call(...request.args) })
+  } catch (error) {
+    const { code = 'ERROR', message = '', outcome = 'unknown', retryable = false } = error as Partial<CallFailure>
+    send({ type: 'failure', id: request.id, failure: { code, message, outcome, retryable } })
+  }
+}
+
+/** A member has one address for all its peers, so the proxy of a single link can be chosen only when it is dialed. */
+function dialThroughProxies(): void {
+  const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket
+  Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
+    const [options] = args.flat() as [{ port: number }]
+    options.port = proxyPorts[options.port] ?? options.port
+    return connect.apply(this, args)
+  }
+}
+
+dialThroughProxies()
+process.on('message', (request: Request) => void answer(request))
+process.on('disconnect', () => process.exit(1))

@@ -1,0 +1,57 @@
+// The messages between the run and a member's process.
+import type { RaftStatus } from '../../../../dist/index.js'
+import type { Versioned } from './values.js'
+
+export interface Address {
+  readonly id: string
+  readonly address: string
+}
+
+/** The command line of a member's process, as JSON. */
+export interface MemberSettings extends Address {
+  readonly library: string
+  readonly directory: string
+  /** For each peer's port, the port of the proxy that is dialed instead. */
+  readonly proxyPorts: Readonly<Record<number, number>>
+}
+
+export interface MemberCalls {
+  start(bootstrap: readonly Address[] | null): Promise<void>
+  status(): Promise<RaftStatus>
+  transferLeadership(to: string): Promise<void>
+  addMember(member: Address): Promise<void>
+  removeMember(id: string): Promise<void>
+  /**
+   * Writes a batch, on the condition that the counter has the given version. Resolves with the counter's version
+   * before the batch, and the size of the values written.
+   */
+  write(counter: Versioned, writes: readonly Versioned[]): Promise<{ found: number; sizeBytes: number }>
+  get(keys: readonly string[]): Promise<Versioned[]>
+  /** Reads the first entry with this prefix, if there is one. */
+  first(prefix: string): Promise<Versioned[]>
+  /** Reads the next page of an iterator over all keys, which it opens if necessary. An empty page closes it. */
+  scan(): Promise<{ page: Versioned[]; sizeBytes: number }>
+  backUp(file: string): Promise<void>
+  /** Restores a backup into the member's directory. Call it before `start`. */
+  restore(file: string): Promise<void>
+}
+
+export interface Request {
+  readonly id: number
+  readonly name: keyof MemberCalls
+  readonly args: readonly unknown[]
+}
+
+/** The fields of an error that a call threw. */
+export interface CallFailure {
+  readonly code: string
+  readonly message: string
+  readonly outcome: 'rejected' | 'unknown'
+  readonly retryable: boolean
+}
+
+export type MemberMessage =
+  | { readonly type: 'result'; readonly id: number; readonly value: unknown }
+  | { readonly type: 'failure'; readonly id: number; readonly failure: CallFailure }
+  | { readonly type: 'snapshotReceived' }
+  | { readonly type: 'fatal'; readonly reason: string }
