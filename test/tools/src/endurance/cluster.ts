@@ -105,6 +105,9 @@ export class Cluster {
     let commitIndex = Number.POSITIVE_INFINITY
     await this.until('all members to catch up', async () => {
       const statuses = await this.statuses()
+      // A large snapshot takes minutes, so don't wait until it is installed.
+      for (const { id, snapshotProgress } of statuses)
+        if (snapshotProgress?.activity === 'receiving') this.member(id as MemberId).checkSnapshotExpected()
       const isDone = statuses.every(
         (each) => each.ready && each.suffrage === 'voter' && each.lastApplied >= commitIndex,
       )

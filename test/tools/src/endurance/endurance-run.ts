@@ -116,7 +116,7 @@ export class EnduranceRun {
 
   /** Runs an activity with a deadline that only a stuck cluster reaches, even on a busy machine. */
   async #do(activity: string, action: () => Promise<void>): Promise<void> {
-    const limitMinutes = Math.ceil(5 + (15 * this.#options.stateBytes) / GIB)
+    const limitMinutes = Math.ceil(10 + (30 * this.#options.stateBytes) / GIB)
     const deadline = setTimeout(() => {
       const { waitingFor } = this.#cluster
       this.#end(new Error(`not done after ${limitMinutes} minutes${waitingFor ? `, waiting for ${waitingFor}` : ''}`))

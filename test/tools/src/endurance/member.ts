@@ -35,7 +35,7 @@ export class Member {
   bootstrap: readonly Address[] | null = null
   /** Whether the writers may call it. */
   isServing = false
-  /** Whether a snapshot from the leader is justified. Any other fails the run. */
+  /** Whether a snapshot from the leader is justified. */
   expectsSnapshot = false
   snapshotCount = 0
   readonly #options: MemberOptions
@@ -106,11 +106,19 @@ export class Member {
     })
   }
 
+  /** Called when it receives a snapshot. Fails the run unless that is justified. */
+  checkSnapshotExpected(): void {
+    if (!this.expectsSnapshot)
+      this.#fail('is sent a snapshot of the whole state, although it has kept its disk and missed only a little')
+  }
+
   #receive(message: MemberMessage): void {
     if (message.type === 'fatal') this.#fail(message.reason)
     else if (message.type !== 'snapshotReceived') this.#pending.get(message.id)?.(message)
-    else if (this.expectsSnapshot) this.snapshotCount += 1
-    else this.#fail('was sent a snapshot of the whole state, although it had kept its disk and missed only a little')
+    else {
+      this.snapshotCount += 1
+      this.checkSnapshotExpected()
+    }
   }
 
   #exited(how: string): void {

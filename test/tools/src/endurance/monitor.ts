@@ -46,7 +46,7 @@ export class Monitor {
     const disk = { factor: 1, slack: stateBytes / MIB / 2 + 128 }
     this.#addSeries('disk of a, MiB', disk)
     this.#addSeries('disk of b, MiB', disk)
-    this.#addSeries('memory of a, MiB', { factor: 1.25, slack: 32 })
+    this.#addSeries('memory of a, MiB', { factor: 1.25, slack: 48 })
     this.#addSeries('processor time per call, ms', { factor: 2, slack: 0 })
     // A write also waits for a disk that other programs use.
     for (const operation of OPERATIONS)

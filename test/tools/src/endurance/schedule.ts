@@ -21,22 +21,24 @@ export type Step =
 
 export function drawRound(random: SimulationRandom): Step[] {
   const anyBut = (id: MemberId): MemberId => random.pick(MEMBER_IDS.filter((other) => other !== id))
-  const reboots = [true, false].flatMap((isLeader) => {
-    const signals = random.shuffle(['SIGTERM', 'SIGKILL'] as const)
-    return signals.map((signal, at): Step => {
-      const member = anyBut('a')
-      const leader = isLeader ? member : anyBut(member)
-      return { type: 'reboot', member, leader, signal, load: at === 0 ? 'peak' : 'steady' }
-    })
-  })
+  const reboot = (role: 'leader' | 'follower', signal: Reboot['signal'], load: Reboot['load']): Reboot => {
+    const member = anyBut('a')
+    return { type: 'reboot', member, leader: role === 'leader' ? member : anyBut(member), signal, load }
+  }
+  const [one, other] = random.chance(0.5) ? (['SIGTERM', 'SIGKILL'] as const) : (['SIGKILL', 'SIGTERM'] as const)
   const slowMember = random.pick(MEMBER_IDS)
-  return random.shuffle<Step>([
-    ...reboots,
-    { type: 'iterator', member: random.pick(MEMBER_IDS), leader: random.pick(MEMBER_IDS) },
-    { type: 'backup', member: random.pick(MEMBER_IDS), leader: random.pick(MEMBER_IDS) },
-    { type: 'replacement', member: 'c', leader: anyBut('c') },
+  // Member `a` serves every iterator, backup and snapshot, because only its process lives long enough to show a leak.
+  const rest = random.shuffle<Step>([
+    reboot('follower', other, 'steady'),
+    reboot('leader', one, 'steady'),
+    reboot('leader', other, 'peak'),
+    { type: 'iterator', member: 'a', leader: random.pick(MEMBER_IDS) },
+    { type: 'backup', member: 'a', leader: random.pick(MEMBER_IDS) },
+    { type: 'replacement', member: 'c', leader: 'a' },
     { type: 'slow link', member: slowMember, leader: anyBut(slowMember) },
   ])
+  // A quick and demanding step comes first, so that a run that will fail it fails early.
+  return [reboot('follower', one, 'peak'), ...rest]
 }
 
 export function describeStep(step: Step): string {

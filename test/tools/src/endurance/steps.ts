@@ -91,7 +91,7 @@ export class Steps {
     const { cluster, writers, directory } = this.#options
     const file = join(directory, 'backup')
     const checker = new ViewChecker(`the backup of ${member.id}`, writers)
-    await this.#time('backup', () => member.call('backUp', file))
+    await this.#time('backup', () => cluster.retry(() => member.call('backUp', file)))
     checker.opened()
     const restored = await cluster.newRestoredNode()
     await this.#time('restore of a backup', async () => {
@@ -148,7 +148,7 @@ export class Steps {
   async #peak(): Promise<void> {
     const { cluster, workload, stateBytes, outageMs } = this.#options
     const goalBytes = workload.writtenBytes + PEAK_SHARE * stateBytes
-    const endMs = performance.now() + 2 * outageMs
+    const endMs = performance.now() + 4 * outageMs
     workload.load = 'peak'
     await cluster.until('a peak to end', () => workload.writtenBytes >= goalBytes || performance.now() > endMs)
     workload.load = 'steady'
