@@ -7,6 +7,8 @@ import { freePort, HOST, Links } from './links.js'
 import { CallError, Member } from './member.js'
 
 const POLL_MS = 500
+/** Longer than a node keeps an unused snapshot. An earlier attempt would count as another use. */
+const NO_SPACE_PAUSE_MS = 90_000
 
 /**
  * Drift shows only in what lives long. So the process of `a` is never stopped, and the disk of `b` is never replaced.
@@ -72,7 +74,7 @@ export class Cluster {
       } catch (error) {
         if (!(error instanceof CallError && error.isTransient)) throw error
         this.retries.set(error.failure.code, (this.retries.get(error.failure.code) ?? 0) + 1)
-        await sleep(POLL_MS)
+        await sleep(error.failure.code === 'RAFT_NO_SPACE' ? NO_SPACE_PAUSE_MS : POLL_MS)
       }
     }
   }

@@ -7,8 +7,11 @@ import type { Address, CallFailure, MemberCalls, MemberMessage, MemberSettings }
 
 const PROGRAM = fileURLToPath(new URL('./member-main.js', import.meta.url))
 const EXITED: CallFailure = { code: 'EXITED', message: 'the process has exited', outcome: 'unknown', retryable: false }
-/** What a call may fail with while the leader changes or the machine is busy, even if it isn't `retryable`. */
-const TRANSIENT_CODES = ['LEVEL_CONNECTION_LOST', 'RAFT_TIMEOUT', 'RAFT_LEADERSHIP_LOST']
+/**
+ * What a call may fail with, even if it isn't `retryable`: the leader changes, the machine is busy, or a backup doesn't
+ * fit beside the previous snapshot. A write that is refused for space has another code, and fails the run.
+ */
+const TRANSIENT_CODES = ['LEVEL_CONNECTION_LOST', 'RAFT_TIMEOUT', 'RAFT_LEADERSHIP_LOST', 'RAFT_NO_SPACE']
 
 export class CallError extends Error {
   readonly failure: CallFailure
