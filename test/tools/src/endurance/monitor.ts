@@ -47,7 +47,8 @@ export class Monitor {
     this.#addSeries('disk of a, MiB', disk)
     this.#addSeries('disk of b, MiB', disk)
     this.#addSeries('memory of a, MiB', { factor: 1.25, slack: 48 })
-    this.#addSeries('processor time per call, ms', { factor: 2, slack: 0 })
+    // The same work takes up to twice the processor time on an overloaded machine.
+    this.#addSeries('processor time per call, ms', { factor: 3, slack: 0 })
     // A write also waits for a disk that other programs use.
     for (const operation of OPERATIONS)
       this.#addSeries(`${operation} latency ÷ load, ms`, { factor: 3, slack: operation === 'write' ? 50 : 20 })

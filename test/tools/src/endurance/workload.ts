@@ -10,7 +10,7 @@ import { counterKey, describeVersion, queuePrefix, type Versioned } from './valu
 /** For each writer. 48 of the largest items still fit in one command. */
 const LOADS = {
   /** About 0.5 MiB/s in all. */
-  steady: { changeCount: 8, intervalMs: 500 },
+  steady: { changeCount: 16, intervalMs: 1_000 },
   /** About 5 MiB/s in all. */
   peak: { changeCount: 48, intervalMs: 250 },
   unlimited: { changeCount: 48, intervalMs: 0 },
