@@ -16,7 +16,7 @@ const NO_SPACE_PAUSE_MS = 90_000
 export const MEMBER_IDS = ['a', 'b', 'c'] as const
 export type MemberId = (typeof MEMBER_IDS)[number]
 
-export interface ClusterOptions {
+interface ClusterOptions {
   /** The run's directory. It has a volume for each member, named by its id. */
   readonly directory: string
   readonly library: string

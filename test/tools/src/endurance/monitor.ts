@@ -17,7 +17,7 @@ const MIN_FREE_BYTES = 4 * MIB
 const TICK_MS = 10
 
 /** A figure that must not drift. */
-export interface Series {
+interface Series {
   readonly name: string
   readonly tolerance: Tolerance
   readonly samples: Sample[]

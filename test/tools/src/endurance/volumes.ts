@@ -8,7 +8,7 @@ const execute = promisify(execFile)
 /** Arguments of `unshare`. The first need root. In a user namespace, only tmpfs can be mounted. */
 const NAMESPACES = [['--mount'], ['--user', '--map-root-user', '--mount']] as const
 
-export type FileSystem = 'ext4' | 'tmpfs'
+type FileSystem = 'ext4' | 'tmpfs'
 
 /** Returns the arguments with which `unshare` lets a program mount a volume; null if this machine allows none. */
 export function findNamespace(directory: string): readonly string[] | null {
