@@ -2,6 +2,7 @@
 // never in `apply`, so that replicas stay equal when their disks differ. A node that is short of space also takes
 // snapshots early, hands over leadership, and warns.
 import type { Message } from '../../core/messages.js'
+import { hasQuorum } from '../../core/quorum.js'
 import { mostUpToDate } from '../../core/transfer.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -169,17 +170,16 @@ export class Reserve {
   #handOverIfShort(): void {
     const { diskSpace, state, settings } = this.#runtime
     const reports = this.#reports
-    // The margin keeps leadership from moving around among disks that fill together.
-    const marginBytes = diskSpace.reserveBytes * MARGIN_SHARE
-    if (reports.ownBytes > marginBytes) this.#handoverBackoffMs = 0
-    if (state.role !== 'leader' || reports.ownBytes > 0 || reports.quorumBytes < marginBytes) {
+    if (reports.ownBytes > diskSpace.reserveBytes * MARGIN_SHARE) this.#handoverBackoffMs = 0
+    const successors = state.role === 'leader' && reports.ownBytes <= 0 ? reports.successors() : []
+    if (successors.length === 0 || !hasQuorum(state.quorum, new Set(successors))) {
       this.#handOverAt = null
       return
     }
     // A new leader waits for its followers' reports.
     this.#handOverAt ??= state.now + 2 * settings.heartbeatIntervalMs
     if (state.now < this.#handOverAt || state.transfer !== null) return
-    const candidates = state.quorum.incoming.filter((id) => reports.bytesOf(id) >= marginBytes)
+    const candidates = successors.filter((id) => state.quorum.incoming.includes(id))
     const to = mostUpToDate({ state, options: settings }, candidates)
     if (to === null) return
     const backoffMs = Math.max(2 * this.#handoverBackoffMs, 2 * settings.electionTimeoutMs)

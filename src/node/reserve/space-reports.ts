@@ -6,6 +6,7 @@ import type { SpaceReport } from '../../core/messages.js'
 import { heardAt } from '../../core/progress.js'
 import type { NodeId, Term } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { MARGIN_SHARE } from '../space/disk-space.js'
 
 /** An added byte is stored twice: in the log, and in a state on disk or a snapshot. */
 export const STORED_COPIES = 2
@@ -20,6 +21,8 @@ export interface Protocols {
 }
 
 interface Received {
+  readonly term: Term
+  readonly isFull: boolean
   readonly spareBytes: number
   readonly at: number
   /** `DiskSpace.writtenBytes` on arrival. The sender stores the same entries as this node. */
@@ -51,7 +54,9 @@ export class SpaceReports {
     const { state, diskSpace } = this.#runtime
     if (state.role === 'leader')
       return Math.min(this.quorumBytes, this.ownBytes + diskSpace.reserveBytes * HANDOVER_SHARE)
-    const announcedBytes = this.#current(this.#announced)
+    // An earlier leader's figure includes its own disk, which may be why it was replaced.
+    const isOutdated = state.leaderId !== null && this.#announced?.term !== state.currentTerm
+    const announcedBytes = isOutdated ? UNLIMITED : this.#current(this.#announced)
     // Without a leader that reports, this node's own disk is the best guess, because replicas fill together.
     if (state.leaderId !== null && this.#reports(state.leaderId)) return announcedBytes
     return Math.min(announcedBytes, this.ownBytes > this.#plentyBytes ? UNLIMITED : this.ownBytes)
@@ -59,29 +64,45 @@ export class SpaceReports {
 
   /** Leader only: the spare space that every voter of some responsive quorum has, in bytes. */
   get quorumBytes(): number {
-    const { state, settings } = this.#runtime
+    const { state } = this.#runtime
     // This runs for every proposal, so it must be cheap while all disks have space.
     if (this.#received.size === 0 && this.ownBytes > this.#plentyBytes) return UNLIMITED
-    const isResponsive = (id: NodeId): boolean =>
-      id === state.leaderId || state.now - heardAt(state, state.progress.get(id)) < settings.electionTimeoutMs
     const ofMajority = (voters: readonly NodeId[]): number => {
-      const sizes = voters.filter(isResponsive).map((id) => this.bytesOf(id))
+      const sizes = voters
+        .filter((id) => id === state.leaderId || this.#isResponsive(id))
+        .map((id) => this.#bytesOf(id))
       sizes.sort((one, other) => other - one || 0)
       return sizes[Math.floor(voters.length / 2)] ?? sizes.at(-1) ?? UNLIMITED
     }
     return Math.min(ofMajority(state.quorum.incoming), ofMajority(state.quorum.outgoing))
   }
 
+  /**
+   * Leader only: returns the responsive peers that would lead better than this node. If its disk is full, those are all
+   * that still accept entries, as an older release always does.
+   */
+  successors(): NodeId[] {
+    const { state, diskSpace } = this.#runtime
+    // The margin keeps leadership from moving around among disks that fill together.
+    const isBetter = (id: NodeId): boolean =>
+      diskSpace.isFull
+        ? this.#received.get(id)?.isFull !== true
+        : this.#bytesOf(id) >= diskSpace.reserveBytes * MARGIN_SHARE
+    return [...state.progress.keys()].filter((id) => id !== state.leaderId && this.#isResponsive(id) && isBetter(id))
+  }
+
   /** Leader only: returns a member's spare space. An older release reports none, and is assumed to fill like this node. */
-  bytesOf(id: NodeId): number {
+  #bytesOf(id: NodeId): number {
     if (id === this.#runtime.options.id || !this.#reports(id)) return this.ownBytes
     return this.#current(this.#received.get(id) ?? null)
   }
 
-  onReport(from: NodeId, { term, isAnnouncement, spareBytes }: SpaceReport): void {
+  onReport(from: NodeId, { term, isAnnouncement, isFull, spareBytes }: SpaceReport): void {
     const { state, clock, diskSpace } = this.#runtime
     const isPlenty = spareBytes === Number.MAX_SAFE_INTEGER
-    const received = isPlenty ? null : { spareBytes, at: clock.now(), writtenBytes: diskSpace.writtenBytes }
+    const received = isPlenty
+      ? null
+      : { term, isFull, spareBytes, at: clock.now(), writtenBytes: diskSpace.writtenBytes }
     if (term < state.currentTerm) return
     if (isAnnouncement) this.#announced = received
     else if (received === null) this.#received.delete(from)
@@ -90,7 +111,7 @@ export class SpaceReports {
 
   /** Sends this node's figure if it is due. Called at the end of each turn. */
   endTurn(): void {
-    const { state, settings, options } = this.#runtime
+    const { state, settings, options, diskSpace } = this.#runtime
     const { currentTerm: term, now, leaderId } = state
     for (const [id, received] of this.#received) if (this.#current(received) === UNLIMITED) this.#received.delete(id)
     const isAnnouncement = state.role === 'leader'
@@ -102,8 +123,9 @@ export class SpaceReports {
     const isRepeat = !isPlenty && sent?.term === term && (sent.spareBytes === 0) === (spareBytes === 0)
     if (isRepeat && now - sent.at < settings.heartbeatIntervalMs) return
     this.#sent = isPlenty ? null : { term, at: now, spareBytes }
+    const report = { type: 'spaceReport', term, isAnnouncement, isFull: diskSpace.isFull, spareBytes } as const
     for (const to of isAnnouncement ? state.progress.keys() : [leaderId]) {
-      if (to !== options.id) this.#runtime.send(to, { type: 'spaceReport', term, isAnnouncement, spareBytes })
+      if (to !== options.id) this.#runtime.send(to, report)
     }
   }
 
@@ -111,6 +133,11 @@ export class SpaceReports {
   get #plentyBytes(): number {
     const { settings, diskSpace } = this.#runtime
     return STORED_COPIES * settings.limits.uncommittedBytes + diskSpace.reserveBytes
+  }
+
+  #isResponsive(peer: NodeId): boolean {
+    const { state, settings } = this.#runtime
+    return state.now - heardAt(state, state.progress.get(peer)) < settings.electionTimeoutMs
   }
 
   #reports(peer: NodeId): boolean {

@@ -212,7 +212,13 @@ export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: fc.constant('digestRequest'), term: integer, index: integer, outvotedAt: integer }),
   fc.record({ type: fc.constant('digestResponse'), term: integer, index: integer, digest: fc.string() }),
   fc.record({ type: fc.constant('traceContext'), ...forwarded, position: integer, parent: fc.string() }),
-  fc.record({ type: fc.constant('spaceReport'), term: integer, isAnnouncement: fc.boolean(), spareBytes: integer }),
+  fc.record({
+    type: fc.constant('spaceReport'),
+    term: integer,
+    isAnnouncement: fc.boolean(),
+    isFull: fc.boolean(),
+    spareBytes: integer,
+  }),
   fc.record({ type: fc.constant('unansweredForward'), term: integer, sizeBytes: integer }),
   fc.record({
     type: fc.constant('channelBatch'),

@@ -78,7 +78,7 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   stateVersionResponse: { type: 'stateVersionResponse', term: 7, addedAt: 2, boot: 3, version: 2 },
   digestRequest: { type: 'digestRequest', term: 7, index: 9, outvotedAt: 3 },
   digestResponse: { type: 'digestResponse', term: 7, index: 9, digest: 'd1' },
-  spaceReport: { type: 'spaceReport', term: 7, isAnnouncement: true, spareBytes: 5_000 },
+  spaceReport: { type: 'spaceReport', term: 7, isAnnouncement: true, isFull: false, spareBytes: 5_000 },
   unansweredForward: { type: 'unansweredForward', term: 7, sizeBytes: 5_000 },
   traceContext: { type: 'traceContext', term: 7, boot: 3, number: 17, position: 1, parent: '00-1-2-01' },
   channelBatch: {

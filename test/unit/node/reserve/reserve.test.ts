@@ -152,6 +152,36 @@ describe('disks that differ', () => {
     expect(await cluster.propose('a', 'x', ADD)).toMatchObject({ result: 1 })
   })
 
+  it('a leader with a full disk hands over to voters inside their reserve, which then commit deletions', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, ...IDS)
+    await cluster.setFree(MIB, 'a')
+    expect(await cluster.propose('b', 'x', DELETE)).toMatchObject({ result: -1 })
+  })
+
+  it('a leader with a full disk hands over to voters of an older release', async () => {
+    const cluster = await SpaceCluster.start(IDS, { older: ['b', 'c'] })
+    await cluster.setFree(MIB, 'a')
+    expect(['b', 'c']).toContain(cluster.leaderId)
+  })
+
+  it('leadership stays put while a majority of the disks is full', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { currentTerm } = cluster.run('a').node.status()
+    await cluster.setFree(MIB, 'b')
+    await cluster.setFree(MIB, 'a')
+    expect(cluster.run('a').node.status()).toMatchObject({ role: 'leader', currentTerm })
+  })
+
+  it('a follower accepts additions as soon as a leader with space has replaced a full one', async () => {
+    const cluster = await SpaceCluster.start(IDS, { limits: { uncommittedBytes: 8 * MIB } })
+    cluster.volume('a').freeBytes = MIB
+    await cluster.until(() => ['b', 'c'].includes(cluster.leaderId))
+    const follower = cluster.leaderId === 'b' ? 'c' : 'b'
+    await cluster.until(() => cluster.run(follower).node.status().ready)
+    expect(await cluster.propose(follower, 'x', ADD)).toMatchObject({ result: 1 })
+  })
+
   it('leadership stays put while all disks are near their reserve', async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { currentTerm } = cluster.run('a').node.status()

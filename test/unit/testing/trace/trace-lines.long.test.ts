@@ -33,7 +33,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   replicasResponse: ['type', 'term', 'boot', 'number', 'count'],
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
-  spaceReport: ['type', 'term', 'isAnnouncement', 'spareBytes'],
+  spaceReport: ['type', 'term', 'isAnnouncement', 'isFull', 'spareBytes'],
   unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
   channelBatch: ['type', 'term', 'boot', 'link', 'sentBytes', 'wantsReceipt', 'name', 'confirmed', 'first', 'items'],
