@@ -1,6 +1,7 @@
 // Which cluster commands are refused while the disks are short of space. Only those that store new application data
 // are. All others must continue: they keep processes and locks alive, run the stored jobs to their end, or remove data.
 // Schedules are accepted too, because programs declare them at each start.
+import { EXCLUDED_MAP } from './excluded.js'
 
 /** The types of the commands that add data, by part. */
 const ADDITIONS: Readonly<Record<string, readonly string[]>> = {
@@ -11,6 +12,7 @@ const ADDITIONS: Readonly<Record<string, readonly string[]>> = {
 
 interface Fields {
   readonly type: string
+  readonly map?: string
   readonly changes?: readonly Fields[]
   readonly jobs?: readonly unknown[]
 }
@@ -18,7 +20,9 @@ interface Fields {
 /** Returns whether a valid cluster command adds data. */
 export function isAddition([part, , fields]: readonly [part: string, ...rest: unknown[]]): boolean {
   if (fields === undefined) return false
-  const { type, changes = [], jobs = [] } = fields as Fields
+  const { type, map, changes = [], jobs = [] } = fields as Fields
+  // Excluding a process must stay possible, because that is how a small disk is replaced.
+  if (part === 'maps' && map === EXCLUDED_MAP) return false
   if (part === 'writes') return jobs.length > 0 || changes.some((change) => change.type === 'set')
   return ADDITIONS[part]?.includes(type) ?? false
 }

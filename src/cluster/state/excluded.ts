@@ -1,7 +1,7 @@
 // The ids that `cluster.exclude` keeps out of the cluster. They are stored in an ordinary replicated map, so that
 // members on every state version can apply the commands. All ids share one key, so that concurrent calls conflict.
 // Otherwise each call could pass its safety check, and together they could exclude every voter.
-import type { ClusterState } from './cluster-state.js'
+import type { Maps } from './maps/maps.js'
 
 /**
  * The name of the map of excluded ids. It is padded beyond the maximum length of a map name, so that applications can't
@@ -9,6 +9,10 @@ import type { ClusterState } from './cluster-state.js'
  */
 export const EXCLUDED_MAP: string = 'excluded'.padEnd(1_025)
 export const EXCLUDED_KEY = 'ids'
+
+interface StateWithMaps {
+  readonly parts: { readonly maps: Maps }
+}
 
 /** What `readmit` needs to add a member again. */
 interface FormerMember {
@@ -20,7 +24,7 @@ interface FormerMember {
 export type Exclusion = readonly [id: string, former: FormerMember | null]
 
 /** Returns the excluded processes according to the local state, and the version of the map key that stores them. */
-export function exclusionsOf({ parts }: ClusterState): {
+export function exclusionsOf({ parts }: StateWithMaps): {
   readonly all: readonly Exclusion[]
   readonly version: number
 } {
@@ -29,12 +33,12 @@ export function exclusionsOf({ parts }: ClusterState): {
 }
 
 /** Returns whether the id is excluded, according to the local state. */
-export function isExcluded(state: ClusterState, id: string): boolean {
+export function isExcluded(state: StateWithMaps, id: string): boolean {
   return exclusionsOf(state).all.some(([each]) => each === id)
 }
 
 /** Returns the excluded ids, sorted. */
-export function excludedIds(state: ClusterState): readonly string[] {
+export function excludedIds(state: StateWithMaps): readonly string[] {
   return exclusionsOf(state)
     .all.map(([id]) => id)
     .toSorted()

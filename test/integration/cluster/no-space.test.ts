@@ -31,4 +31,14 @@ describe('openCluster inside its disk reserve', () => {
     await cluster.write((writes) => writes.map('pages').delete('two'))
     expect(map.size).toBe(0)
   })
+
+  it('a process can be excluded and readmitted inside the reserve', async () => {
+    const cluster = await clusterOpener().start({})
+    await cluster.sync()
+    cluster.node.reconfigure({ limits: { diskReserveBytes: 2 * cluster.node.status().diskSpace!.freeBytes } })
+    await cluster.exclude('other')
+    expect(cluster.health().excluded).toEqual(['other'])
+    await cluster.readmit('other')
+    expect(cluster.health().excluded ?? []).toEqual([])
+  })
 })
