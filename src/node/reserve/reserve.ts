@@ -1,6 +1,6 @@
 // Keeps commands from filling the disk. Refuses those that add data near the reserve, before they are in any log and
-// never in `apply`, so that replicas stay equal when their disks differ. A node that is short of space also takes
-// snapshots early, hands over leadership, and warns.
+// never in `apply`, so that replicas stay equal when their disks differ. A node that is short of space also hands
+// over leadership, and warns.
 import type { Message } from '../../core/messages.js'
 import { hasQuorum } from '../../core/quorum.js'
 import { mostUpToDate } from '../../core/transfer.js'
@@ -18,10 +18,6 @@ import { type DiskSpaceStatus, mebibytes, SPACE_ADVICE, spaceText } from '../spa
 
 /** The share of the reserve that one call may use. Without it, the last spare bytes would refuse only large calls. */
 const CALL_SHARE = 1 / 8
-/** Snapshots that are taken to free space are at least this many election timeouts apart. */
-const SNAPSHOT_TIMEOUTS = 10
-/** They are also this many times their own duration apart, so that a large state isn't written continuously. */
-const SNAPSHOT_REST = 10
 const MAX_HANDOVER_BACKOFF_MS = 600_000
 const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
 
@@ -29,7 +25,7 @@ interface ReserveContext {
   readonly peers: Protocols
   readonly budget: Pick<LogBudget, 'usedBytes' | 'unpersistedBytes'>
   readonly transfers: Pick<Transfers, 'offer'>
-  readonly snapshots: Pick<Snapshots, 'take' | 'full' | 'facts'>
+  readonly snapshots: Pick<Snapshots, 'full' | 'facts'>
   readonly meter: Pick<ProposalMeter, 'failed'> | null
 }
 
@@ -40,7 +36,6 @@ export class Reserve {
   #refusedCalls = 0
   #loggedLevel: DiskSpaceStatus['level'] = 'ok'
   #checkAt = Number.NEGATIVE_INFINITY
-  #snapshotAt = Number.NEGATIVE_INFINITY
   /** When this leader next offers leadership; null while it has no reason to. */
   #handOverAt: number | null = null
   #handoverBackoffMs = 0
@@ -97,7 +92,6 @@ export class Reserve {
     if (state.now < this.#checkAt) return
     this.#checkAt = state.now + settings.heartbeatIntervalMs
     this.#logLevel()
-    this.#snapshotIfShort()
     this.#handOverIfShort()
   }
 
@@ -142,28 +136,6 @@ export class Reserve {
     const [severity, text] =
       level === 'full' ? (['error', 'Disk is full'] as const) : (['warn', 'Disk space is low'] as const)
     this.#runtime.report(severity, text, { ...fields, reason }, `space ${level}`)
-  }
-
-  /**
-   * Takes a snapshot of a state in memory ahead of the policy. Only a new snapshot frees the space of deleted data, and
-   * the policy's thresholds may never be reached once additions are refused.
-   */
-  #snapshotIfShort(): void {
-    const { options, state, settings, clock, appliedIndex } = this.#runtime
-    const { snapshots } = this.#context
-    if (this.#reports.ownBytes > 0 || options.stateMachine.disks?.isUsed === true) return
-    if (settings.snapshot.everyBytes === Number.POSITIVE_INFINITY) return
-    if (state.now < this.#snapshotAt || appliedIndex <= state.snapshotIndex) return
-    const startedAt = state.now
-    this.#snapshotAt = Number.POSITIVE_INFINITY
-    const take = async (): Promise<unknown> => snapshots.take(NO_DEADLINE)
-    // The snapshotter logs a failure.
-    void take()
-      .catch(ignore)
-      .then(() => {
-        const restMs = SNAPSHOT_REST * (clock.now() - startedAt)
-        this.#snapshotAt = clock.now() + Math.max(restMs, SNAPSHOT_TIMEOUTS * settings.electionTimeoutMs)
-      })
   }
 
   /** Offers leadership to a voter with space if the others can commit without this node, which would soon stop them. */

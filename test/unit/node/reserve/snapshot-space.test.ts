@@ -88,6 +88,27 @@ describe('snapshots and the disk reserve', () => {
     },
   )
 
+  it('inside the reserve, a checkpoint follows a deletion from memory although another state is on disk', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    await cluster.propose('a', 'x', ADD)
+    await cluster.setFree(RESERVE - MIB, 'a')
+    const { index } = await cluster.propose('a', 'memory', DELETE)
+    await cluster.clock.run(2_000)
+    expect(cluster.run('a').node.status().snapshotIndex).toBe(index)
+  })
+
+  it('a state in memory gets a snapshot while one still fits, although the log is smaller than the state', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    const { node, memory } = cluster.run('a')
+    memory.snapshotBytes = 8 * MIB
+    const { lastIncludedIndex } = await cluster.settled(node.takeSnapshot())
+    for (let count = 0; count < 8; count++) await cluster.propose('a', 'memory', new Uint8Array(MIB / 2))
+    await cluster.clock.run(2_000)
+    expect(node.status().snapshotIndex).toBe(lastIncludedIndex)
+    await cluster.setFree(RESERVE + 11 * MIB, 'a')
+    expect(node.status().snapshotIndex).toBe(node.status().lastApplied)
+  })
+
   it('a leader without space for a snapshot keeps serving, backs off, and sends it once there is space', async () => {
     const cluster = await withLaggingNode()
     cluster.volume('a').freeBytes = RESERVE + 6 * MIB

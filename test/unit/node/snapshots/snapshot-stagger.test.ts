@@ -106,6 +106,7 @@ describe('staggered thresholds', () => {
         options: { id, seed: 1 },
         settings: { snapshot: resolveSnapshotPolicy({}) },
         state: { now: 0, quorum: { incoming: ['a', 'b', 'c'] } },
+        diskSpace: { spareBytes: Number.POSITIVE_INFINITY },
         clock: new TestClock(),
       } as unknown as NodeRuntime
       const latest = { snapshotIndex: 0, snapshotTerm: 0, latestBytes: 0 }
