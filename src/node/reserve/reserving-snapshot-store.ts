@@ -10,6 +10,8 @@ import { mebibytes, SPACE_ADVICE } from '../space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */
 const CHECK_SHARE = 1 / 32
+/** The share of the reserve that every snapshot leaves free, so that the node keeps accepting entries. */
+const LEAST_KEPT_SHARE = FLOOR_SHARE + 2 * CHECK_SHARE
 /**
  * The least share of the states' size on disk that their snapshot is assumed to take. Their files also hold indexes and
  * deleted data, so the full size would refuse snapshots that fit.
@@ -83,16 +85,17 @@ export class ReservingSnapshotStore implements SnapshotStore {
     return { keptShare: 1 + MARGIN_SHARE, sizeBytes, restoreBytes: 0, onRefused }
   }
 
-  /** A checkpoint, or a snapshot of a state in memory, replaces the previous one and the log, so it may use the reserve. */
+  /**
+   * Every other snapshot replaces the previous one and the log, and a received one also the states on disk. So it may use
+   * the reserve: a member that its old data has filled could otherwise never learn that the data was deleted.
+   */
   #demandOf(receivedBytes: number | undefined): Demand {
-    if (receivedBytes === undefined || !this.#context.hasDisks)
-      return {
-        keptShare: FLOOR_SHARE + 2 * CHECK_SHARE,
-        sizeBytes: receivedBytes ?? 0,
-        restoreBytes: 0,
-        isFreeing: true,
-      }
-    return { keptShare: 1, sizeBytes: receivedBytes, restoreBytes: receivedBytes }
+    const { diskSpace, hasDisks } = this.#context
+    if (receivedBytes === undefined || !hasDisks)
+      return { keptShare: LEAST_KEPT_SHARE, sizeBytes: receivedBytes ?? 0, restoreBytes: 0, isFreeing: true }
+    // A restore that runs out of space stops the node, so allow for a state twice as large as its snapshot.
+    const keptShare = Math.min(1, LEAST_KEPT_SHARE + receivedBytes / Math.max(1, diskSpace.reserveBytes))
+    return { keptShare, sizeBytes: receivedBytes, restoreBytes: receivedBytes }
   }
 
   #checked(sink: SnapshotSink, demand: Demand, firstCheckAt: number): SnapshotSink {

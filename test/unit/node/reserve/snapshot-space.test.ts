@@ -120,13 +120,17 @@ describe('snapshots and the disk reserve', () => {
     await cluster.until(() => cluster.run('c').x.total === 1)
   })
 
-  it('a follower refuses a snapshot that fits only without its restored state, and accepts it once both fit', async () => {
+  it('a follower refuses a snapshot that fits only without its restored state, and accepts it inside its reserve once both fit', async () => {
     const cluster = await withLaggingNode()
-    cluster.volume('c').freeBytes = RESERVE + 6 * MIB
+    cluster.volume('c').freeBytes = RESERVE - 3 * MIB
     await cluster.boot('c')
     await cluster.until(() => cluster.lines.includes('Received snapshot dropped'))
-    expect([cluster.volume('c').peakSinkBytes, cluster.run('c').fatal]).toEqual([0, []])
-    cluster.volume('c').freeBytes = RESERVE + 9 * MIB
+    // The follower has written only a checkpoint of its own.
+    expect([cluster.volume('c').peakSinkBytes, cluster.run('c').fatal]).toEqual([
+      cluster.run('c').node.status().snapshotBytes,
+      [],
+    ])
+    cluster.volume('c').freeBytes = RESERVE - MIB
     await cluster.until(() => cluster.run('c').x.total === 1)
   })
 })
