@@ -156,7 +156,14 @@ export class FileSink implements SnapshotSink {
     if (this.#plan.source === undefined) return await this.#drop()
     this.#ended = true
     this.#release()
-    await this.#content.flush().finally(() => this.#handle.close())
+    try {
+      await this.#content.flush()
+    } catch (error) {
+      // After a failed sync, the file may read correctly from the cache and still be wrong on the disk (H78).
+      await this.#drop()
+      throw error
+    }
+    await this.#handle.close()
   }
 
   /** Discards the temporary file, best effort. The next use of the store removes any leftovers. */

@@ -1,13 +1,14 @@
 // FileSnapshotStore's guarantees beyond the SnapshotStore contract: crash recovery, corruption, and which files remain
 // in the directory.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { open, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { READ_CHUNK_BYTES } from '../../../src/stores/files/snapshot-file.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
+import { SYNC_BYTES } from '../../../src/stores/files/snapshot-sink.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { sized } from '../../support/sized.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -168,6 +169,18 @@ describe('FileSnapshotStore directory', () => {
     expect(again.writtenBytes).toBe(500)
     await again.write(content.subarray(500))
     expect(await rejection(again.commit())).toMatchObject({ code: 'RAFT_CORRUPTION' })
+    expect(await names()).toEqual([])
+  })
+
+  test('a partial snapshot whose background sync has failed is deleted when the store closes', async () => {
+    const handle = await open(import.meta.filename)
+    const datasync = vi.spyOn(Object.getPrototypeOf(handle), 'datasync').mockRejectedValueOnce(new Error('EIO'))
+    onTestFinished(() => datasync.mockRestore())
+    await handle.close()
+    const store = make()
+    const sink = await store.create(metaAt(9), { digest: new Uint8Array(32), sizeBytes: 2 * SYNC_BYTES.received })
+    await sink.write(new Uint8Array(SYNC_BYTES.received))
+    await expect(store.close()).rejects.toThrow('EIO')
     expect(await names()).toEqual([])
   })
 
