@@ -15,8 +15,10 @@ const VOLUME_INTERVAL_MS = 500
 const STATES_INTERVAL_MS = 5_000
 /** Measuring the states visits every file, so its interval grows by 1 ms for each of this many bytes. */
 const STATE_BYTES_PER_MS = MIB
-/** The volume, and the states, are measured again once this share of the reserve, or of their size, was written. */
+/** The volume, and the states, are measured again once this share of the free space, or of their size, was written. */
 const WRITTEN_SHARE = 1 / 16
+/** Smaller states are treated as this large, or a fast writer would have them measured continuously. */
+const LEAST_STATE_BYTES = 64 * MIB
 
 interface DiskSpaceContext {
   readonly clock: Clock
@@ -103,10 +105,11 @@ export class DiskSpace {
   poll(pendingBytes = 0): void {
     this.#pendingBytes = pendingBytes
     const { storePlace, stateFolders } = this.#context.options.logStore
-    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.reserveBytes))
+    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.freeBytes))
       void this.refreshVolume()
     const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
-    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, intervalMs, this.#stateBytes))
+    const stateBytes = Math.max(this.#stateBytes, LEAST_STATE_BYTES)
+    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, intervalMs, stateBytes))
       void this.#measureStates()
   }
 

@@ -2,7 +2,7 @@
 import { diagnose } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { samplesIn } from '../../../support/samples.js'
 import { errorOf } from '../../../support/test-cluster.js'
 import { gate } from '../disks/disk-cluster.js'
@@ -204,6 +204,17 @@ describe('disks that differ', () => {
     cluster.network.isLost = ({ message }) => message.type === 'spaceReport'
     await cluster.setFree(3 * RESERVE, ...IDS)
     expect(await cluster.propose('b', 'x', ADD)).toMatchObject({ result: 1 })
+  })
+})
+
+describe('measurements of disk space', () => {
+  it('writes of a few MiB cause no extra measurement while space is plentiful and the state is small', async () => {
+    const cluster = await SpaceCluster.start(['a'], { limits: { diskReserveBytes: MIB } })
+    const { storePlace, stateFolders } = cluster.disk('a').storage.logStore
+    const spies = [vi.spyOn(storePlace!, 'space'), vi.spyOn(stateFolders!, 'sizeBytes')]
+    for (let count = 0; count < 6; count++) await cluster.propose('a', 'x', new Uint8Array(MIB / 2))
+    // One periodic measurement may fall among the writes.
+    for (const spy of spies) expect(spy.mock.calls.length).toBeLessThanOrEqual(1)
   })
 })
 
