@@ -94,6 +94,8 @@ function makeNode(
     transport: parts.network.transport(id),
     bootstrap: members.map((member) => ({ id: member, address: member })),
     limits: parts.limits ?? { diskReserveBytes: 0 },
+    // A node that takes snapshots would compact its log before the disk fills.
+    snapshot: { everyBytes: Infinity, everyEntries: Infinity },
     ...parts.storage,
   })
   const fatal = new Promise<RaftError>((resolve) => node.once('fatal', resolve))
@@ -245,8 +247,6 @@ describe.skipIf(!canMount).each([
 
   test('a node whose disk is smaller than the others keeps running, and catches up once it is enlarged', async () => {
     const [small, other] = await startWithSmallDisk()
-    // The log is all that takes space here, so it is kept.
-    small!.node.reconfigure({ snapshot: { everyBytes: Infinity, everyEntries: Infinity } })
     const session = await other!.node.openSession()
     const large = (number: number): Uint8Array => Buffer.concat([value(number).subarray(0, 4), randomBytes(256 * 1024)])
     let number = 0
