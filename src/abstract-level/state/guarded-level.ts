@@ -7,16 +7,18 @@ import type { Level } from 'level'
 import { RaftError } from '../../errors.js'
 import { ensureDirectory } from '../../stores/files/directory.js'
 import { needDescriptors, retryOnExhaustion } from '../../stores/files/exhaustion.js'
+import { volumeSpaceOf } from '../../stores/files/space.js'
 import { countOperation } from '../../stores/level/counted-batch.js'
 import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/directory-guard.js'
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import type { VerifiedJournals } from '../../stores/level/journal-content.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
 import { openWithJournals } from '../../stores/level/skipped-journals.js'
+import { tableBytesFor } from '../../stores/level/table-size.js'
 import { hasCode } from '../../values.js'
 import { notOpenError } from '../errors.js'
 import type { Database, Operation, Tables } from './database.js'
-import { levelTables, tableBytesFor } from './level-tables.js'
+import { levelTables } from './level-tables.js'
 
 export interface GuardedLevelOptions {
   /** Size of LevelDB's cache of uncompressed blocks. */
@@ -86,7 +88,7 @@ export class GuardedLevel implements Database {
   static async open(location: string, options: GuardedLevelOptions): Promise<GuardedLevel> {
     const { cacheBytes, verifiedBytes, reserveBytes } = options
     await ensureDirectory(location)
-    const maxFileSize = await tableBytesFor(location, TUNING.maxFileSize)
+    const maxFileSize = tableBytesFor(await volumeSpaceOf(location), TUNING.maxFileSize)
     const tuning = { ...TUNING, maxFileSize, writeBufferSize: maxFileSize, cacheSize: cacheBytes }
     const crashes = await retryOnExhaustion(() => crashesIn(location))
     const isSuspect = crashes >= MAX_CRASHES

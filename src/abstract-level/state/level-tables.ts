@@ -1,5 +1,5 @@
-// Lists, measures and compacts the table files of an open LevelDB, and sizes them for their volume. It decides nothing
-// about when to compact; `compactor.ts` does.
+// Lists, measures and compacts the table files of an open LevelDB. It decides nothing about when to compact;
+// `compactor.ts` does.
 import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
@@ -26,20 +26,7 @@ export interface LevelTablesOptions {
   readonly around?: (compact: () => Promise<void>) => Promise<void>
 }
 
-const MIB = 1024 * 1024
-/** LevelDB limits the input of one compaction to about this many tables. */
-const TABLES_PER_COMPACTION = 25
 const POLL_MS = 1
-
-/**
- * Returns the size for new tables in a folder, such that one of LevelDB's compactions fits into the volume's default
- * reserve. LevelDB allows no less than 1 MiB.
- */
-export async function tableBytesFor(folder: string, maxBytes: number): Promise<number> {
-  const volume = await volumeSpaceOf(folder)
-  if (volume === null) return maxBytes
-  return Math.min(maxBytes, Math.max(MIB, Math.floor(defaultReserveBytes(volume) / TABLES_PER_COMPACTION)))
-}
 
 export function levelTables(folder: string, options: LevelTablesOptions): Tables {
   const { tableBytes, reserveBytes, around = (compact) => compact() } = options

@@ -8,6 +8,7 @@ import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, sizeOfFiles, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
+import { volumeSpaceOf } from '../files/space.js'
 import { stateFoldersIn } from '../files/state-folders.js'
 import { CountedBatch } from './counted-batch.js'
 import {
@@ -23,7 +24,14 @@ import { JournalWriter, type JournalWriterOptions, newestJournal } from './journ
 import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
 import { openWithJournals } from './skipped-journals.js'
+import { tableBytesFor } from './table-size.js'
 import { hasCode } from '../../values.js'
+
+/** LevelDB's default sizes, in bytes. A small volume gets smaller ones. */
+const TABLE_BYTES = 2 * 1024 * 1024
+const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
+/** A follower appends entries until only this share of its reserve is free, so a compaction must fit into it. */
+const RESERVE_SHARE = 1 / 4
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
@@ -101,7 +109,12 @@ export class LevelDirectory implements LevelDatabase {
           await refuseIfLocked(folder)
           throw fileFailure(`The log in '${original}' can't be read`, error)
         })
-    const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, BYTES)
+    const volume = await volumeSpaceOf(folder)
+    const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
+      ...BYTES,
+      maxFileSize: tableBytesFor(volume, TABLE_BYTES, RESERVE_SHARE),
+      writeBufferSize: tableBytesFor(volume, WRITE_BUFFER_BYTES, RESERVE_SHARE),
+    })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
       return { level, journal }

@@ -24,6 +24,7 @@ import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
 import { ReadFence } from './read-fence.js'
 import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
 import { type Discards, restore } from './restore.js'
+import { tableBytesFor } from './table-size.js'
 import { Serial } from '../serial.js'
 import { processWide } from '../../process-wide.js'
 
@@ -43,6 +44,8 @@ export interface LevelLogStoreOptions {
 const TRIM_ENTRIES = 1000
 /** Minimum bytes written, or deleted, between two requests to reclaim the space of deleted entries. */
 const RECLAIM_BYTES = 32 * 1024 * 1024
+/** On a small volume, that minimum is only this many tables. */
+const RECLAIM_TABLES = 4
 
 /** Databases that a store in this process has open. A second store on the same database is rejected (H85). */
 const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new WeakSet())
@@ -66,6 +69,7 @@ export class LevelLogStore implements LogStore {
   #unreclaimedBytes = 0
   /** Highest index whose space has been reclaimed since startup. */
   #reclaimedIndex: LogIndex = 0
+  #reclaimBytes = RECLAIM_BYTES
   #isReclaiming = false
   /** First index that the write in progress replaces. Until it resolves, the database may or may not reflect it. */
   #replacedFrom: LogIndex = Number.POSITIVE_INFINITY
@@ -123,6 +127,8 @@ export class LevelLogStore implements LogStore {
       const discards = trackDiscards(options)
       await (this.#database.openLog?.({ ...options, mayDiscard: discards.mayDiscard }) ?? this.#database.open())
       const { log, shape } = await restore(this.#database, this.#location, discards)
+      const volume = (await this.storePlace?.space?.().catch(() => null)) ?? null
+      this.#reclaimBytes = RECLAIM_TABLES * tableBytesFor(volume, RECLAIM_BYTES / RECLAIM_TABLES)
       this.#failure = null
       this.#shape = shape
       this.#trimmedIndex = 0
@@ -269,7 +275,7 @@ export class LevelLogStore implements LogStore {
   #isWorthReclaiming(): boolean {
     const deletedShare = (this.#trimmedIndex - this.#reclaimedIndex) / (this.#shape.lastIndex - this.#reclaimedIndex)
     const deletedBytes = deletedShare > 0 ? deletedShare * (this.sizeBytes ?? 0) : 0
-    return Math.max(this.#unreclaimedBytes, deletedBytes) >= RECLAIM_BYTES
+    return Math.max(this.#unreclaimedBytes, deletedBytes) >= this.#reclaimBytes
   }
 
   /** Updates the estimate for `sizeBytes`. A failure doesn't affect the log. */

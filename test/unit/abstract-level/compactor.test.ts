@@ -3,7 +3,6 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Compactor } from '../../../src/abstract-level/state/compactor.js'
 import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
-import { tableBytesFor } from '../../../src/abstract-level/state/level-tables.js'
 import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
@@ -70,7 +69,7 @@ describe('the LevelDB of a state', () => {
   ])('a volume of %i MiB gets tables of %i MiB', async (volumeMib, tableMib) => {
     const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: volumeMib * MIB })
     onTestFinished(() => volume.mockRestore())
-    expect(await tableBytesFor('', 16 * MIB)).toBe(tableMib * MIB)
+    expect((await openGuarded()).tables.tableBytes).toBe(tableMib * MIB)
   })
 
   it("the list of tables has each table's level and first key", async () => {
