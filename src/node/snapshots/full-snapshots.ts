@@ -1,34 +1,47 @@
 // Decides whether a node with states on disk holds a checkpoint, which omits those states, or a full snapshot. Only a
 // full snapshot may leave the node. A full snapshot is a second copy of the state, so it is written when a transfer or
-// a backup needs it, and replaced by a checkpoint soon afterwards. While no state on disk is in use, every snapshot is
-// full.
+// a backup waits for it, and replaced by a checkpoint soon afterwards, or before the next one. While no state on disk is
+// in use, every snapshot is full.
 import { heardAt, type Progress } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { isDiskShort } from './log-retention.js'
+import type { SnapshotCalls } from './snapshot-calls.js'
 
 /**
  * A full snapshot is kept for this many election timeouts after its last use, for the next backup or the next member to
- * be added. A transfer counts as a use even while its peer is unreachable.
+ * be added. An open transfer counts as a use even while its peer is unreachable, so that it can resume.
  */
 export const FULL_SNAPSHOT_KEPT_TIMEOUTS = 20
 
 /** While disk space is short, a transfer is aborted once its peer has been silent for this many election timeouts. */
 const STALLED_TIMEOUTS = 4
 
+/** The use of a full snapshot by one transfer or backup. */
+export interface FullSnapshotUse {
+  /** Lets later snapshots be checkpoints. Call it once the store has returned the full snapshot. */
+  opened(): void
+  /** Call it when the transfer or backup has ended. */
+  release(): void
+}
+
 export class FullSnapshots {
   readonly #runtime: NodeRuntime
+  readonly #calls: Pick<SnapshotCalls, 'fullCount'>
   #isLatestFull: boolean
   /** Whether the last snapshot that is known to be stored is full. */
   #isStoredFull: boolean
   #fullBytes = 0
-  /** Number of snapshot transfers and backups in progress. */
-  #userCount = 0
+  /** The transfers and backups that have yet to get their snapshot from the store. */
+  readonly #unopened = new Set<FullSnapshotUse>()
+  /** Those that read the latest snapshot. The store keeps an earlier one for as long as it is being read. */
+  readonly #readers = new Set<FullSnapshotUse>()
   #keptUntil = Number.NEGATIVE_INFINITY
 
-  constructor(runtime: NodeRuntime) {
+  constructor(runtime: NodeRuntime, calls: Pick<SnapshotCalls, 'fullCount'>, hasSnapshot: boolean) {
     this.#runtime = runtime
+    this.#calls = calls
     this.#isLatestFull = !runtime.options.stateMachine.hasRestoredCheckpoint
-    this.#isStoredFull = this.#isLatestFull
+    this.#isStoredFull = hasSnapshot && this.#isLatestFull
   }
 
   /** Whether the latest snapshot is full, and no checkpoint is being written to replace it. */
@@ -48,7 +61,7 @@ export class FullSnapshots {
 
   /** Whether a snapshot that began now would be full. */
   get isNextFull(): boolean {
-    return this.#userCount > 0 || !this.hasDiskStates
+    return !this.hasDiskStates || (this.#unopened.size > 0 && !this.#isCopyOutdated)
   }
 
   /** Whether the latest snapshot duplicates the states on disk. */
@@ -59,7 +72,8 @@ export class FullSnapshots {
   /** Whether a peer or a backup may still need the stored full snapshot. On a full disk, only a current use counts. */
   get isCopyNeeded(): boolean {
     const { state, diskSpace } = this.#runtime
-    return this.#userCount > 0 || (!isDiskShort(diskSpace) && (state.now < this.#keptUntil || this.#isPeerWaiting))
+    if (this.#unopened.size + this.#readers.size > 0) return !this.#isCopyOutdated
+    return !isDiskShort(diskSpace) && (state.now < this.#keptUntil || this.#isPeerWaiting)
   }
 
   /** Aborts the transfers to unresponsive peers, so that their snapshots can be deleted. Called while disk space is short. */
@@ -73,13 +87,19 @@ export class FullSnapshots {
     }
   }
 
-  /** Makes every snapshot full until the returned function is called. */
-  use(): () => void {
-    this.#userCount += 1
-    return () => {
-      this.#userCount -= 1
-      this.#keep()
+  /** Begins a use. Until it is opened, no checkpoint replaces a full snapshot that it may get from the store. */
+  use(): FullSnapshotUse {
+    const use: FullSnapshotUse = {
+      opened: () => {
+        if (this.#unopened.delete(use)) this.#readers.add(use)
+      },
+      release: () => {
+        this.#unopened.delete(use)
+        if (this.#readers.delete(use)) this.#keep()
+      },
     }
+    this.#unopened.add(use)
+    return use
   }
 
   /**
@@ -95,12 +115,22 @@ export class FullSnapshots {
     this.#isLatestFull = true
     this.#isStoredFull = true
     this.#fullBytes = sizeBytes
+    this.#readers.clear()
     if (origin === 'local' && this.hasDiskStates) this.#keep()
   }
 
   /** Called when a checkpoint has been stored. */
   replaced(): void {
     this.#isStoredFull = false
+    this.#readers.clear()
+  }
+
+  /**
+   * Whether every use waits for a newer snapshot than the stored full one. A checkpoint then comes first, or the disk
+   * would have to hold both.
+   */
+  get #isCopyOutdated(): boolean {
+    return this.holdsCopy && this.#readers.size === 0 && this.#calls.fullCount === this.#unopened.size
   }
 
   /** Whether a live peer needs a snapshot, as it does between a failed transfer and the next attempt. */
