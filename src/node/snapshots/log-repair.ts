@@ -1,6 +1,6 @@
 // Repairs a log whose old entries can't be read, by compacting them once a snapshot covers them. Peers that need them
 // then get the snapshot. The snapshot is read in full first, so that entries are never discarded in favour of a damaged
-// snapshot. If the snapshot is damaged or too old, a new one is taken from the state in memory.
+// snapshot. If the snapshot is damaged or too old, a new one is taken; a checkpoint is enough.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -14,11 +14,13 @@ const SNAPSHOT_TIMEOUT_MS = 3_600_000
 
 export class LogRepair {
   readonly #runtime: SnapshotsRuntime
-  readonly #snapshotter: Pick<Snapshotter, 'take' | 'replace'>
+  readonly #snapshotter: Pick<Snapshotter, 'take' | 'replace' | 'notBefore'>
   /** The repair in progress. Reads for other peers that fail in the meantime share it. */
   #running: Promise<void> | null = null
+  /** Clock time until which repairs are postponed, because the last one found no space for its snapshot. */
+  #postponedUntil = Number.NEGATIVE_INFINITY
 
-  constructor(runtime: SnapshotsRuntime, snapshotter: Pick<Snapshotter, 'take' | 'replace'>) {
+  constructor(runtime: SnapshotsRuntime, snapshotter: Pick<Snapshotter, 'take' | 'replace' | 'notBefore'>) {
     this.#runtime = runtime
     this.#snapshotter = snapshotter
   }
@@ -26,7 +28,7 @@ export class LogRepair {
   /**
    * Repairs the log after a read that began at index `first` failed with the error `damage`. Resolves once the core has
    * been asked to compact. If the damage lies beyond the snapshot, the next read fails too, and leads to a newer
-   * snapshot.
+   * snapshot. Without space for a snapshot, it resolves with nothing repaired, and a later read tries again.
    * @throws RaftError RAFT_CORRUPTION if no snapshot can cover `first`
    */
   repair(first: LogIndex, damage: RaftError): Promise<void> {
@@ -45,13 +47,22 @@ export class LogRepair {
     const runtime = this.#runtime
     if (first <= runtime.state.log.baseIndex) return
     if (!runtime.rules.repairsLog(first <= runtime.state.commitIndex)) throw damage
+    if (runtime.clock.now() < this.#postponedUntil) return
     const index = await this.#coveredIndex(first).catch((error: unknown) => {
+      if (isRaftError(error, 'RAFT_NO_SPACE')) return this.#postpone(damage)
       const text = `damaged entries can't be replaced by a snapshot (${textOf(error)}): ${damage.message}`
       throw new RaftError('RAFT_CORRUPTION', text, { cause: damage })
     })
-    if (runtime.isClosed) return
+    if (index === null || runtime.isClosed) return
     reportRepair(runtime.options, index, damage)
     runtime.push({ type: 'snapshotTaken', lastIncludedIndex: index, compactableIndex: index, expendableIndex: index })
+  }
+
+  #postpone(damage: RaftError): null {
+    this.#postponedUntil = this.#snapshotter.notBefore
+    const fields = { reason: damageText(damage) }
+    this.#runtime.report('warn', 'Log repair postponed until a snapshot fits on the disk', fields, 'repair')
+    return null
   }
 
   /** Returns the last index of an intact snapshot that covers `first`. If the node has closed, the snapshot is unverified. */
