@@ -17,7 +17,7 @@ raft:
   election_timeout: "150ms"
   heartbeat_interval: "50ms"
   snapshot_interval: "1000" # entries between two snapshots; with a unit it is time, as in "5m"
-  log_compaction_threshold: "10000" # entries kept in the log after a snapshot is taken
+  # log_compaction_threshold: "10000" # entries kept in the log after a snapshot; by default, more for a large state
 
 storage:
   data_dir: "./data"

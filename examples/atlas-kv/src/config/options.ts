@@ -53,7 +53,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 interface SnapshotOptions {
   readonly everyEntries: number | undefined
   readonly everyMs: number
-  readonly trailingEntries: number
+  readonly trailingEntries: number | undefined
 }
 
 export interface AtlasOptions extends DataLimits {
@@ -216,7 +216,7 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
       everyMs: values.read('snapshot-interval', (text, where) =>
         text === 'off' ? Number.POSITIVE_INFINITY : durationOf(text, where),
       ),
-      trailingEntries: values.read('snapshot-keep', countOf),
+      trailingEntries: values.readGiven('snapshot-keep', countOf) ?? undefined,
     },
     maxMemoryBytes: values.read('maxmemory', maxMemoryOf),
     maxValueBytes: values.read('max-value', maxValueOf),

@@ -67,7 +67,7 @@ export const SETTINGS: readonly Setting[] = [
     isLive: true,
   }),
   setting('snapshot-keep', 'N', 'entries kept in the log after a snapshot is taken, for nodes that lag a little', {
-    default: '10000',
+    defaultNote: '10000, more for a large state',
     keys: ['raft.log_compaction_threshold'],
     isLive: true,
   }),

@@ -66,7 +66,7 @@ describe('a configuration file', () => {
       peers: [{ id: 'node2' }, { id: 'node3' }],
       electionTimeoutMs: 150,
       heartbeatIntervalMs: 50,
-      snapshot: { everyEntries: 1_000, everyMs: Number.POSITIVE_INFINITY, trailingEntries: 10_000 },
+      snapshot: { everyEntries: 1_000, everyMs: Number.POSITIVE_INFINITY, trailingEntries: undefined },
     })
     expect(resolve(content, [], { ATLAS_RAFT_NODE_ID: 'node3', ATLAS_DATA_DIR: 'here' })).toMatchObject({
       dataDirectory: 'here',
