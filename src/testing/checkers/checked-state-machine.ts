@@ -52,6 +52,10 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     return this.#options.inner.wantedVersion
   }
 
+  addsData(command: Command): boolean {
+    return this.#options.inner.addsData?.(command) !== false
+  }
+
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate } = this.#options
     // A simulated process that crashed during this event keeps applying entries until the event ends. No client or peer

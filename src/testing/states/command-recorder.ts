@@ -19,7 +19,7 @@ export class CommandRecorder<Command> {
 
   /** Wraps a node's state machine to record the commands that it applies. */
   watch(machine: StateMachine<unknown, unknown>): StateMachine<unknown, unknown> {
-    const { version, digest, beforePropose } = machine
+    const { version, digest, beforePropose, addsData } = machine
     return {
       version,
       get wantedVersion() {
@@ -27,6 +27,7 @@ export class CommandRecorder<Command> {
       },
       ...(digest === undefined ? {} : { digest: digest.bind(machine) }),
       ...(beforePropose === undefined ? {} : { beforePropose: beforePropose.bind(machine) }),
+      ...(addsData === undefined ? {} : { addsData: addsData.bind(machine) }),
       apply: (command, context) => {
         this.#keep(command as Command, context)
         return machine.apply(command, context)
