@@ -93,6 +93,21 @@ test('LevelLogStore reclaims space each time a long log is cut, even if nothing 
   expect(calls).toEqual([1, 1, 2])
 })
 
+test.each([
+  [128, 1],
+  [100_000, 0],
+])('on a volume of %i MiB, LevelLogStore reclaims 5 MiB of deleted entries %i times', async (volumeMib, count) => {
+  const compactRange = vi.fn(async () => undefined)
+  const space = async () => ({ freeBytes: 0, totalBytes: volumeMib * 1024 * 1024 })
+  const storePlace = { warnings: [], lost: new Promise<never>(() => undefined), space }
+  const store = new LevelLogStore({ database: Object.assign(new WatchedDatabase(), { compactRange, storePlace }) })
+  await store.open()
+  await store.write({ entries: [{ ...command(1, 1), data: new Uint8Array(5 * 1024 * 1024) }] })
+  await store.compact(1)
+  await nextTurn()
+  expect(compactRange).toHaveBeenCalledTimes(count)
+})
+
 test('no read overlaps a write while LevelLogStore reclaims space, because LevelDB may then flush at any moment', async () => {
   const { database, store, holdRead } = await filledStore(RECLAIMED)
   await store.compact(1)

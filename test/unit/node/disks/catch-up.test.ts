@@ -1,5 +1,7 @@
 // What a node keeps so that a peer can catch up cheaply: log in proportion to the state, and a transfer that was
 // interrupted. Both yield when disk space is short.
+import { buffer } from 'node:stream/consumers'
+import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { DiskCluster, type Run } from './disk-cluster.js'
 
@@ -105,6 +107,35 @@ describe('an interrupted snapshot transfer', () => {
     await cluster.until(() => c.node.status().ready)
     expect([c.x.total, c.x.calls.filter((call) => call === 'restore').length]).toEqual([31, 1])
     expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
+  })
+
+  it('snapshots during a transfer to an unreachable peer are checkpoints, and the transfer still resumes from its offset', async () => {
+    const { cluster, leader, c, sentBytes } = await interruptedTransfer()
+    await cluster.add(leader, 'x', 1)
+    await cluster.settled(leader.node.takeSnapshot())
+    expect(leader.node.status().snapshotBytes).toBeLessThan(SNAPSHOT_BYTES)
+    cluster.network.heal()
+    await cluster.until(() => c.x.total === 2)
+    expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
+  })
+
+  it("a transfer to an unreachable peer doesn't keep the newer full snapshot of a backup", async () => {
+    const { cluster, leader } = await interruptedTransfer()
+    await cluster.add(leader, 'x', 1)
+    await cluster.settled(buffer(leader.node.backup()))
+    await cluster.clock.run(10_000)
+    expect(leader.node.status().snapshotBytes).toBeLessThan(SNAPSHOT_BYTES)
+  })
+
+  it('a backup that is refused for space makes the leader drop the full snapshot that it kept for an unreachable peer', async () => {
+    const { cluster, leader } = await interruptedTransfer()
+    await cluster.add(leader, 'x', 1)
+    await cluster.clock.run(10_000)
+    leader.x.onSnapshot = () => Promise.reject(new RaftError('RAFT_NO_SPACE', 'a second copy does not fit'))
+    await expect(cluster.settled(buffer(leader.node.backup()))).rejects.toMatchObject({ code: 'RAFT_NO_SPACE' })
+    await cluster.clock.run(10_000)
+    expect(leader.node.status().snapshotBytes).toBeLessThan(SNAPSHOT_BYTES)
+    expect(cluster.lines).toContain('Snapshot not sent')
   })
 
   it('when disk space runs short, the leader drops the full snapshot that it kept for an unreachable peer, and warns', async () => {

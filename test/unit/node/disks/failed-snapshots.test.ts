@@ -2,7 +2,7 @@
 // versa. The two can fail for different reasons.
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
-import { DiskCluster } from './disk-cluster.js'
+import { DiskCluster, gate } from './disk-cluster.js'
 
 const LARGE_BYTES = 100_000
 
@@ -22,6 +22,20 @@ describe('a failed snapshot of states on disk', () => {
     for (let count = 0; count < 10; count++) await cluster.add(leader, 'x', 1)
     await cluster.clock.run(1_000)
     expect(leader.node.status().firstIndex).toBeGreaterThan(firstIndex)
+  })
+
+  it("a takeSnapshot call gets a checkpoint if a backup's full snapshot fails while the call waits", async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    const { index } = await cluster.add(a, 'x', 1)
+    const slow = gate()
+    a.x.onSnapshot = () => slow.wait().then(() => Promise.reject(new Error('no space for a copy')))
+    const backup = buffer(a.node.backup()).catch((error: unknown) => error)
+    await cluster.until(() => a.x.calls.includes('snapshot'))
+    const taking = a.node.takeSnapshot()
+    slow.release()
+    expect((await cluster.settled(taking)).lastIncludedIndex).toBeGreaterThanOrEqual(index)
+    expect(await backup).toMatchObject({ code: 'RAFT_STATE_MACHINE' })
   })
 
   it('a checkpoint that fails while replacing a full snapshot is retried', async () => {

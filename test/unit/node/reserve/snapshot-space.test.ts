@@ -1,4 +1,5 @@
 // Snapshots and backups on a disk with little space: which of them fail, and how early.
+import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
 import { ADD, DELETE, MIB, RESERVE, SpaceCluster, Volume } from './space-cluster.js'
@@ -55,6 +56,20 @@ describe('snapshots and the disk reserve', () => {
     expect(volume.peakSinkBytes).toBe(0)
     volume.freeBytes += 4 * MIB
     expect(await backUp(cluster)).toBeGreaterThan(6 * MIB)
+  })
+
+  it('backups in quick succession succeed on a disk with space for only one copy of the state', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    const { snapshotStore } = cluster.disk('a').storage
+    snapshotStore.space = async () => {
+      const storedBytes = (await snapshotStore.latest())?.sizeBytes ?? 0
+      return { freeBytes: RESERVE + 11 * MIB - storedBytes - cluster.volume('a').sinkBytes, totalBytes: 100 * MIB }
+    }
+    growSnapshot(cluster, 'a', 4)
+    for (let count = 0; count < 3; count++) {
+      await cluster.propose('a', 'x', ADD)
+      expect(await backUp(cluster)).toBeGreaterThan(4 * MIB)
+    }
   })
 
   it("a backup succeeds on the snapshot store's own volume while the log's volume is inside its reserve", async () => {
@@ -132,5 +147,55 @@ describe('snapshots and the disk reserve', () => {
     ])
     cluster.volume('c').freeBytes = RESERVE - MIB
     await cluster.until(() => cluster.run('c').x.total === 1)
+  })
+})
+
+describe('a log repair and the disk reserve', () => {
+  /** Returns a cluster whose stopped node `c` needs an entry that the leader can't read. */
+  async function withDamagedEntry(part: 'x' | 'memory'): Promise<SpaceCluster> {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.stop(cluster.run('c'))
+    const { index } = await cluster.propose('a', part, ADD)
+    await cluster.propose('a', part, ADD)
+    // A restart empties the entry cache.
+    await cluster.stop(cluster.run('a'))
+    await cluster.boot('a')
+    await cluster.until(() => cluster.run('a').node.status().ready)
+    if (cluster.leaderId === 'b') await cluster.settled(cluster.run('b').node.transferLeadership('a'))
+    await cluster.clock.run(1_000)
+    const { logStore } = cluster.disk('a').storage
+    const read = logStore.read.bind(logStore)
+    logStore.read = (first, last, maxBytes) =>
+      first <= index && index <= last
+        ? Promise.reject(new RaftError('RAFT_CORRUPTION', 'a bit has flipped'))
+        : read(first, last, maxBytes)
+    return cluster
+  }
+
+  const countOf = (cluster: SpaceCluster, start: string): number =>
+    cluster.lines.filter((line) => line.startsWith(start)).length
+
+  it('a leader without space for a copy of its state on disk repairs its log with a checkpoint', async () => {
+    const cluster = await withDamagedEntry('x')
+    Object.assign(cluster.volume('a'), { stateBytes: 40 * MIB, freeBytes: 2 * RESERVE })
+    await cluster.boot('c')
+    await cluster.clock.run(1_000)
+    expect([countOf(cluster, 'Damaged log entries discarded'), cluster.run('a').fatal]).toEqual([1, []])
+    expect(cluster.run('c').x.total).toBe(0)
+    cluster.volume('a').freeBytes = 90 * MIB
+    await cluster.until(() => cluster.run('c').x.total === 2)
+  })
+
+  it('a leader without space for any snapshot keeps serving, backs off, and repairs its log once there is space', async () => {
+    const cluster = await withDamagedEntry('memory')
+    const { memory, fatal } = cluster.run('a')
+    memory.onSnapshot = () => Promise.reject(new RaftError('RAFT_NO_SPACE', 'the snapshot does not fit'))
+    await cluster.boot('c')
+    await cluster.clock.run(7_000)
+    expect([fatal, memory.calls]).toEqual([[], ['snapshot', 'snapshot']])
+    expect(countOf(cluster, 'Log repair postponed')).toBeGreaterThan(0)
+    expect(await cluster.propose('a', 'memory', ADD)).toMatchObject({ result: 3 })
+    memory.onSnapshot = () => undefined
+    await cluster.until(() => cluster.run('c').memory.total === 3)
   })
 })
