@@ -139,7 +139,7 @@ test('a LevelLogStore read of several pages returns no mix of old and new entrie
       await firstPage.close()
       await store.write({ entries: commands(100, 600, 2) })
     }
-    return { ...firstPage, close }
+    return { nextv: () => firstPage.nextv(256), close }
   })
   expect(await store.read(2, 600, ALL)).toEqual([...commands(2, 99, 1), ...commands(100, 600, 2)])
 })
