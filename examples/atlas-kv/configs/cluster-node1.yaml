@@ -7,7 +7,6 @@ atlas:
   data_dir: "./data/node1"
   listen: "127.0.0.1:6379"
   aof_fsync: "every"
-  snapshot_interval_cmds: 10000
   snapshot_interval_time: "5m"
 
   raft:
@@ -17,7 +16,6 @@ atlas:
     data_dir: "./data/node1/raft"
     heartbeat_timeout: "100ms"
     election_timeout: "500ms"
-    snapshot_threshold: 10000
 
     peers:
       - id: "node-2"

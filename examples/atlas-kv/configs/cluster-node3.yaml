@@ -3,7 +3,6 @@ atlas:
   data_dir: "./data/node3"
   listen: "127.0.0.1:6381"
   aof_fsync: "every"
-  snapshot_interval_cmds: 10000
   snapshot_interval_time: "5m"
 
   raft:
@@ -13,7 +12,6 @@ atlas:
     data_dir: "./data/node3/raft"
     heartbeat_timeout: "100ms"
     election_timeout: "500ms"
-    snapshot_threshold: 10000
 
     peers:
       - id: "node-1"

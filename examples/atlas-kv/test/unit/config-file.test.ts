@@ -39,9 +39,16 @@ describe('a configuration file', () => {
       ],
       electionTimeoutMs: 500,
       heartbeatIntervalMs: 100,
-      snapshot: { everyEntries: 10_000, everyMs: 300_000 },
+      snapshot: { everyEntries: undefined, everyMs: 300_000 },
       warnings: [],
     })
+  })
+
+  it("the number of retained log entries is left to the library's default unless a key or a flag sets it", () => {
+    const kept = (content: string, flags: string[] = []) => resolve(content, flags).snapshot.trailingEntries
+    expect(kept(sample('default.yaml'))).toBeUndefined()
+    expect(kept(sample('default.yaml'), ['--snapshot-keep', '0'])).toBe(0)
+    expect(kept('raft: {log_compaction_threshold: 10000}')).toBe(10_000)
   })
 
   it('nodes on one machine get distinct client ports if the config file sets none', () => {
