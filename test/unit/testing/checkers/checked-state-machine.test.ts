@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
 import { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { CheckedStateMachine } from '../../../../src/testing/checkers/checked-state-machine.js'
+import { CommandRecorder } from '../../../../src/testing/states/command-recorder.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
 
@@ -21,6 +22,15 @@ function applyOne(isDead: boolean): string | null {
 }
 
 describe('CheckedStateMachine', () => {
+  it("the simulator's wrappers for checking and recording pass on a state machine's addsData", () => {
+    const timeline = new Timeline()
+    const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
+    const recorder = new CommandRecorder({ encode: () => new Uint8Array(0), decode: () => '' })
+    const recorded = recorder.watch({ ...inner, apply: String, addsData: (command) => command === 'put' })
+    const machine = new CheckedStateMachine({ id: 'a', inner: recorded, invariants, gate, onApplied: () => {} })
+    expect([machine.addsData('put'), machine.addsData('delete')]).toEqual([true, false])
+  })
+
   it("the simulator's state machine wrapper passes applied entries to the invariant checker, which flags an uncommitted entry", () => {
     expect(applyOne(false)).toMatch(/applied entry 1 of term 1, which is not committed/)
   })
