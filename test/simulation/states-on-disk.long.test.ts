@@ -6,6 +6,7 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('states on disk in the simulator', () => {
   it.each([
+    [15n, 'commands and a backup are refused while disk space is short, and the cluster recovers'],
     [33n, 'a starting node reports a damaged snapshot header as corruption'],
     [63n, 'a starting node reports corruption if a part of its state machine is found damaged during a restore'],
     [114n, 'a starting node reports a damaged snapshot as corruption although the state on disk already holds it'],

@@ -196,7 +196,9 @@ export class NodeObserver {
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
-    if (!asksAhead && !isJoinRequest(this.id, message) && message.term > hardState.currentTerm) {
+    // No node adopts the term of a space report, which promises nothing.
+    const isExempt = asksAhead || message.type === 'spaceReport' || isJoinRequest(this.id, message)
+    if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',
         `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,

@@ -4,6 +4,7 @@ import type { RaftError } from '../../errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 
 /** Describes a snapshot on a simulated disk, complete or still being written. */
 export interface SnapshotOrigin {
@@ -21,6 +22,8 @@ export interface StatesOnDisk {
   readonly isCommitting: boolean
   /** The store for the marker that records a damaged state. */
   readonly markers: Pick<LogMarkers, 'read' | 'write'>
+  /** Reports the space of the volume that holds the states, the log and the snapshots. Omitted if it is unknown. */
+  readonly space?: (() => Promise<VolumeSpace>) | undefined
   /** Whether a fault that was injected into the states on disk explains why the node failed. */
   explains(error: RaftError): boolean
   onSnapshot(step: 'begun' | 'stored' | 'aborted', origin: SnapshotOrigin): void

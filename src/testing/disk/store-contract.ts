@@ -1,12 +1,20 @@
 // Checks that a node follows the LogStore contract: no call after close, no close during a write, and no write after a
 // failed one. Results are passed through unchanged.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import type { LogMarkers, LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
+import type {
+  LogMarkers,
+  LogPosition,
+  LogStore,
+  LogWrite,
+  RestoredLog,
+  StorePlace,
+} from '../../interfaces/log-store.js'
 
 interface StoreContract {
   readonly isWriting: () => boolean
   readonly sizeBytes: () => number
   readonly markers?: LogMarkers
+  readonly storePlace?: StorePlace | undefined
   readonly onMisuse: (problem: string) => void
 }
 
@@ -28,6 +36,10 @@ export class ContractCheckingStore implements LogStore {
 
   get markers(): LogMarkers | undefined {
     return this.#contract.markers
+  }
+
+  get storePlace(): StorePlace | undefined {
+    return this.#contract.storePlace
   }
 
   open(): Promise<RestoredLog> {

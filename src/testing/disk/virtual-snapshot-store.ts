@@ -22,10 +22,12 @@ interface Access {
 }
 
 export class VirtualSnapshotStore implements SnapshotStore {
+  readonly space?: NonNullable<SnapshotStore['space']>
   readonly #access: Access
 
   constructor(access: Access) {
     this.#access = access
+    if (access.disk.states?.space !== undefined) this.space = access.disk.states.space
   }
 
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {

@@ -12,7 +12,7 @@ import { DiskMachine, partNames } from './disk-machine.js'
 import { type DiskSettings, drawDiskSettings } from './disk-settings.js'
 import { checkSent, expectCheckpoints, LogForPeersChecker } from './snapshot-checks.js'
 import { StateFaults } from './state-faults.js'
-import { VirtualStates } from './virtual-states.js'
+import { VirtualStates, VOLUME_BYTES } from './virtual-states.js'
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
@@ -24,10 +24,12 @@ export class DiskRun {
   readonly rules: Partial<DiskRules>
   readonly #random: SimulationRandom
   readonly #model: ChainModel
+  readonly #reportsSpace: boolean
   readonly #states = new Map<NodeId, VirtualStates>()
   #attached: { readonly cluster: ChainCluster; readonly faults: StateFaults } | null = null
 
-  constructor(random: SimulationRandom, electionTimeoutMs: number) {
+  constructor(random: SimulationRandom, electionTimeoutMs: number, reportsSpace = false) {
+    this.#reportsSpace = reportsSpace
     this.settings = drawDiskSettings(random.fork('settings'), electionTimeoutMs)
     const { commitIntervalMs, commitBytes, limitsLogForPeers } = this.settings
     this.#random = random
@@ -100,6 +102,7 @@ export class DiskRun {
       onMoment: (id, moment) => this.faults.onMoment(id, moment),
       staysBehind: () => this.faults.staysBehind(),
     })
+    if (this.#reportsSpace) states.space = async () => ({ freeBytes: states.freeBytes, totalBytes: VOLUME_BYTES })
     this.#states.set(process.id, states)
     process.disk.states = states
     return states

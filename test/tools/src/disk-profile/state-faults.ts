@@ -9,7 +9,7 @@ import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
 import { checkBackup } from './snapshot-checks.js'
 import { type DiskSettings, MOMENTS, type Moment, type StateFault } from './disk-settings.js'
 import { NO_STATES, type StoredStates } from './stored-states.js'
-import { DAMAGE_PLACES, type VirtualStates } from './virtual-states.js'
+import { DAMAGE_PLACES, type VirtualStates, VOLUME_BYTES } from './virtual-states.js'
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 type Process = ChainCluster['processes'][number]
@@ -21,6 +21,8 @@ const INSTANT_MS = 0.001
  * the `swap` fault.
  */
 const LEFT_BEHIND_RATIO = 0.4
+/** Free shares of a volume: plenty, too little for a full snapshot, inside the reserve, and too little for entries. */
+const FREE_SHARES = [1, 1, 1, 0.22, 0.15, 0.04]
 
 export class StateFaults {
   readonly #cluster: ChainCluster
@@ -61,6 +63,7 @@ export class StateFaults {
     for (const [id, states] of this.#states) {
       if (states.isUnusable || states.hasFailed) this.#cluster.process(id)?.crash()
       states.repair()
+      states.freeBytes = VOLUME_BYTES
     }
   }
 
@@ -82,8 +85,16 @@ export class StateFaults {
     this.#later(this.#random.between(...intervalMs), () => {
       for (const process of this.#cluster.processes) this.#operate(process)
       if (faults.length > 0) this.#strike(this.#random.pick(faults), this.#random.pick(this.#cluster.processes))
+      this.#changeSpace()
       this.#plan()
     })
+  }
+
+  #changeSpace(): void {
+    const reporting = [...this.#states.values()].filter(({ space }) => space !== undefined)
+    if (reporting.length === 0) return
+    this.#cluster.coverage.count('fault.state.space')
+    this.#random.pick(reporting).freeBytes = VOLUME_BYTES * this.#random.pick(FREE_SHARES)
   }
 
   /**

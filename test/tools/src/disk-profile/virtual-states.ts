@@ -55,8 +55,14 @@ interface Refusal {
   wasSeen: boolean
 }
 
+/** The size that a simulated volume reports. The default reserve is a fifth of it. */
+export const VOLUME_BYTES: number = 1_000 * 1024 * 1024
+
 export class VirtualStates implements StatesOnDisk {
   stored: StoredStates = NO_STATES
+  space: StatesOnDisk['space']
+  /** The free space that `space` reports. Only faults change it, as another program on the volume would. */
+  freeBytes: number = VOLUME_BYTES
   /** The maximum duration of a commit, as a multiple of the duration of a log write. */
   commitWrites = 1
   /** The fault of the next commit: `'fails'`, the number of ms for which it hangs, or null for no fault. */

@@ -79,6 +79,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
   foundsUnderFaults: false,
   mixesVersions: false,
   statesOnDisk: false,
+  reportsSpace: false,
   durationMs: 0,
   maxEvents: 100_000,
 })

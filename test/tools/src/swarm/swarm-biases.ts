@@ -30,7 +30,7 @@ export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
 
 function drawStatesOnDisk(draw: Draw): Partial<BiasedSettings> {
   const drawFaults = draw.random.pick([drawSnapshots, drawSnapshots, drawStorage, drawSessions, drawMembership])
-  return { ...drawFaults(draw), statesOnDisk: true }
+  return { ...drawFaults(draw), statesOnDisk: true, reportsSpace: draw.random.fork('reports space').chance(0.2) }
 }
 
 function drawFigure8({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {

@@ -22,6 +22,8 @@ export type BiasedSettings = Pick<
   readonly usesTcp?: boolean | undefined
   /** Whether the state machines keep their states on disk. */
   readonly statesOnDisk?: boolean | undefined
+  /** Whether the disks that hold those states report their free space, which runs short at times. */
+  readonly reportsSpace?: boolean | undefined
 }
 
 export interface Draw {
