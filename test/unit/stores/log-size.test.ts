@@ -1,8 +1,11 @@
-// The size that a log store reports for `status()`.
+// The size that a log store reports for `status()`, and the size of LevelDB's files.
 import { randomBytes } from 'node:crypto'
-import { beforeEach, describe, expect, it } from 'vitest'
-import { levelStorage } from 'helios-raft/level'
+import { readdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { walStorage } from 'helios-raft/wal'
+import * as space from '../../../src/stores/files/space.js'
+import { levelStorage } from '../../../src/stores/level/index.js'
 import { entries } from '../../support/log-entries.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -43,4 +46,20 @@ describe('LogStore.sizeBytes', () => {
       await logStore.close()
     },
   )
+})
+
+it.each([
+  [400, 1],
+  [2_000, 3],
+])('on a volume of %i MiB, the journal of a LevelDB log holds %i of 3 MiB', async (volumeMib, journalMib) => {
+  const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: volumeMib * MIB })
+  onTestFinished(() => volume.mockRestore())
+  const directory = tempDirectory('helios-log-size-')
+  const { logStore } = levelStorage({ directory })
+  await logStore.open()
+  onTestFinished(() => logStore.close())
+  for (const entry of entries(1, 3, { term: 1 }))
+    await logStore.write({ entries: [{ ...entry, data: randomBytes(MIB) }] })
+  const journals = readdirSync(join(directory, 'log')).filter((name) => /^\d+\.log$/.test(name))
+  expect(Math.floor(statSync(join(directory, 'log', journals.sort().at(-1)!)).size / MIB)).toBe(journalMib)
 })
