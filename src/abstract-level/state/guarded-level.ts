@@ -33,7 +33,7 @@ export interface GuardedLevelOptions {
 }
 
 const MIB = 1024 * 1024
-/** On a small volume, the write buffer and the tables are smaller (see `tableBytesFor`). */
+/** With a small disk reserve, the write buffer and the tables are smaller (see `tableBytesFor`). */
 const TUNING = {
   // This size affects memory use and startup time: LevelDB keeps up to two write buffers in memory, and replays their
   // writes at startup.
@@ -88,7 +88,7 @@ export class GuardedLevel implements Database {
   static async open(location: string, options: GuardedLevelOptions): Promise<GuardedLevel> {
     const { cacheBytes, verifiedBytes, reserveBytes } = options
     await ensureDirectory(location)
-    const maxFileSize = tableBytesFor(await volumeSpaceOf(location), TUNING.maxFileSize)
+    const maxFileSize = tableBytesFor(await volumeSpaceOf(location), TUNING.maxFileSize, { bytes: reserveBytes })
     const tuning = { ...TUNING, maxFileSize, writeBufferSize: maxFileSize, cacheSize: cacheBytes }
     const crashes = await retryOnExhaustion(() => crashesIn(location))
     const isSuspect = crashes >= MAX_CRASHES

@@ -112,8 +112,8 @@ export class LevelDirectory implements LevelDatabase {
     const volume = await volumeSpaceOf(folder)
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
-      maxFileSize: tableBytesFor(volume, TABLE_BYTES, RESERVE_SHARE),
-      writeBufferSize: tableBytesFor(volume, WRITE_BUFFER_BYTES, RESERVE_SHARE),
+      maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: RESERVE_SHARE }),
+      writeBufferSize: tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE }),
     })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })

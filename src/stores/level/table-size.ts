@@ -7,14 +7,22 @@ const MIN_TABLE_BYTES = 1024 * 1024
 /** LevelDB limits the input of one compaction to about this many tables. */
 const TABLES_PER_COMPACTION = 25
 
+interface ReserveUse {
+  /** The configured reserve. @defaultValue the volume's default reserve */
+  readonly bytes?: number | undefined
+  /** The share of the reserve that a compaction may use. @defaultValue 1 */
+  readonly share?: number
+}
+
 /**
  * Returns the size for new tables, at most `maxBytes`, such that one of LevelDB's compactions fits into the volume's
- * default reserve. It also suits the write buffer, which becomes a table.
+ * reserve. It also suits the write buffer, which becomes a table.
  * @param volume - null if unknown
- * @param reserveShare - the share of the reserve that a compaction may use
  */
-export function tableBytesFor(volume: VolumeSpace | null, maxBytes: number, reserveShare = 1): number {
+export function tableBytesFor(volume: VolumeSpace | null, maxBytes: number, reserve: ReserveUse = {}): number {
   if (volume === null) return maxBytes
-  const tableBytes = Math.floor((defaultReserveBytes(volume) * reserveShare) / TABLES_PER_COMPACTION)
+  // A reserve of 0 is turned off, and is no reason for small tables.
+  const usableBytes = (reserve.bytes || defaultReserveBytes(volume)) * (reserve.share ?? 1)
+  const tableBytes = Math.floor(usableBytes / TABLES_PER_COMPACTION)
   return Math.min(maxBytes, Math.max(MIN_TABLE_BYTES, tableBytes))
 }

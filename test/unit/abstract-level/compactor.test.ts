@@ -28,8 +28,8 @@ function compactorOf(onPiece: (first: string, last: string) => Promise<void>): C
   return compactor
 }
 
-async function openGuarded(): Promise<GuardedLevel> {
-  const database = await GuardedLevel.open(tempDirectory(), { cacheBytes: 0, verifiedBytes: 0 })
+async function openGuarded(reserveBytes?: number): Promise<GuardedLevel> {
+  const database = await GuardedLevel.open(tempDirectory(), { cacheBytes: 0, verifiedBytes: 0, reserveBytes })
   onTestFinished(() => database.close())
   return database
 }
@@ -70,6 +70,15 @@ describe('the LevelDB of a state', () => {
     const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: volumeMib * MIB })
     onTestFinished(() => volume.mockRestore())
     expect((await openGuarded()).tables.tableBytes).toBe(tableMib * MIB)
+  })
+
+  it.each([
+    [0, 16],
+    [125, 5],
+  ])('on a large volume, a reserve of %i MiB results in tables of %i MiB', async (reserveMib, tableMib) => {
+    const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: 100_000 * MIB })
+    onTestFinished(() => volume.mockRestore())
+    expect((await openGuarded(reserveMib * MIB)).tables.tableBytes).toBe(tableMib * MIB)
   })
 
   it("the list of tables has each table's level and first key", async () => {
