@@ -24,6 +24,10 @@ export interface CompactorHost {
 const CHECK_DELAY_MS = 1_000
 /** The size of a piece, in tables. Each piece also rewrites up to about this many tables outside its range. */
 const PIECE_TABLES = 8
+/** Disk space is short while less than this multiple of the reserve is free, which is just before writes are refused. */
+const SHORT_RESERVES = 1.25
+/** While disk space is short, a compaction may rewrite this many times more than usual. */
+const SHORT_BUDGET_FACTOR = 16
 /** A span without keys. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 const NO_KEYS: Span = { first: '\x09', last: '\x09' }
 /**
@@ -49,6 +53,7 @@ export class Compactor {
   /** Whether a long iterator has kept the files that a compaction replaced. */
   #hasLeftovers = false
   #isChecking = false
+  /** Whether anything but the free disk space has changed since the last check. */
   #isCheckDue = false
   #hasLoggedFailure = false
   #isStopped = false
@@ -98,6 +103,10 @@ export class Compactor {
 
   #schedule(): void {
     this.#isCheckDue = true
+    this.#startTimer()
+  }
+
+  #startTimer(): void {
     if (this.#isStopped || this.#isChecking) return
     this.#timer ??= setTimeout(() => void this.#check(), CHECK_DELAY_MS).unref()
   }
@@ -105,13 +114,8 @@ export class Compactor {
   async #check(): Promise<void> {
     this.#timer = null
     this.#isChecking = true
-    this.#isCheckDue = false
     try {
-      await this.#runs.run(async () => {
-        const span = await this.#choose()
-        if (span !== null) await this.#compact(span)
-        else if (this.#hasLeftovers && !this.#host.pinsTables()) await this.#deleteLeftovers()
-      })
+      await this.#runs.run(() => this.#compactIfDue())
       this.#hasLoggedFailure = false
     } catch (error) {
       // A fault of the disk also fails the next commit, which stops the node.
@@ -121,15 +125,26 @@ export class Compactor {
       this.#isCheckDue = true
     }
     this.#isChecking = false
-    if (this.#isCheckDue) this.#schedule()
+    // Disk space can become short without a further deletion.
+    if (this.#isCheckDue || this.#deleted.waiting.length > 0) this.#startTimer()
   }
 
-  async #choose(): Promise<Span | null> {
+  async #compactIfDue(): Promise<void> {
+    const { freeBytes, reserveBytes } = await this.#tables.space()
+    const isShort = freeBytes < SHORT_RESERVES * reserveBytes
+    if (this.#isStopped || !(this.#isCheckDue || isShort)) return
+    this.#isCheckDue = false
+    const span = await this.#choose(isShort ? SHORT_BUDGET_FACTOR : 1)
+    if (span !== null) await this.#compact(span)
+    else if (this.#hasLeftovers && !this.#host.pinsTables()) await this.#deleteLeftovers()
+  }
+
+  async #choose(budgetFactor: number): Promise<Span | null> {
     const ranges = this.#deleted.waiting
     const { tableBytes } = this.#tables
     const totalBytes = sizeOfTables(this.#tables.list())
     const costOf = (spanBytes: number): number =>
-      Math.max(tableBytes, Math.min(totalBytes, spanBytes + 2 * PIECE_TABLES * tableBytes))
+      Math.max(tableBytes, Math.min(totalBytes, spanBytes + 2 * PIECE_TABLES * tableBytes) / budgetFactor)
     if (budgetOf(ranges) < costOf(0)) return null
     const offsets = new Map<string, number>()
     for (const key of ranges.flatMap(({ first, last }) => [first, last])) {

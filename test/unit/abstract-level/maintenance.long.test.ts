@@ -29,13 +29,22 @@ async function open({ reserveBytes = 0 } = {}) {
   const databases: Database[] = []
   const log: string[] = []
   const violations: string[] = []
-  const hooks = { freeBytes: Number.POSITIVE_INFINITY, pieces: 0, pieceEnd: Promise.resolve() }
+  const hooks = {
+    freeBytes: Number.POSITIVE_INFINITY,
+    reserveBytes: 0,
+    checks: 0,
+    pieces: 0,
+    pieceEnd: Promise.resolve(),
+  }
   const observed = (database: Database): Database => {
     const real = database.tables as Tables
     const tables: Tables = {
       ...real,
       tableBytes: 64 * 1024,
-      space: async () => ({ freeBytes: hooks.freeBytes, reserveBytes: 0 }),
+      space: async () => {
+        hooks.checks += 1
+        return { freeBytes: hooks.freeBytes, reserveBytes: hooks.reserveBytes }
+      },
       startCompaction: async (first, last) => {
         const { location } = database as Partial<GuardedLevel>
         const journal = location && newestJournal(location)
@@ -177,6 +186,18 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     expect(hooks.pieces).toBe(0)
     hooks.freeBytes = Number.POSITIVE_INFINITY
     await expectKeys(0)
+  })
+
+  it('deletions too sparse to pay for a compaction are compacted once disk space is short', async () => {
+    const { db, put, del, hooks, expectKeys } = await open()
+    await put(numbers(1_000), 1_000)
+    await db.compactRange('0', '9')
+    await del(numbers(50).map((at) => 20 * at))
+    Object.assign(hooks, { checks: 0, pieces: 0 })
+    await eventually(() => expect(hooks.checks).toBeGreaterThan(1))
+    expect(hooks.pieces).toBe(0)
+    Object.assign(hooks, { freeBytes: 100 * MIB, reserveBytes: 100 * MIB })
+    await expectKeys(950)
   })
 
   it('compactRange waits for uncommitted deletions, and approximateSize shows its effect', async () => {
