@@ -17,6 +17,8 @@ export interface CompactorHost {
   asWrite(work: () => Promise<void>): Promise<void>
   /** Whether a long iterator keeps replaced tables on the disk. */
   pinsTables(): boolean
+  /** Makes those iterators fail with `error`, and resolves once they no longer keep any table. */
+  releaseTables(error: LevelError): Promise<void>
   readonly log: ProgressLog
 }
 
@@ -84,9 +86,14 @@ export class Compactor {
     if (this.#deleted.recordRead(range)) this.#schedule()
   }
 
+  /** Call it when a long iterator begins to keep tables, so that the free space is watched. */
+  onTablesPinned(): void {
+    this.#startTimer()
+  }
+
   /** Call it when a long iterator has closed, because LevelDB doesn't delete that iterator's files by itself. */
   onTablesReleased(): void {
-    if (this.#hasLeftovers) this.#schedule()
+    this.#schedule()
   }
 
   /** Compacts a span, and the witnesses of its values. @throws LevelError; LevelDB's errors */
@@ -126,17 +133,30 @@ export class Compactor {
     }
     this.#isChecking = false
     // Disk space can become short without a further deletion.
-    if (this.#isCheckDue || this.#deleted.waiting.length > 0) this.#startTimer()
+    if (this.#isCheckDue || this.#deleted.waiting.length > 0 || this.#host.pinsTables()) this.#startTimer()
   }
 
   async #compactIfDue(): Promise<void> {
     const { freeBytes, reserveBytes } = await this.#tables.space()
+    if (freeBytes < reserveBytes) await this.#releaseReplacedTables()
     const isShort = freeBytes < SHORT_RESERVES * reserveBytes
     if (this.#isStopped || !(this.#isCheckDue || isShort)) return
     this.#isCheckDue = false
+    // LevelDB's own compactions also leave files behind.
+    this.#hasLeftovers ||= await this.#tables.hasReplacedTables()
     const span = await this.#choose(isShort ? SHORT_BUDGET_FACTOR : 1)
     if (span !== null) await this.#compact(span)
     else if (this.#hasLeftovers && !this.#host.pinsTables()) await this.#deleteLeftovers()
+  }
+
+  /** Fails the long iterators if they keep replaced tables. LevelDB's own compactions would otherwise fill the disk. */
+  async #releaseReplacedTables(): Promise<void> {
+    if (!this.#host.pinsTables() || !(await this.#tables.hasReplacedTables())) return
+    const reason = 'the files that an open iterator keeps would use the disk reserve'
+    const advice = 'read in shorter ranges, or add disk space'
+    await this.#host.releaseTables(new LevelError('LEVEL_IO_ERROR', `${reason}: ${advice}`, { retryable: true }))
+    this.#host.log({ reason }, 'Long iterators aborted')
+    await this.#deleteLeftovers()
   }
 
   async #choose(budgetFactor: number): Promise<Span | null> {

@@ -24,6 +24,8 @@ export interface Tables {
   /** The size at which LevelDB ends a table. */
   readonly tableBytes: number
   list(): Table[]
+  /** Whether the folder still holds a table that a compaction has replaced, because an iterator needs or needed it. */
+  hasReplacedTables(): Promise<boolean>
   /** Estimates the bytes that the tables use for a range of LevelDB keys. */
   sizeOf(gte: string, lt: string): Promise<number>
   /** Measures the free space on the volume, and the part of it that optional work must leave free. */

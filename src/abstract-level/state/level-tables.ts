@@ -34,6 +34,21 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
   return {
     tableBytes,
     list: () => parseTables(native().getProperty('leveldb.sstables')),
+    hasReplacedTables: async () => {
+      const names = await readdir(folder)
+      const live = new Set(
+        Array.from(
+          native()
+            .getProperty('leveldb.sstables')
+            .matchAll(/^ (\d+):/gm),
+          ([, number]) => Number(number),
+        ),
+      )
+      // The output of a running compaction isn't listed yet, and has the highest numbers.
+      const newest = [...live].reduce((most, number) => Math.max(most, number), 0)
+      const stored = names.filter((name) => name.endsWith('.ldb')).map((name) => Number.parseInt(name, 10))
+      return stored.some((number) => number < newest && !live.has(number))
+    },
     sizeOf: (gte, lt) => native().approximateSize(gte, lt),
     space: async () => {
       const volume = await volumeSpaceOf(folder)

@@ -14,6 +14,9 @@ const FIRST_KEY = '\0'
 
 export class PinnedScan {
   readonly #iterator: AbstractIterator<unknown, string, Buffer>
+  /** The last read, which never rejects. */
+  #reading: Promise<void> = Promise.resolve()
+  #failure: Error | null = null
 
   /**
    * @param given - a snapshot of the state to read, which may be closed as soon as the constructor returns. If
@@ -32,9 +35,23 @@ export class PinnedScan {
     if (given === undefined) void snapshot.close()
   }
 
+  get isAborted(): boolean {
+    return this.#failure !== null
+  }
+
   /** Reads up to `count` entries from the start of a range in the scan's direction. Calls never overlap. */
   page(range: Range, count: number): Promise<Page> {
-    return readPageFrom((records) => this.#seek(records), range, count)
+    if (this.#failure !== null) return Promise.reject(this.#failure)
+    const page = readPageFrom((records) => this.#seek(records), range, count)
+    this.#reading = page.then(ignore, ignore)
+    return page
+  }
+
+  /** Releases the tables once the read in progress has ended. Later reads fail with `error`. */
+  async abort(error: Error): Promise<void> {
+    this.#failure = error
+    await this.#reading
+    await this.close()
   }
 
   close(): Promise<void> {

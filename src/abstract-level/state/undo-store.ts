@@ -66,7 +66,12 @@ export class UndoStore {
   constructor(database: Database) {
     this.#scratch = database
     this.#database = new FencedDatabase(database)
-    const host = { asWrite: (work: () => Promise<void>) => this.#asWrite(work), pinsTables: () => false, log: ignore }
+    const host = {
+      asWrite: (work: () => Promise<void>) => this.#asWrite(work),
+      pinsTables: () => false,
+      releaseTables: () => Promise.resolve(),
+      log: ignore,
+    }
     this.#compactor = database.tables && new Compactor(database, database.tables, host)
   }
 

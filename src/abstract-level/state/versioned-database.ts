@@ -79,7 +79,8 @@ export class VersionedDatabase implements Lookups {
       database.tables &&
       new Compactor(database, database.tables, {
         asWrite: (work) => this.#asWrite(work, []),
-        pinsTables: () => this.#scans.size > 0,
+        pinsTables: () => this.#pinningScans().length > 0,
+        releaseTables: async (error) => void (await Promise.all(this.#pinningScans().map((scan) => scan.abort(error)))),
         log,
       })
   }
@@ -254,12 +255,17 @@ export class VersionedDatabase implements Lookups {
         continue
       }
       this.#youngScanners.delete(scanner)
-      if (this.#scans.size >= LEVEL_LIMITS.pinnedScans) continue
+      if (this.#pinningScans().length >= LEVEL_LIMITS.pinnedScans) continue
       const scan = this.#fenced.readSync('previous', (reader, snapshot) => new PinnedScan(reader, snapshot, scanner))
       this.#scans.set(scanner, scan)
+      this.compactor?.onTablesPinned()
       this.#unread.delete(scanner)
       this.#unpin(scanner.version)
     }
+  }
+
+  #pinningScans(): PinnedScan[] {
+    return [...this.#scans.values()].filter((scan) => !scan.isAborted)
   }
 
   /** Returns the keys that an older view may still read. A `clear` never needs the keys that it has deleted. */

@@ -18,12 +18,18 @@ function compactorOf(onPiece: (first: string, last: string) => Promise<void>): C
   const tables: Tables = {
     tableBytes: 1,
     list: () => Array.from({ length: 20 }, (_, at) => ({ level: 3, sizeBytes: 1, firstKey: VALUES + (10 + at) })),
+    hasReplacedTables: async () => false,
     sizeOf: async () => 0,
     space: async () => ({ freeBytes: MIB, reserveBytes: 0 }),
     startCompaction: async (first, last) => ({ done: first > '\x08' ? Promise.resolve() : onPiece(first, last) }),
   }
   const database = { write: async () => undefined } as unknown as Database
-  const compactor = new Compactor(database, tables, { asWrite: (work) => work(), pinsTables: () => false, log: ignore })
+  const compactor = new Compactor(database, tables, {
+    asWrite: (work) => work(),
+    pinsTables: () => false,
+    releaseTables: async () => undefined,
+    log: ignore,
+  })
   onTestFinished(() => compactor.stop())
   return compactor
 }

@@ -200,6 +200,42 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     await expectKeys(950)
   })
 
+  it('an open iterator may use the disk reserve only until it keeps replaced tables', async () => {
+    const { driver, db, put, hooks, log, diskBytes } = await open()
+    await put(numbers(500), 1_000)
+    await db.compactRange('0', '9')
+    const [early, late] = [db.keys(), db.keys()]
+    for (const _ of numbers(2)) await put(numbers(500), 1)
+    Object.assign(hooks, { freeBytes: 99 * MIB, reserveBytes: 100 * MIB, checks: 0 })
+    await eventually(() => expect(hooks.checks).toBeGreaterThan(1))
+    expect(await early.all()).toHaveLength(500)
+
+    hooks.freeBytes = Number.POSITIVE_INFINITY
+    await db.compactRange('0', '9')
+    expect(diskBytes()).toBeGreaterThan(500_000)
+    hooks.freeBytes = 99 * MIB
+    await eventually(() => expect(diskBytes()).toBeLessThan(100_000))
+    expect(await errorOf(late.all())).toMatchObject({
+      code: 'LEVEL_IO_ERROR',
+      retryable: true,
+      message: expect.stringContaining('reserve'),
+    })
+    expect([log, driver.corruptions]).toEqual([['Long iterators aborted'], []])
+    expect(await db.keys().all()).toHaveLength(500)
+  })
+
+  it("the tables that LevelDB's own compaction replaced leave the disk when an iterator closes", async () => {
+    const { db, put, databases, diskBytes } = await open()
+    await put(numbers(500), 1_000)
+    await db.compactRange('0', '9')
+    const iterator = db.keys()
+    for (const _ of numbers(2)) await put(numbers(500), 1)
+    await (await databases[0]!.tables!.startCompaction('\0', '\x08')).done
+    expect(diskBytes()).toBeGreaterThan(500_000)
+    await iterator.close()
+    await eventually(() => expect(diskBytes()).toBeLessThan(100_000))
+  })
+
   it('compactRange waits for uncommitted deletions, and approximateSize shows its effect', async () => {
     const { driver, db, put } = await open()
     await put(numbers(200), 10_000)
