@@ -6,7 +6,7 @@ import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'
-import { ALL_KEYS, type Range } from '../keys.js'
+import { ALL_KEYS, isEmpty, type Range } from '../keys.js'
 import type { Database, Operation, Table, Tables } from './database.js'
 import { bestSpan, budgetOf, DELETED_RANGES_KEY, DeletedRanges, type Span } from './deleted-ranges.js'
 import { REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
@@ -19,6 +19,8 @@ export interface CompactorHost {
   pinsTables(): boolean
   /** Makes those iterators fail with `error`, and resolves once they no longer keep any table. */
   releaseTables(error: LevelError): Promise<void>
+  /** Resolves to the part of a range up to and including its first key. Omitted if reads aren't recorded. */
+  throughFirstKey?(range: Range): Promise<Range>
   readonly log: ProgressLog
 }
 
@@ -54,6 +56,8 @@ export class Compactor {
   #writing: Promise<void> = Promise.resolve()
   /** Whether a long iterator has kept the files that a compaction replaced. */
   #hasLeftovers = false
+  /** The last range read since the previous check, as a sample of `count` reads. */
+  #reads: { readonly range: Range; readonly count: number } | null = null
   #isChecking = false
   /** Whether anything but the free disk space has changed since the last check. */
   #isCheckDue = false
@@ -83,6 +87,8 @@ export class Compactor {
   }
 
   recordRead(range: Range): void {
+    if (this.#deleted.waiting.length === 0) return
+    this.#reads = { range, count: (this.#reads?.count ?? 0) + 1 }
     if (this.#deleted.recordRead(range)) this.#schedule()
   }
 
@@ -139,6 +145,7 @@ export class Compactor {
   async #compactIfDue(): Promise<void> {
     const { freeBytes, reserveBytes } = await this.#tables.space()
     if (freeBytes < reserveBytes) await this.#releaseReplacedTables()
+    await this.#recordSkipsBeyondReads()
     const isShort = freeBytes < SHORT_RESERVES * reserveBytes
     if (this.#isStopped || !(this.#isCheckDue || isShort)) return
     this.#isCheckDue = false
@@ -157,6 +164,21 @@ export class Compactor {
     await this.#host.releaseTables(new LevelError('LEVEL_IO_ERROR', `${reason}: ${advice}`, { retryable: true }))
     this.#host.log({ reason }, 'Long iterators aborted')
     await this.#deleteLeftovers()
+  }
+
+  /**
+   * Counts the tombstones next to the ranges that were read. LevelDB doesn't know an iterator's bounds, so it skips them
+   * up to the next live key. A reverse read does so at both ends.
+   */
+  async #recordSkipsBeyondReads(): Promise<void> {
+    if (this.#reads === null || this.#isStopped) return
+    const { range, count } = this.#reads
+    this.#reads = null
+    const after = { ...ALL_KEYS, gte: range.lt }
+    for (const side of range.reverse ? [after, { ...ALL_KEYS, lt: range.gte, reverse: true }] : [after]) {
+      const skipped = isEmpty(side) ? undefined : await this.#host.throughFirstKey?.(side)
+      if (skipped !== undefined && this.#deleted.recordRead(skipped, count)) this.#schedule()
+    }
   }
 
   async #choose(budgetFactor: number): Promise<Span | null> {

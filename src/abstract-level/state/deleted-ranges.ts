@@ -57,12 +57,12 @@ export class DeletedRanges {
     this.#waiting = merged([...this.#waiting, ...added])
   }
 
-  /** Records that a range of the state's keys was read. Returns whether the read has skipped tombstones. */
-  recordRead({ gte, lt }: Range): boolean {
+  /** Records that a range of the state's keys was read. Returns whether the reads have skipped tombstones. */
+  recordRead({ gte, lt }: Range, readCount = 1): boolean {
     const read = { gte: VALUES + gte, lt: VALUES + lt, reverse: false }
     // Count a range only at its ends, so that a scan counts it at most twice, however many pages it takes.
     const crossed = this.#waiting.filter(({ first, last }) => contains(read, first) || contains(read, last))
-    for (const range of crossed) range.skipCount += range.keyCount
+    for (const range of crossed) range.skipCount += readCount * range.keyCount
     return crossed.length > 0
   }
 

@@ -81,6 +81,7 @@ export class VersionedDatabase implements Lookups {
         asWrite: (work) => this.#asWrite(work, []),
         pinsTables: () => this.#pinningScans().length > 0,
         releaseTables: async (error) => void (await Promise.all(this.#pinningScans().map((scan) => scan.abort(error)))),
+        throughFirstKey: async (range) => (await this.page(range, 1)).range,
         log,
       })
   }

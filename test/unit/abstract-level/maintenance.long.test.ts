@@ -139,6 +139,18 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     await expectKeys(1)
   })
 
+  it.each([
+    ['after a forward read', { lt: keyOf(1) }],
+    ['after a reverse read', { lt: keyOf(1), reverse: true }],
+    ['before a reverse read', { gte: keyOf(101), reverse: true }],
+  ])('tombstones just outside the range, %s, are compacted once reads have to skip them', async (_, range) => {
+    const { db, put, del, expectKeys } = await open()
+    await put(numbers(102), 1)
+    await del(numbers(100).map((at) => at + 1))
+    for (let read = 0; read < 100; read++) expect(await db.keys(range).all()).toHaveLength(1)
+    await expectKeys(2)
+  })
+
   it('deleted commit records leave the disk', async () => {
     const { driver, diskBytes } = await open()
     await driver.state.disk.commit({ index: ++driver.index, receipt: randomBytes(MIB), keepAfter: 0 })
