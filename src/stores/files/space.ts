@@ -4,6 +4,9 @@ import { lstat, readdir, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 
+/** LevelDB's info logs hold no data, and may be sparse files of any length. */
+const INFO_LOGS = ['LOG', 'LOG.old']
+
 /** Resolves to the space on the directory's volume; null if unknown, as on FUSE mounts that report a size of zero. */
 export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | null> {
   const stats = await statfs(directory).catch(() => null)
@@ -17,6 +20,7 @@ export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | nu
 export async function directoryBytes(directory: string): Promise<number> {
   let sizeBytes = 0
   for (const name of await readdir(directory).catch(() => [])) {
+    if (INFO_LOGS.includes(name)) continue
     const path = join(directory, name)
     const stats = await lstat(path).catch(() => null)
     // Hard links share their content, so each counts for its share.

@@ -1,8 +1,12 @@
 // Tests how a compaction is split into pieces, and how the tables of a LevelDB are listed and sized.
+import { randomBytes } from 'node:crypto'
+import { appendFileSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Compactor } from '../../../src/abstract-level/state/compactor.js'
 import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
+import { MAX_INFO_LOG_BYTES } from '../../../src/abstract-level/state/level-tables.js'
 import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
@@ -92,6 +96,27 @@ describe('the LevelDB of a state', () => {
     await database.write([{ type: 'put', key: '\x00', value: Buffer.of() }])
     await (await database.tables.startCompaction('\x09', '\x09')).done
     expect(database.tables.list()).toEqual([{ level: 2, sizeBytes: expect.any(Number), firstKey: '\x00' }])
+  })
+
+  it.skipIf(process.platform === 'win32')(
+    "a compaction frees the space of LevelDB's info log only beyond its limit",
+    async () => {
+      const database = await openGuarded()
+      const path = join(database.location, 'LOG')
+      const sizeAfterAppending = async (sizeBytes: number) => {
+        appendFileSync(path, randomBytes(sizeBytes))
+        await (await database.tables.startCompaction('\x09', '\x09')).done
+        return statSync(path).size
+      }
+      expect(await sizeAfterAppending(MAX_INFO_LOG_BYTES / 2)).toBeGreaterThan(MAX_INFO_LOG_BYTES / 2)
+      expect(await sizeAfterAppending(MAX_INFO_LOG_BYTES)).toBeLessThan(10_000)
+    },
+  )
+
+  it("the info logs don't count toward the size of a state", async () => {
+    const { location } = await openGuarded()
+    for (const name of ['LOG', 'LOG.old']) appendFileSync(join(location, name), Buffer.alloc(MIB))
+    expect(await space.directoryBytes(location)).toBeLessThan(10_000)
   })
 
   it('no write is accepted after a failed one, which may have torn the journal', async () => {
