@@ -19,8 +19,6 @@ export interface LargeStateSetup {
   readonly directory: string
   readonly variant: Variant
   readonly bootstraps: boolean
-  /** Whether the log keeps some of the entries that a snapshot covers, as it does by default. */
-  readonly keepsTrailingEntries: boolean
 }
 
 interface LargeStateStatus

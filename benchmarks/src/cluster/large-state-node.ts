@@ -78,7 +78,8 @@ async function createNode(setup: LargeStateSetup, state: Records): Promise<Node>
     stateMachine: setup.variant === 'disk' ? state : await withoutDisk(state, join(directory, 'database')),
     transport: new TcpTransport({ listen: address }),
     bootstrap: setup.bootstraps ? [{ id, address }] : undefined,
-    snapshot: setup.keepsTrailingEntries ? {} : { trailingEntries: 0 },
+    // By default the log could hold every write, and a new follower would catch up without a snapshot.
+    snapshot: { trailingEntries: 0 },
     ...walStorage({ directory: join(directory, 'raft') }),
   })
   node.on('fatal', (error) => {

@@ -12,7 +12,7 @@ const PROGRAM = new URL('./large-state-node.js', import.meta.url)
 /** The heap limit of each node's process, passed as `--max-old-space-size`. */
 export const HEAP_LIMIT_MB = 256
 
-type CommonSetup = Pick<LargeStateSetup, 'variant' | 'keepsTrailingEntries'>
+type CommonSetup = Pick<LargeStateSetup, 'variant'>
 
 export class LargeStateRun implements AsyncDisposable {
   readonly #directory: string

@@ -19,11 +19,6 @@ const RECORDS_PER_MIB = MIB / VALUE_BYTES
  * The amount of log that a restart replays, in MiB. It is too little to trigger a snapshot under the default policy.
  */
 const REPLAY_MIB = 16
-/**
- * If the state stays below this size, the log keeps no entries that a snapshot covers. Otherwise the log could hold
- * every write, and the new follower would catch up without a snapshot.
- */
-const SMALL_STATE_MIB = 256
 /** Disk space needed for the databases, snapshots and logs of both nodes, as a multiple of the state's size. */
 const COPIES: { readonly [V in Variant]: number } = { disk: 5, 'no-disk': 7 }
 const SPARE_MIB = 512
@@ -85,8 +80,7 @@ export async function largeStateBenchmark(options: Options, progress: Progress):
       const labelled = cells.map((cell, at) => `${TABLES[table].columns[at + 1]} ${cellText(cell)}`)
       report(`${TABLES[table].title}: ${labelled.join('; ')}`)
     }
-    const keepsTrailingEntries = Math.max(...sizes) >= SMALL_STATE_MIB
-    await using run = new LargeStateRun(options.directory, { variant, keepsTrailingEntries })
+    await using run = new LargeStateRun(options.directory, { variant })
     await measureVariant({ run, addRow, report }, { ...options, variant, sizes })
   }
   const tables = (Object.keys(TABLES) as TableName[]).map((name): Table => ({ ...TABLES[name], rows: rows[name] }))
@@ -227,6 +221,7 @@ async function join(
   const samples = Math.min(VERIFIED_RECORDS, first)
   await follower.request('verify', { last: first + written - 1, samples })
   const { receivedSnapshots } = await follower.request('status', null)
+  if (receivedSnapshots === 0) throw new Error('the follower caught up from the log, so no snapshot was measured')
   addRow('join', [sizeMiB, receivedSnapshots, seconds, written / RECORDS_PER_MIB, samples])
 }
 
