@@ -66,6 +66,8 @@ interface FrameHandler {
    * stop parsing.
    */
   onFrame(kind: FrameKind, payload: Uint8Array): boolean
+  /** Called with a chunk that was copied whole, so that neither the parser nor any payload refers to it. */
+  onCopied?(chunk: Uint8Array): void
 }
 
 /** Splits a byte stream into frames. Ignores all input after an error or after `onFrame` returns false. */
@@ -106,6 +108,7 @@ export class FrameParser {
       const taken = Math.min(length - this.#bodyBytes, available)
       this.#collect(chunk.subarray(offset, offset + taken), length)
       offset += taken
+      if (taken === chunk.byteLength) this.#handler.onCopied?.(chunk)
       if (this.#bodyBytes < length) return
       this.#finish(this.#body.subarray(0, length))
     }

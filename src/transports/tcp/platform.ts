@@ -6,6 +6,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
 import { DnsCache } from './dns-cache.js'
+import { freeBuffer } from './free-buffer.js'
 import type { HostPort } from './options.js'
 import type { Proof, SecurityMode } from './security/credentials.js'
 import { TCP_RULES, type TcpRules } from './rules.js'
@@ -31,7 +32,8 @@ export interface TcpSocket {
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown
   on(event: 'error', listener: (error: NodeJS.ErrnoException) => void): unknown
   once(event: 'connect' | 'end' | 'close', listener: () => void): unknown
-  write(bytes: Uint8Array): unknown
+  /** Calls `onWritten` without an error once the socket no longer uses `bytes`. */
+  write(bytes: Uint8Array, onWritten?: (error?: Error | null) => void): unknown
   cork(): void
   uncork(): void
   destroy(): unknown
@@ -57,6 +59,11 @@ export interface TcpPlatform {
    * Resolves a host name to its addresses, or to none after a short timeout. Omitted on platforms without host names.
    */
   lookUp?(host: string): Promise<readonly string[]>
+  /**
+   * Frees a received chunk or a written frame that the transport no longer uses. Omitted on platforms whose sockets
+   * share that memory with the other side.
+   */
+  free?(bytes: Uint8Array): void
   /** Returns monotonic time in ms. */
   now(): number
   /** Starts a one-shot timer. */
@@ -83,6 +90,7 @@ function systemPlatform(): TcpPlatform {
     connect: (place) => connect({ ...place, ...SOCKET_OPTIONS, lookup }),
     listen,
     lookUp: (host) => names.all(host),
+    free: freeBuffer,
     now: monotonicNow,
     after: (ms, fire) => ({ cancel: after(ms, fire) }),
     every: (ms, fire) => {

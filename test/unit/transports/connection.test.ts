@@ -50,6 +50,19 @@ function connection(): { socket: StuckSocket; connection: Connection; endings: C
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('Connection', () => {
+  it('Connection frees a disposable frame only once the socket has taken it, and never a shared frame', async () => {
+    const { socket, connection: each } = connection()
+    const [disposable, shared] = [new Uint8Array(65_536), new Uint8Array(65_536)]
+    each.send(disposable, true)
+    each.send(shared)
+    await turn()
+    expect(disposable.length).toBe(65_536)
+
+    socket.release()
+    await turn()
+    expect([disposable.length, shared.length, each.queuedBytes]).toEqual([0, 65_536, 0])
+  })
+
   it('Connection bounds its queued pongs for a peer that pings and never reads (H93)', async () => {
     const { socket, connection: each } = connection()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))

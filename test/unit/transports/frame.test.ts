@@ -30,6 +30,32 @@ describe('TCP frames', () => {
     expect(hex(makeFrame('ping'))).toBe('4852010300000000a7ec57da')
   })
 
+  it('FrameParser reports a chunk as copied only if no payload refers to it, wherever the stream is split', () => {
+    const arbCuts = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1 })
+    let copiedCount = 0
+    fc.assert(
+      fc.property(fc.array(arbFrame), arbCuts, (frames, cuts) => {
+        const stream = Buffer.concat(frames.map(({ kind, payload }) => makeFrame(kind, payload)))
+        const payloads: Uint8Array[] = []
+        const each = new FrameParser({
+          maxPayloadBytes: () => 100,
+          onFrame: (_, payload) => payloads.push(payload) > 0,
+          onCopied(chunk) {
+            copiedCount += 1
+            chunk.fill(0xee)
+          },
+        })
+        for (let [at, cut] = [0, 0]; at < stream.length; cut += 1) {
+          const size = cuts[cut % cuts.length]!
+          each.push(stream.subarray(at, at + size))
+          at += size
+        }
+        expect(payloads.map(hex)).toEqual(frames.map(({ payload }) => hex(payload)))
+      }),
+    )
+    expect(copiedCount).toBeGreaterThan(0)
+  })
+
   it('FrameParser finds all frames wherever the stream is split (H92)', () => {
     const frames = [makeFrame('controlHello', new Uint8Array(20).fill(7)), makeFrame('ping'), makeFrame('message')]
     const stream = Buffer.concat(frames)

@@ -43,8 +43,8 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     return this.#socket.writableLength
   }
 
-  write(bytes: Uint8Array): unknown {
-    return this.#socket.write(bytes)
+  write(bytes: Uint8Array, onWritten?: (error?: Error | null) => void): unknown {
+    return this.#socket.write(bytes, onWritten)
   }
 
   cork(): void {
