@@ -27,6 +27,9 @@ export interface Records {
 
 type Iterator = AbstractIterator<unknown, string, Buffer>
 
+/** Maximum size of the values that an iterator may still hold when it is closed (see `readValues`). */
+const MAX_HELD_BYTES = 32 * 1024
+
 /** Reads and verifies one key. Without a snapshot, no commit of this key may be in progress. */
 export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapshot): Sealed | undefined {
   // Pass the key as bytes, because classic-level 3.0.0's `getSync` can truncate a non-ASCII string key.
@@ -146,7 +149,7 @@ export async function readPageFrom(iterate: (records: Range) => Records, wanted:
   const { witnesses, isAll } = await readWitnesses(witnessRecords, count)
   const range = isAll ? wanted : through(wanted, (witnesses.at(-1) as Entry)[0].slice(1))
   const valueRecords = inTable(VALUES, range)
-  const values = await readAll(valueRecords, witnesses.length + 1)
+  const values = await readValues(valueRecords, witnesses)
   const entries = values.map(([key, sealed]): Entry => [key.slice(1), sealed])
   const matches = ([key, sealed]: Entry, at: number): boolean => {
     const [witnessKey, witness] = witnesses[at] as Entry
@@ -186,11 +189,17 @@ async function readWitnesses(iterator: Records, count: number): Promise<{ witnes
   return { witnesses, isAll }
 }
 
-/** Reads to the end of the range, or `limit` entries. */
-async function readAll(iterator: Records, limit: number): Promise<Entry[]> {
+/**
+ * Reads to the end of the range, or one entry more than there are witnesses. classic-level keeps a copy of an iterator's
+ * last batch until a full garbage collection, which V8 doesn't hurry because it can't see that memory. So after large
+ * values, the end of the range is read as a batch of its own.
+ */
+async function readValues(iterator: Records, witnesses: readonly Entry[]): Promise<Entry[]> {
+  const isLarge = witnesses.reduce((sum, [, witness]) => sum + sizeIn(witness), 0) > MAX_HELD_BYTES
+  const wantedCount = witnesses.length + (isLarge ? 0 : 1)
   let entries: Entry[] = []
-  while (entries.length < limit) {
-    const more = await iterator.nextv(limit - entries.length)
+  while (entries.length <= witnesses.length) {
+    const more = await iterator.nextv(Math.max(1, wantedCount - entries.length))
     if (more.length === 0) break
     entries = entries.length === 0 ? more : entries.concat(more)
   }
