@@ -95,11 +95,16 @@ export class Reserve {
     this.#handOverIfShort()
   }
 
-  /** An estimate of the space that a full snapshot still needs. */
+  /** An estimate of the space that a full snapshot still needs, whether this node writes or receives it. */
   get #snapshotBytes(): number {
     const { full, facts } = this.#context.snapshots
-    const { stateBytes } = this.#runtime.diskSpace
-    const sizeBytes = full.holdsCopy ? stateBytes - facts.snapshotBytes : stateBytes + facts.snapshotBytes
+    const { diskSpace, options, state } = this.#runtime
+    const { stateBytes, refusedSnapshotBytes } = diskSpace
+    const writtenBytes = full.holdsCopy ? stateBytes - facts.snapshotBytes : stateBytes + facts.snapshotBytes
+    // A received snapshot is stored, and then restored beside the old states. The retained log makes room for it.
+    const hasPeers = (state.log.configurations.at(-1)?.configuration.members.length ?? 0) > 1
+    const receivedBytes = hasPeers ? writtenBytes + stateBytes - (options.logStore.sizeBytes ?? 0) : 0
+    const sizeBytes = Math.max(writtenBytes, receivedBytes, refusedSnapshotBytes)
     return Math.max(0, sizeBytes - (facts.snapshotProgress?.doneBytes ?? 0))
   }
 

@@ -36,6 +36,8 @@ interface Demand {
   readonly restoreBytes: number
   /** Whether the snapshot frees space. If it is also small, it is never refused. */
   readonly isFreeing?: boolean
+  /** Whether the snapshot omits the states on disk, and so says nothing about the space that a full one needs. */
+  readonly isCheckpoint?: boolean
   readonly onRefused?: (reachedBytes: number) => void
 }
 
@@ -91,8 +93,9 @@ export class ReservingSnapshotStore implements SnapshotStore {
    */
   #demandOf(receivedBytes: number | undefined): Demand {
     const { diskSpace, hasDisks } = this.#context
-    if (receivedBytes === undefined || !hasDisks)
-      return { keptShare: LEAST_KEPT_SHARE, sizeBytes: receivedBytes ?? 0, restoreBytes: 0, isFreeing: true }
+    const freeing = { keptShare: LEAST_KEPT_SHARE, restoreBytes: 0, isFreeing: true }
+    if (receivedBytes === undefined) return { ...freeing, sizeBytes: 0, isCheckpoint: hasDisks }
+    if (!hasDisks) return { ...freeing, sizeBytes: receivedBytes }
     // A restore that runs out of space stops the node, so allow for a state twice as large as its snapshot.
     const keptShare = Math.min(1, LEAST_KEPT_SHARE + receivedBytes / Math.max(1, diskSpace.reserveBytes))
     return { keptShare, sizeBytes: receivedBytes, restoreBytes: receivedBytes }
@@ -110,7 +113,10 @@ export class ReservingSnapshotStore implements SnapshotStore {
         doneBytes += chunk.length
         await sink.write(chunk)
       },
-      commit: () => sink.commit(),
+      commit: () => {
+        if (demand.isCheckpoint !== true) this.#context.diskSpace.recordRefusedSnapshot(0)
+        return sink.commit()
+      },
       abort: () => sink.abort(),
     }
   }
@@ -136,6 +142,9 @@ export class ReservingSnapshotStore implements SnapshotStore {
       (logVolume === null ? null : this.#shortageOf(logVolume, { neededBytes: restoreBytes, keptShare }))
     if (error === null) return reachedBytes + stepBytes
     if (chunkBytes > 0) demand.onRefused?.(reachedBytes + stepBytes)
+    // The retained log then shrinks if that makes the next attempt fit.
+    if (demand.isCheckpoint !== true)
+      diskSpace.recordRefusedSnapshot(Math.max(sizeBytes, reachedBytes + stepBytes) + restoreBytes)
     throw error
   }
 

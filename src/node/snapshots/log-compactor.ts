@@ -108,7 +108,9 @@ export class LogCompactor {
   get #sizes(): StateSizes {
     const { full, progress } = this.#snapshots
     const stateBytes = this.#stateBytes
-    return { stateBytes, neededBytes: full.holdsCopy ? 0 : Math.max(0, stateBytes - (progress?.doneBytes ?? 0)) }
+    const ownBytes = full.holdsCopy ? 0 : stateBytes
+    const snapshotBytes = Math.max(ownBytes, this.#runtime.diskSpace.refusedSnapshotBytes)
+    return { stateBytes, neededBytes: Math.max(0, snapshotBytes - (progress?.doneBytes ?? 0)) }
   }
 
   /** Sets how much log is kept for peers. `fullBytes` is Infinity while a full snapshot of unknown size is being written. */

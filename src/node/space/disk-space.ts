@@ -39,6 +39,8 @@ export class DiskSpace {
   readonly #context: DiskSpaceContext
   #volume: VolumeSpace | null = null
   #stateBytes = 0
+  /** The space that the last refused snapshot needed, and the states' size then. */
+  #refused = { sizeBytes: 0, stateBytes: 0 }
   #writtenBytes = 0
   /** The part of `#writtenBytes` that hadn't reached the disk at the last `poll`. */
   #pendingBytes = 0
@@ -86,6 +88,17 @@ export class DiskSpace {
   /** Size of the states on disk; 0 if there are none, or if their size is unknown. */
   get stateBytes(): number {
     return this.#stateBytes
+  }
+
+  /** The space that the last refused snapshot needed, reduced in proportion if the states have shrunk since. */
+  get refusedSnapshotBytes(): number {
+    const { sizeBytes, stateBytes } = this.#refused
+    return this.#stateBytes < stateBytes ? (sizeBytes * this.#stateBytes) / stateBytes : sizeBytes
+  }
+
+  /** Records the least space that a refused snapshot needs. Pass 0 once a snapshot has fitted. */
+  recordRefusedSnapshot(sizeBytes: number): void {
+    this.#refused = { sizeBytes, stateBytes: this.#stateBytes }
   }
 
   /** Returns the bytes that the node leaves free on a volume. */

@@ -148,6 +148,61 @@ describe('snapshots and the disk reserve', () => {
     cluster.volume('c').freeBytes = RESERVE - MIB
     await cluster.until(() => cluster.run('c').x.total === 1)
   })
+
+  it('a follower whose retained log leaves no space for a received snapshot compacts that log, and catches up', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    for (let count = 0; count < 40; count++) await cluster.propose('a', 'x', new Uint8Array(MIB / 2))
+    const { node } = cluster.run('c')
+    await cluster.clock.run(1_000)
+    await cluster.settled(node.takeSnapshot())
+    await cluster.stop(cluster.run('c'))
+    await cluster.clock.run(1_000)
+    cluster.run('a').node.reconfigure({ snapshot: { trailingEntries: 0 } })
+    const { index } = await cluster.propose('a', 'x', ADD)
+    await cluster.settled(cluster.run('a').node.takeSnapshot())
+    growSnapshot(cluster, 'a', 24)
+    // The snapshot and its restored state need 48 MiB, and the log takes 20 of the 80 MiB beyond the reserve.
+    const { logStore } = cluster.disk('c').storage
+    const compact = logStore.compact.bind(logStore)
+    Object.defineProperty(logStore, 'sizeBytes', { value: 20 * MIB })
+    cluster.volume('c').freeBytes = RESERVE + 44 * MIB
+    logStore.compact = (upTo) => {
+      cluster.volume('c').freeBytes = RESERVE + 44 * MIB + (upTo * MIB) / 2
+      return compact(upTo)
+    }
+    await cluster.boot('c')
+    await cluster.until(() => cluster.run('c').node.status().lastApplied >= index)
+    expect(cluster.lines).toContain('Received snapshot dropped')
+  })
+
+  it.each([
+    [['a'], 'ok'],
+    [IDS, 'low'],
+  ])(
+    'with members %j, a disk that fits one more copy of its state, but not two, has the level %s',
+    async (ids, level) => {
+      const cluster = await SpaceCluster.start(ids)
+      cluster.volume('a').stateBytes = 40 * MIB
+      await cluster.clock.run(6_000)
+      expect(cluster.run('a').node.status().diskSpace?.level).toBe(level)
+    },
+  )
+
+  it('after a backup of a compressed state did not fit, the level is low until a backup succeeds', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    const level = (): unknown => cluster.run('a').node.status().diskSpace?.level
+    await cluster.propose('a', 'x', ADD)
+    await cluster.setFree(2.5 * RESERVE, 'a')
+    growSnapshot(cluster, 'a', 30)
+    const before = level()
+    expect(await errorOf(backUp(cluster))).toMatchObject({ code: 'RAFT_NO_SPACE' })
+    await cluster.clock.run(1_000)
+    const afterRefusal = level()
+    growSnapshot(cluster, 'a', 1)
+    await backUp(cluster)
+    await cluster.clock.run(1_000)
+    expect([before, afterRefusal, level()]).toEqual(['ok', 'low', 'ok'])
+  })
 })
 
 describe('a log repair and the disk reserve', () => {
