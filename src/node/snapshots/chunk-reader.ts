@@ -1,5 +1,6 @@
 // Reads a stored snapshot in chunks of a chosen size, from any offset, whatever pieces the store yields. Holds one piece in memory (H61).
 // Keeps its read of the store open until `close`, so that a newer snapshot does not delete the file.
+import { isNonRetaining } from '../../buffers.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { joined } from '../platform/chunk-buffer.js'
 
@@ -21,6 +22,11 @@ export class ChunkReader {
   /** Where the next chunk begins. */
   get offset(): number {
     return this.#offset
+  }
+
+  /** Whether the store keeps no reference to the chunks. */
+  get ownsChunks(): boolean {
+    return isNonRetaining(this.#snapshot, 'read')
   }
 
   /** Moves the read position to `offset`. @throws any error from the snapshot store */

@@ -3,6 +3,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { markNonRetaining, reusableBuffer } from '../../buffers.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -170,6 +171,11 @@ export class SnapshotFile {
 }
 
 class FileSnapshot implements StoredSnapshot {
+  static {
+    // Each chunk has a buffer of its own, and is hashed before it is yielded.
+    markNonRetaining(FileSnapshot.prototype, 'read')
+  }
+
   readonly #header: SnapshotHeader
   readonly #read: (fromOffset: number) => AsyncIterable<Uint8Array>
 
@@ -196,9 +202,9 @@ class FileSnapshot implements StoredSnapshot {
   }
 }
 
-/** Reads `length` bytes at `position` into a new buffer. Returns fewer only at the end of the file. */
+/** Reads `length` bytes at `position` into a buffer of their own. Returns fewer only at the end of the file. */
 export async function readExactly(handle: OpenFile, position: number, length: number): Promise<Uint8Array> {
-  const bytes = new Uint8Array(length)
+  const bytes = reusableBuffer(length)
   return bytes.subarray(0, await readInto(handle, bytes, position))
 }
 

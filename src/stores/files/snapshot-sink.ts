@@ -3,6 +3,7 @@
 import { createHash, type Hash } from 'node:crypto'
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -51,6 +52,11 @@ interface SinkPlan {
 
 /** The sink of FileSnapshotStore. */
 export class FileSink implements SnapshotSink {
+  static {
+    // A chunk has been hashed and copied when `write` settles.
+    markNonRetaining(FileSink.prototype, 'write')
+  }
+
   readonly #plan: SinkPlan
   readonly #path: string
   readonly #handle: OpenFile

@@ -1,6 +1,7 @@
 // Framing for a byte stream: magic (2 bytes), version (1), kind (1), length (4) and CRC-32 (4), then the payload. The
 // length is checked before any allocation (H91), memory grows only as bytes arrive, and a frame may be split at any
 // byte (H92). The CRC also covers the header. Independent of sockets and messages.
+import { reusableBuffer } from '../../buffers.js'
 import { crc32 } from '../../codec/crc32.js'
 import { putUint32, uint32At } from '../../codec/integers.js'
 import { RaftError } from '../../errors.js'
@@ -153,7 +154,7 @@ export class FrameParser {
     const needed = this.#bodyBytes + piece.byteLength
     if (needed > this.#body.byteLength) {
       const size = Math.min(length, Math.max(FIRST_BODY_BYTES, needed * BODY_GROWTH))
-      const larger = new Uint8Array(size)
+      const larger = reusableBuffer(size)
       larger.set(this.#body.subarray(0, this.#bodyBytes))
       this.#body = larger
     }

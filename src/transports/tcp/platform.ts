@@ -2,11 +2,11 @@
 // code runs on virtual sockets and a virtual clock. Not part of the public API; injected through a symbol in the
 // options.
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
+import { freeBuffer } from '../../buffers.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { after, monotonicNow } from '../../timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
 import { DnsCache } from './dns-cache.js'
-import { freeBuffer } from './free-buffer.js'
 import type { HostPort } from './options.js'
 import type { Proof, SecurityMode } from './security/credentials.js'
 import { TCP_RULES, type TcpRules } from './rules.js'

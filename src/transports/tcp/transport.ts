@@ -1,6 +1,7 @@
 // The TCP transport: CRC-checked frames, two connections per pair of nodes so that bulk never delays control (H94),
 // bounded queues, and reconnects. This file manages its lifecycle: listen, start and stop, each at most once.
 import { isIP } from 'node:net'
+import { markNonRetaining } from '../../buffers.js'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -30,6 +31,13 @@ import { Keyring } from './security/keyring.js'
 
 /** Carries a node's messages over TCP. A transport serves one run of one node; a restart needs a new one. */
 export class TcpTransport implements Transport {
+  static {
+    // A snapshot chunk is copied into its frame before `send` returns.
+    markNonRetaining(TcpTransport.prototype, 'send')
+    // A received chunk goes only to the node that was passed to `start`.
+    markNonRetaining(TcpTransport.prototype, 'start')
+  }
+
   /** Maximum message size in bytes: `maxFrameBytes` minus the frame header. */
   readonly maxMessageBytes: number
   /** Whether the `listen` option has port 0, which lets the system choose a free port. */
