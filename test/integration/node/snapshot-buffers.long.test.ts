@@ -1,11 +1,9 @@
 // A transfer frees the buffers of its chunks, but only where no user code can have kept them. Real files and sockets.
 import { randomBytes } from 'node:crypto'
+import { type Message, RaftNode, type SnapshotStore } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { Message } from '../../../src/core/messages.js'
-import { RaftNode } from '../../../src/index.js'
-import type { SnapshotStore } from '../../../src/interfaces/snapshot-store.js'
-import { walStorage } from '../../../src/stores/wal/index.js'
-import { TcpTransport } from '../../../src/transports/tcp/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const STATE = randomBytes(12 * 1024 * 1024)
@@ -67,10 +65,10 @@ const WRAPPERS: Record<string, Wrap> = {
 }
 
 /** Sends a snapshot to a new learner, and returns the chunks that its state machine was given. */
-async function transfer(wrap: Wrap, keep: Keep): Promise<Uint8Array[]> {
+async function transfer(wrap: Wrap, keep: Keep, secret?: string): Promise<Uint8Array[]> {
   const restored: Uint8Array[] = []
   const start = async (id: string): Promise<{ node: RaftNode<string, void>; address: string }> => {
-    const transport = new TcpTransport({ listen: '127.0.0.1:0' })
+    const transport = new TcpTransport({ listen: '127.0.0.1:0', secret })
     const address = await transport.listen()
     const storage = walStorage({ directory: tempDirectory('helios-buffers-') })
     wrap({ transport, store: storage.snapshotStore }, keep)
@@ -101,6 +99,12 @@ async function transfer(wrap: Wrap, keep: Keep): Promise<Uint8Array[]> {
 }
 
 describe('the buffers of a snapshot transfer', { timeout: 120_000 }, () => {
+  it('a snapshot sent over TLS through reused buffers arrives intact, and `restore` may keep its chunks', async () => {
+    const ignore = (): void => undefined
+    const restored = await transfer(ignore, ignore, randomBytes(32).toString('hex'))
+    expect(Buffer.concat(restored).equals(STATE)).toBe(true)
+  })
+
   it.each(Object.entries(WRAPPERS))('snapshot chunks stay intact when they are kept by %s', async (_, wrap) => {
     const kept: (readonly [chunk: Uint8Array, copy: Buffer])[] = []
     const restored = await transfer(wrap, (chunk) => void kept.push([chunk, Buffer.from(chunk)]))
