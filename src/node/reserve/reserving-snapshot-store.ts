@@ -1,5 +1,6 @@
 // Wraps a snapshot store, so that a snapshot fails before it fills the disk. The space is checked before the first
 // chunk and again while the snapshot is written. The caller aborts a sink that fails, which frees what it wrote.
+import { isNonRetaining, markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -104,7 +105,7 @@ export class ReservingSnapshotStore implements SnapshotStore {
   #checked(sink: SnapshotSink, demand: Demand, firstCheckAt: number): SnapshotSink {
     let checkAt = firstCheckAt
     let doneBytes = sink.writtenBytes
-    return {
+    const checked: SnapshotSink = {
       get writtenBytes() {
         return sink.writtenBytes
       },
@@ -119,6 +120,8 @@ export class ReservingSnapshotStore implements SnapshotStore {
       },
       abort: () => sink.abort(),
     }
+    if (isNonRetaining(sink, 'write')) markNonRetaining(checked, 'write')
+    return checked
   }
 
   /** Resolves to the size up to which the snapshot may grow before the next check. @throws RaftError RAFT_NO_SPACE */
