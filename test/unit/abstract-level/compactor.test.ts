@@ -14,6 +14,8 @@ import { turn } from '../../support/level-driver.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
 
+vi.mock('../../../src/stores/files/space.js', { spy: true })
+
 const MIB = 1024 * 1024
 const ALL = { first: `${VALUES}0`, last: `${VALUES}9` }
 

@@ -1,5 +1,6 @@
 // Checks that the options reference lists every setting with its default.
 import { expect, it } from 'vitest'
+import { defaultReserveBytes } from '../../../src/interfaces/volume-space.js'
 import { DEFAULT_LIMITS } from '../../../src/node/options/limits.js'
 import { DEFAULT_SETTINGS, DEFAULT_TIMINGS, settingsOf } from '../../../src/node/options/settings.js'
 import { SNAPSHOT_DEFAULTS } from '../../../src/node/options/snapshot-policy.js'
@@ -14,15 +15,20 @@ function rowsOf(heading: string): readonly (readonly string[])[] {
 
 /** Formats defaults as the tables do. */
 function shown(defaults: object): readonly (readonly string[])[] {
-  return Object.entries(defaults).map(([option, value]: [string, number | null]) => {
+  return Object.entries(defaults).map(([option, value]: [string, string | number | null]) => {
+    if (typeof value === 'string') return [option, value]
     if (value === null) return [option, 'none']
     return [option, value % 1024 ** 2 === 0 ? `${value / 1024 ** 2} MiB` : value.toLocaleString('en-US')]
   })
 }
 
+const reserveMib = (volumeMib: number): number =>
+  defaultReserveBytes({ freeBytes: 0, totalBytes: volumeMib * 1024 ** 2 }) / 1024 ** 2
+const DEFAULT_RESERVE = `${reserveMib(100)}% of the volume, at most ${reserveMib(1e6)} MiB`
+
 it.each([
   ['Snapshot policy', SNAPSHOT_DEFAULTS],
-  ['Limits', DEFAULT_LIMITS],
+  ['Limits', { ...DEFAULT_LIMITS, diskReserveBytes: DEFAULT_RESERVE }],
 ])('the section "%s" of options.md lists every setting with its default, and no others', (heading, defaults) => {
   expect(rowsOf(heading).toSorted()).toEqual(shown(defaults).toSorted())
 })

@@ -9,6 +9,8 @@ import { levelStorage } from '../../../src/stores/level/index.js'
 import { entries } from '../../support/log-entries.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
+vi.mock('../../../src/stores/files/space.js', { spy: true })
+
 const MIB = 1024 * 1024
 
 describe('LogStore.sizeBytes', () => {
