@@ -1,5 +1,5 @@
 // Decides when a leader sends a snapshot (§7): as soon as it hears from a peer that needs compacted entries. Each peer
-// has one transfer at a time, which outlasts the peer's silence for as long as the log after the snapshot is retained.
+// has one transfer at a time, which stays open while the peer is unresponsive, until the log after it is compacted.
 // The backoff doubles with each consecutive failure (H57). The driver opens the latest snapshot and sends the bytes.
 import type { Core } from './core.js'
 import type { SnapshotUnsentEvent } from './event.js'

@@ -45,7 +45,7 @@ export class WriteQueue {
   readonly #queued = new Queue<Write>()
   #queuedBytes = 0
   #groupBytes = LEVEL_LIMITS.groupBytes
-  /** Set while the disks are short of space, when a put would get the deletions in its group refused. */
+  /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
   #draining: Promise<void> | null = null
 

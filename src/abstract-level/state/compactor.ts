@@ -56,7 +56,7 @@ export class Compactor {
   #writing: Promise<void> = Promise.resolve()
   /** Whether a long iterator has kept the files that a compaction replaced. */
   #hasLeftovers = false
-  /** The last range read since the previous check, as a sample of `count` reads. */
+  /** The number of range reads since the previous check, and the last range, which stands for all of them. */
   #reads: { readonly range: Range; readonly count: number } | null = null
   #isChecking = false
   /** Whether anything but the free disk space has changed since the last check. */
@@ -131,7 +131,7 @@ export class Compactor {
       await this.#runs.run(() => this.#compactIfDue())
       this.#hasLoggedFailure = false
     } catch (error) {
-      // A fault of the disk also fails the next commit, which stops the node.
+      // A disk failure also fails the next commit, which stops the node.
       if (!this.#hasLoggedFailure && !this.#isStopped)
         this.#host.log({ reason: textOf(error) }, 'Compaction of deleted data postponed')
       this.#hasLoggedFailure = true

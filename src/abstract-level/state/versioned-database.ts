@@ -32,7 +32,7 @@ export interface Lookups {
 export interface Version extends Lookups {
   /** Reads up to about `count` entries from the start of a range. */
   page(range: Range, count: number): Promise<Page>
-  /** Promises that only this range will still be read. It has no effect unless the view was opened for a scan. */
+  /** Declares that only this range will still be read. It has no effect unless the view was opened for a scan. */
   narrow(range: Range): void
   /** Must be called once, after the last read has ended. */
   close(): void
@@ -40,7 +40,7 @@ export interface Version extends Lookups {
 
 /** A view that reads only ranges, in one direction. */
 interface Scanner extends Direction {
-  /** Advances past each write that changes nothing that the scanner may still read. */
+  /** The version that it reads. It advances with each write that changes no key in the scanner's unread range. */
   version: number
 }
 
@@ -57,7 +57,7 @@ export class VersionedDatabase implements Lookups {
   readonly #youngScanners = new Set<Scanner>()
   /** The scanners that have a `PinnedScan`. They aren't counted in `#views`. */
   readonly #scans = new Map<Scanner, PinnedScan>()
-  /** What remains to be read by the scanners in `#views` that have promised it. */
+  /** The unread range of each scanner in `#views` that has called `narrow`. */
   readonly #unread = new Map<Scanner, Range>()
   #version = 0
   /**

@@ -1,5 +1,5 @@
-// Which cluster commands are refused while the disks are short of space. Only those that store new application data
-// are. All others must continue: they keep processes and locks alive, run the stored jobs to their end, or remove data.
+// Decides which cluster commands are refused while disk space is short: only those that store new application data.
+// The others keep processes and locks alive, complete the stored jobs, or remove data.
 // Schedules are accepted too, because programs declare them at each start.
 import { EXCLUDED_MAP } from './excluded.js'
 

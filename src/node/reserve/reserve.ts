@@ -16,7 +16,7 @@ import { MARGIN_SHARE } from '../space/disk-space.js'
 import { type Protocols, SpaceReports, STORED_COPIES } from './space-reports.js'
 import { type DiskSpaceStatus, mebibytes, SPACE_ADVICE, spaceText } from '../space/space-status.js'
 
-/** The share of the reserve that one call may use. Without it, the last spare bytes would refuse only large calls. */
+/** The share of the reserve that one call may use, so that large and small calls are refused at the same point. */
 const CALL_SHARE = 1 / 8
 const MAX_HANDOVER_BACKOFF_MS = 600_000
 const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
@@ -78,7 +78,7 @@ export class Reserve {
   intercepts(from: NodeId, message: Message): boolean {
     if (message.type !== 'spaceReport') return false
     this.#reports.onReport(from, message)
-    // A leader passes a change on at the end of its turn.
+    // Schedule a turn, at the end of which a leader announces any change to its followers.
     this.#runtime.wake()
     return true
   }
@@ -101,7 +101,7 @@ export class Reserve {
     const { diskSpace, options, state } = this.#runtime
     const { stateBytes, refusedSnapshotBytes } = diskSpace
     const writtenBytes = full.holdsCopy ? stateBytes - facts.snapshotBytes : stateBytes + facts.snapshotBytes
-    // A received snapshot is stored, and then restored beside the old states. The retained log makes room for it.
+    // A received snapshot is stored, and then restored beside the old states. The log is compacted to fit it.
     const hasPeers = (state.log.configurations.at(-1)?.configuration.members.length ?? 0) > 1
     const receivedBytes = hasPeers ? writtenBytes + stateBytes - (options.logStore.sizeBytes ?? 0) : 0
     const sizeBytes = Math.max(writtenBytes, receivedBytes, refusedSnapshotBytes)
@@ -143,7 +143,7 @@ export class Reserve {
     this.#runtime.report(severity, text, { ...fields, reason }, `space ${level}`)
   }
 
-  /** Offers leadership to a voter with space if the others can commit without this node, which would soon stop them. */
+  /** Hands over if the voters with space form a quorum, because a leader with a full disk would block all writes. */
   #handOverIfShort(): void {
     const { diskSpace, state, settings } = this.#runtime
     const reports = this.#reports

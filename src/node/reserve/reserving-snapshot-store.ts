@@ -27,7 +27,7 @@ interface ReservingContext {
   isNextCopy(): boolean
 }
 
-/** What a snapshot needs. */
+/** The disk space that a snapshot needs. */
 interface Demand {
   /** The share of the reserve that must stay free. */
   readonly keptShare: number
@@ -45,7 +45,7 @@ interface Demand {
 export class ReservingSnapshotStore implements SnapshotStore {
   readonly #store: SnapshotStore
   readonly #context: ReservingContext
-  /** How far the last refused copy got, and the states' size then. A retry that would fail there too isn't begun. */
+  /** Bytes that the last refused full snapshot reached, and the states' size then. Lets a retry fail before writing. */
   #reached = { bytes: 0, stateBytes: 1 }
 
   constructor(store: SnapshotStore, context: ReservingContext) {
@@ -75,7 +75,7 @@ export class ReservingSnapshotStore implements SnapshotStore {
     return this.#store.close()
   }
 
-  /** A copy only serves a peer or a backup, so it stops early enough that no command is refused because of it. */
+  /** A full snapshot of states on disk frees no space, so it must fail before it causes commands to be refused. */
   async #demandOfCopy(): Promise<Demand> {
     const { diskSpace } = this.#context
     await diskSpace.refresh()
@@ -90,7 +90,7 @@ export class ReservingSnapshotStore implements SnapshotStore {
 
   /**
    * Every other snapshot replaces the previous one and the log, and a received one also the states on disk. So it may use
-   * the reserve: a member that its old data has filled could otherwise never learn that the data was deleted.
+   * the reserve. Otherwise a member whose disk is full of old data could never learn that the data was deleted.
    */
   #demandOf(receivedBytes: number | undefined): Demand {
     const { diskSpace, hasDisks } = this.#context

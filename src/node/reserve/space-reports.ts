@@ -1,6 +1,6 @@
 // Tells every node how much may still be added to the cluster's data. Followers report their spare disk space to the
-// leader, which announces the most that a quorum can take. Nothing is sent while space is plentiful, and a figure that
-// isn't repeated expires. The figures only steer admission, so a lost or late one can't make replicas differ.
+// leader, which announces the space that a quorum has. Nothing is sent while space is plentiful, and a report expires
+// unless it is repeated. Reports affect only which proposals are accepted, so a lost one can't make replicas differ.
 import { SPACE_REPORTS_SINCE } from '../../codec/message-layout.js'
 import type { SpaceReport } from '../../core/messages.js'
 import { heardAt } from '../../core/progress.js'
@@ -54,7 +54,7 @@ export class SpaceReports {
     const { state, diskSpace } = this.#runtime
     if (state.role === 'leader')
       return Math.min(this.quorumBytes, this.ownBytes + diskSpace.reserveBytes * HANDOVER_SHARE)
-    // An earlier leader's figure includes its own disk, which may be why it was replaced.
+    // An earlier leader's announcement includes its own disk, which may be why it was replaced.
     const isOutdated = state.leaderId !== null && this.#announced?.term !== state.currentTerm
     const announcedBytes = isOutdated ? UNLIMITED : this.#current(this.#announced)
     // Without a leader that reports, this node's own disk is the best guess, because replicas fill together.
@@ -78,8 +78,8 @@ export class SpaceReports {
   }
 
   /**
-   * Leader only: returns the responsive peers that would lead better than this node. If its disk is full, those are all
-   * that still accept entries, as an older release always does.
+   * Leader only: returns the responsive peers that have enough space to take over. If this node's disk is full, any
+   * peer that still accepts entries qualifies, including every peer that runs an older release.
    */
   successors(): NodeId[] {
     const { state, diskSpace } = this.#runtime
@@ -109,7 +109,7 @@ export class SpaceReports {
     else if (state.progress.has(from)) this.#received.set(from, received)
   }
 
-  /** Sends this node's figure if it is due. Called at the end of each turn. */
+  /** Sends this node's report if it is due. Called at the end of each turn. */
   endTurn(): void {
     const { state, settings, options, diskSpace } = this.#runtime
     const { currentTerm: term, now, leaderId } = state

@@ -193,7 +193,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         sequence !== undefined && sequence + commands.length - 1 <= this.#lastSequence,
       )
     } catch (error) {
-      // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a passing
+      // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a temporary
       // refusal, as on a lagging node or a full disk.
       throw isRaftError(error) && (error.retryable || error.code === 'RAFT_NO_SPACE') ? inDoubt(error, sequence) : error
     }

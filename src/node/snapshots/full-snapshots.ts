@@ -87,7 +87,7 @@ export class FullSnapshots {
     }
   }
 
-  /** Begins a use. Until it is opened, no checkpoint replaces a full snapshot that it may get from the store. */
+  /** Registers a transfer or backup. Until it calls `opened`, no checkpoint replaces a full snapshot that it needs. */
   use(): FullSnapshotUse {
     const use: FullSnapshotUse = {
       opened: () => {
@@ -126,8 +126,8 @@ export class FullSnapshots {
   }
 
   /**
-   * Whether every use waits for a newer snapshot than the stored full one. A checkpoint then comes first, or the disk
-   * would have to hold both.
+   * Whether all transfers and backups wait for a newer snapshot than the stored full one. A checkpoint is then taken
+   * first, or the disk would have to hold two full snapshots.
    */
   get #isCopyOutdated(): boolean {
     return this.holdsCopy && this.#readers.size === 0 && this.#calls.fullCount === this.#unopened.size

@@ -1,6 +1,6 @@
 // Determines how much of the log is kept after a snapshot: the policy's trailing entries, by default as many as are
-// cheaper to replay than a snapshot, plus more for a peer that is catching up, each within a byte limit (H86). All of
-// it yields when disk space is short. This file counts the bytes as they are applied; the core decides which entries
+// cheaper to replay than a snapshot, plus more for a peer that is catching up, each within a byte limit (H86). Less is
+// kept when disk space is short. This file counts the bytes as they are applied; the core decides which entries
 // the peers need.
 import type { LogIndex } from '../../core/types.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
@@ -124,7 +124,7 @@ export class LogRetention {
   /** Called after each entry. */
   onApplied(applied: Applied, stateBytes: number): void {
     const { settings, rules } = this.#runtime
-    // By default, the state's size is applied at each compaction instead, so that the log shrinks with the state.
+    // By default, `#limits` accounts for the state's size at each compaction, so that the log shrinks with the state.
     const scaleBytes = settings.snapshot.isGiven.trailingEntries ? stateBytes : 0
     this.#trailing.extend(applied, trailingBytesOf(settings.snapshot, scaleBytes))
     const leastBytes = rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
@@ -176,7 +176,7 @@ export class LogRetention {
 
   /**
    * Returns the index up to which the log must be compacted for the sake of disk space, whether or not a snapshot
-   * covers it. The log stays one reserve away from the reserve, and takes at most half of the remaining space. It also
+   * covers it. The log takes at most half of the space that would be free beyond twice the reserve. It also
    * leaves space for a full snapshot, unless that wouldn't fit anyway: then only the log lets a follower catch up.
    */
   indexByDisk({ neededBytes }: StateSizes): LogIndex {

@@ -1,5 +1,5 @@
 // The free space on the log's volume and the size of the states on disk, as cached figures. Both are measured again
-// periodically, and sooner under load. This file decides nothing: its readers refuse or yield.
+// periodically, and sooner under load. This file decides nothing: its callers refuse writes or free space.
 import type { Clock } from '../../interfaces/clock.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
@@ -7,7 +7,7 @@ import type { Settings } from '../options/settings.js'
 
 /** A node with less than this share of its reserve left accepts no entries. The rest is for checkpoints and compaction. */
 export const FLOOR_SHARE: number = 1 / 4
-/** The share of the reserve that optional work leaves free in addition, so that it doesn't get commands refused. */
+/** A margin above the reserve, as a share of it. Optional work leaves it free, so that commands aren't refused. */
 export const MARGIN_SHARE: number = 1 / 4
 
 const MIB = 1024 * 1024
@@ -15,7 +15,7 @@ const VOLUME_INTERVAL_MS = 500
 const STATES_INTERVAL_MS = 5_000
 /** Measuring the states visits every file, so its interval grows by 1 ms for each of this many bytes. */
 const STATE_BYTES_PER_MS = MIB
-/** The volume, and the states, are measured again once this share of the free space, or of their size, was written. */
+/** A measurement is repeated early once this share of its result (free space, or the states' size) was written. */
 const WRITTEN_SHARE = 1 / 16
 /** Smaller states are treated as this large, or a fast writer would have them measured continuously. */
 const LEAST_STATE_BYTES = 64 * MIB

@@ -6,7 +6,7 @@ import { keyOf, TABLE } from './keys.js'
 
 /** Maximum number of entries per iterator call of a scan. */
 export const PAGE_ENTRIES = 256
-/** A page of a read holds at most one entry for each this many of its bytes, because small entries take time too. */
+/** Each entry counts as at least this many bytes of a page, because small entries also take time to decode. */
 const MIN_ENTRY_BYTES = 256
 
 /**

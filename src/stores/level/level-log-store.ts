@@ -269,7 +269,7 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * A long log may be cut without any further write, as on a nearly full disk. So the deleted entries count too,
+   * A long log may be compacted without any further write, as on a nearly full disk. So the deleted entries count too,
    * estimated as their share of the log's size.
    */
   #isWorthReclaiming(): boolean {

@@ -21,7 +21,7 @@ interface ReserveUse {
  */
 export function tableBytesFor(volume: VolumeSpace | null, maxBytes: number, reserve: ReserveUse = {}): number {
   if (volume === null) return maxBytes
-  // A reserve of 0 is turned off, and is no reason for small tables.
+  // With the reserve turned off (0), size the tables as for the default reserve.
   const usableBytes = (reserve.bytes || defaultReserveBytes(volume)) * (reserve.share ?? 1)
   const tableBytes = Math.floor(usableBytes / TABLES_PER_COMPACTION)
   return Math.min(maxBytes, Math.max(MIN_TABLE_BYTES, tableBytes))

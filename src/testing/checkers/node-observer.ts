@@ -196,7 +196,7 @@ export class NodeObserver {
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
-    // No node adopts the term of a space report, which promises nothing.
+    // A space report needs no durable term, because no node adopts its term and it acknowledges nothing.
     const isExempt = asksAhead || message.type === 'spaceReport' || isJoinRequest(this.id, message)
     if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(

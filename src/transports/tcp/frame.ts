@@ -23,7 +23,7 @@ const KINDS: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'pi
 /** Initial buffer size for a frame that arrives in several chunks. */
 const FIRST_BODY_BYTES = 128 * 1024
 /**
- * Maximum ratio of that buffer to the bytes received. One socket read of 64 KiB justifies the whole buffer for a
+ * Maximum ratio of that buffer to the bytes received. One socket read of 64 KiB allocates the whole buffer for a
  * snapshot chunk of the default size, so that its bytes are copied only once.
  */
 const BODY_GROWTH = 20

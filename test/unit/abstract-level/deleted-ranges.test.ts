@@ -65,7 +65,7 @@ describe('DeletedRanges', () => {
     expect(budgetAfter(2_000, 'q')).toBe(initial + 100 * 16 * 1024)
   })
 
-  it('the span to compact leaves out a distant deletion that does not pay for the data in between', () => {
+  it('the span to compact leaves out a distant deletion that is too small to justify the rewrite', () => {
     const { waiting } = deleted(keys('a', 3, 1_000_000), keys('z', 1))
     const span = bestSpan(waiting, ({ first, last }) => (first[1] === last[1] ? 5_000_000 : 10_000_000))
     expect(span).toEqual({ first: `${VALUES}a1000000`, last: `${VALUES}a1000002` })

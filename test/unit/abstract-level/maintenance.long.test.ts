@@ -200,7 +200,7 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     await expectKeys(0)
   })
 
-  it('deletions too sparse to pay for a compaction are compacted once disk space is short', async () => {
+  it('deletions too sparse to justify a compaction are compacted once disk space is short', async () => {
     const { db, put, del, hooks, expectKeys } = await open()
     await put(numbers(1_000), 1_000)
     await db.compactRange('0', '9')
@@ -212,7 +212,7 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     await expectKeys(950)
   })
 
-  it('an open iterator may use the disk reserve only until it keeps replaced tables', async () => {
+  it('inside the disk reserve, an open iterator fails only once it keeps replaced tables', async () => {
     const { driver, db, put, hooks, log, diskBytes } = await open()
     await put(numbers(500), 1_000)
     await db.compactRange('0', '9')

@@ -78,7 +78,7 @@ test('LevelLogStore begins to reclaim space only once the iterators of its reads
   expect(database.compactRange).toHaveBeenCalledOnce()
 })
 
-test('LevelLogStore reclaims space each time a long log is cut, even if nothing is written in between', async () => {
+test('LevelLogStore reclaims space after each compaction of a long log, even with no write in between', async () => {
   const compactRange = vi.fn(async () => undefined)
   const database = Object.assign(new WatchedDatabase(), { compactRange, sizeBytes: async () => 100 * 1024 * 1024 })
   const store = new LevelLogStore({ database })

@@ -11,7 +11,7 @@ const POLL_MS = 500
 const NO_SPACE_PAUSE_MS = 90_000
 
 /**
- * Drift shows only in what lives long. So the process of `a` is never stopped, and the disk of `b` is never replaced.
+ * Leaks show only over time. So the process of `a` is never stopped, and the disk of `b` is never replaced.
  */
 export const MEMBER_IDS = ['a', 'b', 'c'] as const
 export type MemberId = (typeof MEMBER_IDS)[number]

@@ -1,4 +1,4 @@
-// One endurance run: loads the state, takes rounds of steps under load, reads every member in full, and checks for drift.
+// One endurance run: loads the state, runs rounds of steps under load, reads each member in full, and checks for drift.
 // The first violation ends it. Its timers and proxies aren't released, so the process must exit afterwards.
 import { join } from 'node:path'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'

@@ -69,7 +69,7 @@ export class Workload {
     }, MAX_STALL_MS)
     while (!isDone()) {
       const { changeCount, intervalMs } = LOADS[this.load]
-      // The intervals vary, so that the writers don't fall into step.
+      // The intervals vary, so that the writers don't synchronize.
       const pause = sleep(intervalMs * this.#options.random.between(0.5, 1.5))
       await this.#write(writer, writer.issue(changeCount))
       if (writer.isLoaded) await this.#read(writer)
@@ -95,7 +95,7 @@ export class Workload {
         throw new Error(`${text}, although batch ${writer.acknowledged} was the last that could be applied`)
       } catch (error) {
         if (!(error instanceof CallError)) throw error
-        // An earlier attempt has won. The reads that follow confirm it.
+        // An earlier attempt was applied. The reads that follow confirm it.
         if (mayBeApplied && error.failure.code === 'LEVEL_CONFLICT') return
         if (error.failure.outcome === 'unknown') {
           mayBeApplied = true

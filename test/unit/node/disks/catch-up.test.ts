@@ -1,5 +1,5 @@
 // What a node keeps so that a peer can catch up cheaply: log in proportion to the state, and a transfer that was
-// interrupted. Both yield when disk space is short.
+// interrupted. Both are given up when disk space is short.
 import { buffer } from 'node:stream/consumers'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'

@@ -59,7 +59,7 @@ describe('commands near the disk reserve', () => {
     expect(await cluster.settled(other.propose({ part: 'x', command: DELETE }))).toMatchObject({ result: 0 })
   })
 
-  it('a state machine without addsData gets every command refused, until the limit that the error names is lowered', async () => {
+  it('without addsData, every command is refused until the limit that the error names is lowered', async () => {
     const cluster = await SpaceCluster.start(IDS)
     await cluster.setFree(RESERVE - MIB, ...IDS)
     expect((await errorOf(cluster.propose('b', 'y', DELETE))).message).toContain('lower limits.diskReserveBytes')
@@ -165,7 +165,7 @@ describe('disks that differ', () => {
     expect(['b', 'c']).toContain(cluster.leaderId)
   })
 
-  it('leadership stays put while a majority of the disks is full', async () => {
+  it('leadership does not move while a majority of the disks is full', async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { currentTerm } = cluster.run('a').node.status()
     await cluster.setFree(MIB, 'b')
@@ -182,7 +182,7 @@ describe('disks that differ', () => {
     expect(await cluster.propose(follower, 'x', ADD)).toMatchObject({ result: 1 })
   })
 
-  it('leadership stays put while all disks are near their reserve', async () => {
+  it('leadership does not move while all disks are near their reserve', async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { currentTerm } = cluster.run('a').node.status()
     await cluster.setFree(RESERVE + MIB, 'b', 'c')
@@ -198,7 +198,7 @@ describe('disks that differ', () => {
     expect(await errorOf(cluster.propose('b', 'x', ADD))).toMatchObject(REFUSED)
   })
 
-  it('a refusal ends even if the reports that end it are lost', async () => {
+  it('additions are accepted again even if the reports of recovered space are lost', async () => {
     const cluster = await SpaceCluster.start(IDS)
     await cluster.setFree(RESERVE - MIB, ...IDS)
     cluster.network.isLost = ({ message }) => message.type === 'spaceReport'

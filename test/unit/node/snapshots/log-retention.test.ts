@@ -148,7 +148,7 @@ describe('LogRetention with a large state', () => {
     expect(kept({ ...LARGE, diskSpace }).trailing).toBe(keptMib * 1024)
   })
 
-  test('when the disk fills, even the log that is kept for peers or by an explicit option yields without a new snapshot', () => {
+  test('when the disk fills, even log kept for peers or by an option is compacted without a new snapshot', () => {
     const { retention, limits, diskSpace } = run({ ...LARGE, policy: { trailingEntries: Number.POSITIVE_INFINITY } })
     Object.assign(diskSpace, { spareBytes: -100 * MIB, reserveBytes: 200 * MIB })
     expect(retention.tighterLimits(limits, sizesOf(64 * MIB))).toEqual({
