@@ -28,14 +28,14 @@ export interface CompactorHost {
 const CHECK_DELAY_MS = 1_000
 /** The size of a piece, in tables. Each piece also rewrites up to about this many tables outside its range. */
 const PIECE_TABLES = 8
-/** Disk space is short while less than this multiple of the reserve is free, which is just before writes are refused. */
+/** Disk space is short while less than this multiple of the reserve is free: just before writes are refused. */
 const SHORT_RESERVES = 1.25
 /** While disk space is short, a compaction may rewrite this many times more than usual. */
 const SHORT_BUDGET_FACTOR = 16
 /** A span without keys. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 const NO_KEYS: Span = { first: '\x09', last: '\x09' }
 /**
- * Deletions of two keys that can't exist, on either side of all data. LevelDB rewrites a table of the deepest level only
+ * Deletions of two impossible keys, on either side of all data. LevelDB rewrites a table of the deepest level only
  * if a higher table overlaps it, and a table that a flush has placed there can hold both values and their tombstones.
  */
 const OVERLAP: readonly Operation[] = [
@@ -167,7 +167,7 @@ export class Compactor {
   }
 
   /**
-   * Counts the tombstones next to the ranges that were read. LevelDB doesn't know an iterator's bounds, so it skips them
+   * Counts the tombstones next to the ranges just read. LevelDB doesn't know an iterator's bounds, so it skips them
    * up to the next live key. A reverse read does so at both ends.
    */
   async #recordSkipsBeyondReads(): Promise<void> {
@@ -224,7 +224,7 @@ export class Compactor {
     this.#hasLeftovers = isPinned
   }
 
-  /** Throws unless the largest step of a compaction fits on the disk, because LevelDB can't recover from a full disk. */
+  /** Throws unless the largest step of a compaction fits on the disk: LevelDB can't recover from a full disk. */
   async #requireSpace(): Promise<void> {
     const { freeBytes, reserveBytes } = await this.#tables.space()
     if (this.#isStopped) throw notOpenError()

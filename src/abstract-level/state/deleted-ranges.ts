@@ -30,7 +30,7 @@ const MAX_BOUND_LENGTH = 256
 const OVERHEAD_BYTES = 48
 /** A compaction may rewrite this many bytes for each deleted byte. */
 const BYTES_PER_DELETED_BYTE = 4
-/** A compaction may also rewrite this many bytes each time a read has skipped a tombstone, which takes about as long. */
+/** A compaction may also rewrite this many bytes for each tombstone that a read skipped, which takes about as long. */
 const BYTES_PER_SKIP = 16
 /** The limit on what skips can add for one deleted key, so that reads alone can't cause endless rewriting. */
 const MAX_BYTES_PER_KEY = 16 * 1024

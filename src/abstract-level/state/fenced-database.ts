@@ -41,8 +41,8 @@ export class FencedDatabase {
   }
 
   /**
-   * Waits for the reads in progress, and then calls `write`. Reads that start after this call don't wait for the write, and
-   * don't delay it. Calls never overlap.
+   * Waits for the reads in progress, then calls `write`. Reads that start after this call don't wait for the write,
+   * and don't delay it. Calls never overlap.
    * @param options - `keepsPrevious` keeps the content from before this write readable until the next write
    */
   async asWrite(

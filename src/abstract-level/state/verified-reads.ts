@@ -190,7 +190,7 @@ async function readWitnesses(iterator: Records, count: number): Promise<{ witnes
 }
 
 /**
- * Reads to the end of the range, or one entry more than there are witnesses. classic-level keeps a copy of an iterator's
+ * Reads to the end of the range, or one entry past the last witness. classic-level keeps a copy of an iterator's
  * last batch until a full garbage collection, which V8 may put off because it can't see that memory. So after large
  * values, the end of the range is read as a batch of its own.
  */

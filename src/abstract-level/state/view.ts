@@ -68,7 +68,10 @@ export class View {
     })
   }
 
-  /** Yields all entries of a range, in non-empty pages. Stops after `limit` entries. A view that was opened for a scan can't be read again afterwards. */
+  /**
+   * Yields all entries of a range, in non-empty pages. Stops after `limit` entries. A view that was opened for a scan
+   * can't be read again afterwards.
+   */
   async *pages(range: Range, limit: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
     this.#version.narrow(range)
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {

@@ -1,4 +1,5 @@
-// Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off, or it belongs to another cluster.
+// Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off,
+// or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
 import { SPACE_ADVICE, spaceText } from '../space/space-status.js'
 import type { Evidence } from './evidence.js'

@@ -107,8 +107,8 @@ export function resolveSnapshotPolicy(
 }
 
 /**
- * Returns how many payload bytes the log may keep after a snapshot of a state of `stateBytes`. There is no limit if the user
- * raised `trailingEntries` above its default without setting `trailingBytes`.
+ * Returns how many payload bytes the log may keep after a snapshot of a state of `stateBytes`. There is no limit if the
+ * user raised `trailingEntries` above its default without setting `trailingBytes`.
  */
 export function trailingBytesOf(policy: ResolvedSnapshotPolicy, stateBytes: number): number {
   if (policy.isGiven.trailingBytes) return policy.trailingBytes

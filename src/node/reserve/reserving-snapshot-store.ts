@@ -89,8 +89,8 @@ export class ReservingSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Every other snapshot replaces the previous one and the log, and a received one also the states on disk. So it may use
-   * the reserve. Otherwise a member whose disk is full of old data could never learn that the data was deleted.
+   * Every other snapshot replaces the previous one and the log, and a received one also the states on disk. So it may
+   * use the reserve. Otherwise a member whose disk is full of old data could never learn that the data was deleted.
    */
   #demandOf(receivedBytes: number | undefined): Demand {
     const { diskSpace, hasDisks } = this.#context

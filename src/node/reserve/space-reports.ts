@@ -91,7 +91,7 @@ export class SpaceReports {
     return [...state.progress.keys()].filter((id) => id !== state.leaderId && this.#isResponsive(id) && isBetter(id))
   }
 
-  /** Leader only: returns a member's spare space. An older release reports none, and is assumed to fill like this node. */
+  /** Leader only: returns a member's spare space. An older release reports none, so this node's is used. */
   #bytesOf(id: NodeId): number {
     if (id === this.#runtime.options.id || !this.#reports(id)) return this.ownBytes
     return this.#current(this.#received.get(id) ?? null)

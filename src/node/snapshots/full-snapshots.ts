@@ -1,7 +1,7 @@
 // Decides whether a node with states on disk holds a checkpoint, which omits those states, or a full snapshot. Only a
 // full snapshot may leave the node. A full snapshot is a second copy of the state, so it is written when a transfer or
-// a backup waits for it, and replaced by a checkpoint soon afterwards, or before the next one. While no state on disk is
-// in use, every snapshot is full.
+// a backup waits for it, and replaced by a checkpoint soon afterwards, or before the next one. While no state on disk
+// is in use, every snapshot is full.
 import { heardAt, type Progress } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { isDiskShort } from './log-retention.js'
@@ -76,7 +76,7 @@ export class FullSnapshots {
     return !isDiskShort(diskSpace) && (state.now < this.#keptUntil || this.#isPeerWaiting)
   }
 
-  /** Aborts the transfers to unresponsive peers, so that their snapshots can be deleted. Called while disk space is short. */
+  /** Aborts transfers to unresponsive peers, so that their snapshots can be deleted. Called while space is short. */
   abortStalledTransfers(): void {
     for (const [peer, progress] of this.#runtime.state.progress) {
       const { transfer } = progress

@@ -113,7 +113,7 @@ export class LogCompactor {
     return { stateBytes, neededBytes: Math.max(0, snapshotBytes - (progress?.doneBytes ?? 0)) }
   }
 
-  /** Sets how much log is kept for peers. `fullBytes` is Infinity while a full snapshot of unknown size is being written. */
+  /** Sets how much log is kept for peers. `fullBytes` is Infinity while a full snapshot is being written. */
   #retainForPeers(fullBytes: number): void {
     const { options, rules } = this.#runtime
     if (options.stateMachine.disks === null) return

@@ -45,7 +45,7 @@ export class LogCosts {
     return this.#end.cost - (this.#interpolate('index', index, 'cost') ?? (this.#samples[0] as Sample).cost)
   }
 
-  /** Returns the index after which the entries cost about `limit`, rounded to keep more; 0 if the whole log costs less. */
+  /** Returns the index after which the entries cost about `limit`, rounded to keep more; 0 if the log costs less. */
   baseWithin(limit: number): LogIndex {
     return Math.floor(this.#interpolate('cost', this.#end.cost - limit, 'index') ?? 0)
   }

@@ -5,7 +5,7 @@ import type { LogStore } from '../../interfaces/log-store.js'
 import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
-/** A node with less than this share of its reserve left accepts no entries. The rest is for checkpoints and compaction. */
+/** Below this share of its reserve, a node accepts no entries. The rest is for checkpoints and compaction. */
 export const FLOOR_SHARE: number = 1 / 4
 /** A margin above the reserve, as a share of it. Optional work leaves it free, so that commands aren't refused. */
 export const MARGIN_SHARE: number = 1 / 4

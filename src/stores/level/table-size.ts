@@ -1,4 +1,4 @@
-// Sizes LevelDB's tables and write buffers for their volume. A compaction writes its output before it deletes its input,
+// Sizes LevelDB's tables and write buffers for their volume. A compaction writes its output before deleting its input,
 // and LevelDB can't recover from a full disk, so a small volume needs small compactions.
 import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 

@@ -281,7 +281,7 @@ export class Journal {
   }
 }
 
-/** Returns the size for a new segment. Near the reserve it is small, because a whole one could take all that is left. */
+/** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
 function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
   if (space === null || space.freeBytes - wantedBytes >= defaultReserveBytes(space)) return wantedBytes
   return Math.min(wantedBytes, Math.ceil(space.freeBytes / SMALL_SEGMENT_DIVISOR / PAGE_BYTES + 1) * PAGE_BYTES)

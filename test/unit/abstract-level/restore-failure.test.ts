@@ -51,7 +51,7 @@ describe('a restore of a LevelState', () => {
     },
   )
 
-  it('a LevelState restore keeps reading during a write, and reports a broken stream only after that write', async () => {
+  it('a LevelState restore keeps reading during a write, and reports a broken stream only after it', async () => {
     const [leader, follower] = [await largeState(), await Driver.open()]
     const [written, broken] = [gate(), gate()]
     const write = spyOnWrites().mockImplementation(() => written.opened)

@@ -1,4 +1,4 @@
-// A large read for a lagging follower must take few turns of the event loop, because a busy leader appends more in each.
+// A large read for a lagging follower must take few event loop turns, because a busy leader appends more in each.
 // Real files and a real LevelDB.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
 // Decides whether a figure grows over a run. Compactions, snapshots and other programs raise a figure for a while, but
-// a leak raises even its lowest values. So a low quantile of the late part is compared with the median of the early part.
+// a leak raises even its lowest values. So a low quantile of the late part is compared with the early part's median.
 
 export interface Sample {
   /** Time since the start of the run. */

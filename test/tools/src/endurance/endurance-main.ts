@@ -1,5 +1,5 @@
 // `npm run endurance`: three real processes with a large LevelState on limited volumes, in everyday operation. Prints
-// its progress on stderr and its figures on stdout. Exits with 0 on success, 1 after a violation, and 2 if the run can't
+// its progress on stderr and its figures on stdout. Exits with 0 on success, 1 after a violation, 2 if the run can't
 // start. The program runs twice: it starts itself in a mount namespace, and cleans up afterwards.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -13,7 +13,7 @@ export class Links {
   /** The id of the member whose links are slow; null for none. */
   slowMember: string | null = null
 
-  /** Opens a proxy for the connections that `from` dials to `to`, and returns its port. It runs until the process exits. */
+  /** Opens a proxy for connections from `from` to `to`, and returns its port. It runs until the process exits. */
   async open(from: string, to: { readonly id: string; readonly port: number }): Promise<number> {
     const isSlow = (): boolean => this.slowMember === from || this.slowMember === to.id
     const server = createServer({ noDelay: true }, (near) => {

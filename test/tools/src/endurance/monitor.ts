@@ -108,7 +108,7 @@ export class Monitor {
     const latest = { disk: usedBytes / MIB, memory: (await anonymousBytesOf(pid)) / MIB }
     const { disk, memory } = this.usage.get(id)?.peak ?? latest
     this.usage.set(id, { latest, peak: { disk: Math.max(disk, latest.disk), memory: Math.max(memory, latest.memory) } })
-    // A snapshot is a whole copy that stays for minutes, which would hide or mimic a drift. Leaked ones fill the volume.
+    // A snapshot is a full copy that stays for minutes, and would hide or mimic a drift. Leaked ones fill the volume.
     const snapshotBytes = await largestFileBytes(join(settings.directory, 'snapshots'))
     this.#record(`disk of ${id}, MiB`, (usedBytes - snapshotBytes) / MIB)
     this.#record(`memory of ${id}, MiB`, latest.memory)

@@ -1,4 +1,4 @@
-// Draws what happens in a round. Every round has each kind of step, so that early and late parts of a run are comparable.
+// Draws what happens in a round. Every round has each kind of step, so that early and late rounds are comparable.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { MEMBER_IDS, type MemberId } from './cluster.js'
 

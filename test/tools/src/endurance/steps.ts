@@ -1,4 +1,4 @@
-// The steps of a round: what an application or an operator does to a cluster in everyday operation. Each begins and ends
+// The steps of a round: what an application or operator does to a cluster in everyday operation. Each begins and ends
 // with three members that have caught up.
 import { rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -51,7 +51,7 @@ export class Steps {
     }
   }
 
-  /** Reads all of a member, both with an iterator and by key: LevelDB finds a value differently for each. No writer may run. */
+  /** Reads all data by iterator and by key, which use different code paths in LevelDB. No writer may run. */
   async readInFull(member: Member): Promise<void> {
     const { cluster, writers } = this.#options
     const sizeBytes = await this.#scan(member, new ViewChecker(`the final scan of ${member.id}`, writers))
@@ -144,7 +144,7 @@ export class Steps {
     await this.#time('catch-up after a slow link', () => cluster.catchUp())
   }
 
-  /** Raises the load until a share of the state is overwritten. On a slow machine it ends earlier, to keep outages short. */
+  /** Raises the load until a share of the state is overwritten. A slow machine stops earlier, to keep outages short. */
   async #peak(): Promise<void> {
     const { cluster, workload, stateBytes, outageMs } = this.#options
     const goalBytes = workload.writtenBytes + PEAK_SHARE * stateBytes

@@ -80,7 +80,7 @@ export class Workload {
   }
 
   /**
-   * Repeats a batch until it is applied. An attempt with an unknown outcome may be applied at any later time, so each is
+   * Repeats a batch until it is applied. An attempt with an unknown outcome may be applied any time later, so each is
    * conditional on the writer's counter: only one of them can take effect.
    */
   async #write(writer: WriterModel, writes: readonly Versioned[]): Promise<void> {

@@ -42,7 +42,7 @@ describe('snapshots and the disk reserve', () => {
     expect(cluster.volume('a').peakSinkBytes).toBe(0)
   })
 
-  it('a backup that outgrows its estimate stops above the reserve, and is not retried until there is more space', async () => {
+  it('a backup that outgrows its estimate stops above the reserve, and is retried only with more space', async () => {
     const cluster = await SpaceCluster.start(['a'])
     const volume = Object.assign(cluster.volume('a'), { stateBytes: MIB, freeBytes: RESERVE + 8 * MIB })
     await cluster.propose('a', 'x', ADD)
