@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import type { LogStore } from '../../../src/interfaces/log-store.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
@@ -48,7 +48,7 @@ test('the WAL reads 6 MB of entries in two slices', async () => {
 test('the LevelDB log store reads 6 MB of entries in two slices', async () => {
   const { logStore } = levelStorage({ directory: await temporaryDirectory() })
   await fill(logStore)
-  const iterator = vi.spyOn(ClassicLevel.prototype, 'iterator')
+  const iterator = vi.spyOn(Level.prototype, 'iterator')
   onTestFinished(() => iterator.mockRestore())
   expect(await readAll(logStore)).toHaveLength(ENTRY_COUNT)
   expect(iterator).toHaveBeenCalledTimes(2)
