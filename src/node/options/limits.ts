@@ -29,9 +29,10 @@ export interface Limits {
   /** Size of the snapshot chunk in one message. At most four are in flight to a follower. @defaultValue 1 MiB */
   snapshotChunkBytes?: number | undefined
   /**
-   * Disk space that the node leaves free. Snapshots and backups that would use it fail, and commands that add data are
-   * rejected with RAFT_NO_SPACE while a majority of the voters has less. 0 turns the reserve off.
-   * @defaultValue a fifth of the volume, at most 512 MiB
+   * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the
+   * voters has more. A copy of the states on disk, for a backup or a peer, fails before it uses the reserve; other
+   * snapshots free space, and may use part of it. 0 turns the reserve off.
+   * @defaultValue 20% of the volume, at most 512 MiB
    */
   diskReserveBytes?: number | undefined
 }
