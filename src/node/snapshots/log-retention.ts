@@ -27,6 +27,8 @@ export const KEPT_ON_FULL_DISK: { readonly bytes: number; readonly bytesForPeers
 const SHORT_SHARE = 1 / 4
 /** Between snapshots, the log is compacted once this share of it can go, unless disk space requires it sooner. */
 const COMPACTION_SHARE = 1 / 8
+/** Even for disk space, it waits until this much can go, or every few entries would cause a compaction. */
+const LEAST_STEP_BYTES = MIB
 /**
  * Sampling resolution: an (index, bytes) sample is taken each time 1/64 of the retention byte limit has been applied.
  * The log may therefore keep up to that much less than the limit.
@@ -167,11 +169,14 @@ export class LogRetention {
    */
   tighterLimits(current: Omit<CompactionLimits, 'lastIncludedIndex'>, sizes: StateSizes): CompactionLimits | null {
     const limits = this.#limits(sizes)
-    if (limits.expendableIndex > current.expendableIndex) return limits
-    if (limits.compactableIndex <= current.compactableIndex) return null
-    if (this.indexByDisk(sizes) > current.compactableIndex) return limits
-    const before = this.#costs.after(current.compactableIndex)
-    return before - this.#costs.after(limits.compactableIndex) >= before * COMPACTION_SHARE ? limits : null
+    const freedBy = (key: keyof typeof current): number =>
+      this.#costs.after(current[key]) - this.#costs.after(limits[key])
+    if (freedBy('expendableIndex') >= LEAST_STEP_BYTES) return limits
+    const isForDisk = this.indexByDisk(sizes) > current.compactableIndex
+    const stepBytes = isForDisk ? LEAST_STEP_BYTES : this.#costs.after(current.compactableIndex) * COMPACTION_SHARE
+    return limits.compactableIndex > current.compactableIndex && freedBy('compactableIndex') >= stepBytes
+      ? limits
+      : null
   }
 
   /**

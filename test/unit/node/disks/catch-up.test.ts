@@ -66,6 +66,21 @@ describe('the log of a node with a state on disk', () => {
     expect(keptEntries(a)).toBe(2)
   })
 
+  it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', async () => {
+    const cluster = new DiskCluster()
+    measured(cluster, ['a']).freeBytes = 300 * MIB
+    const a = await cluster.start()
+    const firstIndexes = new Set<number>()
+    for (let count = 0; count < 80; count++) {
+      await cluster.add(a, 'x', new Uint8Array(MIB / 16))
+      await cluster.clock.run(200)
+      firstIndexes.add(a.node.status().firstIndex)
+    }
+    // Each of the 5 MiB causes a checkpoint, and at most one more compaction before the next.
+    expect(firstIndexes.size).toBeGreaterThan(2)
+    expect(firstIndexes.size).toBeLessThanOrEqual(10)
+  })
+
   it('a leader warns when it compacts entries that a peer needs because disk space is short', async () => {
     const cluster = new DiskCluster(['a', 'b', 'c'])
     const figures = measured(cluster, ['a', 'b'])
