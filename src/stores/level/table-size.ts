@@ -6,6 +6,11 @@ import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-s
 const MIN_TABLE_BYTES = 1024 * 1024
 /** LevelDB limits the input of one compaction to about this many tables. */
 const TABLES_PER_COMPACTION = 25
+/**
+ * The share of the volume that one compaction may use. On a small volume, a node accepts entries until only this much is
+ * free, and even a read can start a compaction then.
+ */
+const VOLUME_SHARE = 1 / 20
 
 interface ReserveUse {
   /** The configured reserve. @defaultValue the volume's default reserve */
@@ -23,6 +28,6 @@ export function tableBytesFor(volume: VolumeSpace | null, maxBytes: number, rese
   if (volume === null) return maxBytes
   // With the reserve turned off (0), size the tables as for the default reserve.
   const usableBytes = (reserve.bytes || defaultReserveBytes(volume)) * (reserve.share ?? 1)
-  const tableBytes = Math.floor(usableBytes / TABLES_PER_COMPACTION)
+  const tableBytes = Math.floor(Math.min(usableBytes, volume.totalBytes * VOLUME_SHARE) / TABLES_PER_COMPACTION)
   return Math.min(maxBytes, Math.max(MIN_TABLE_BYTES, tableBytes))
 }

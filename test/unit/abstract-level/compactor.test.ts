@@ -76,7 +76,7 @@ describe('Compactor', () => {
 describe('the LevelDB of a state', () => {
   it.each([
     [100, 1],
-    [1_000, 8],
+    [1_000, 2],
     [100_000, 16],
   ])('a volume of %i MiB gets tables of %i MiB', async (volumeMib, tableMib) => {
     const volume = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue({ freeBytes: 0, totalBytes: volumeMib * MIB })
