@@ -7,6 +7,7 @@ import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-s
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
+import { ReadingFiles } from './reading-files.js'
 import type { Piece } from './log-state.js'
 import { encodeMetadata } from './batch-metadata.js'
 import { HighWaterMarkFile } from './high-water-mark.js'
@@ -78,6 +79,7 @@ interface BatchPosition {
 }
 
 export class Journal {
+  readonly #readingFiles: ReadingFiles
   readonly #options: JournalOptions
   readonly #encoder = new BatchEncoder()
   readonly #markFile: HighWaterMarkFile
@@ -93,6 +95,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options
+    this.#readingFiles = new ReadingFiles(options.files)
     this.#markFile = new HighWaterMarkFile(options.files)
     this.#end = options.end
     this.#spares = options.spares
@@ -169,13 +172,13 @@ export class Journal {
     range: { first: LogIndex; last: LogIndex },
     maxBytes: number,
   ): Promise<LogEntry[]> {
-    const { files, segments } = this.#options
+    const { segments } = this.#options
     const found = new EntryCollector(maxBytes)
     const readings = pieces.flatMap((piece, at) => {
       const first = Math.max(range.first, piece.first)
       const last = Math.min(range.last, (pieces[at + 1]?.first ?? Number.POSITIVE_INFINITY) - 1)
       const segment = segments.get(piece.segment)
-      return segment === undefined || first > last ? [] : [segment.reading(files, first, last)]
+      return segment === undefined || first > last ? [] : [segment.reading(this.#readingFiles, first, last)]
     })
     try {
       for (const reading of readings) if (!found.isFull) await reading.into(found)
@@ -209,6 +212,7 @@ export class Journal {
     const kept = this.#spares.filter((spare) => usable.includes(spare) || spare.name === next)
     const removed = this.#spares.filter((spare) => !kept.includes(spare))
     this.#spares = kept
+    if (removed.length > 0) await this.#readingFiles.evict()
     for (const spare of removed) {
       try {
         await files.remove(spare.name)
@@ -221,6 +225,7 @@ export class Journal {
   }
 
   async close(): Promise<void> {
+    await this.#readingFiles.close()
     const next = await this.#next?.catch(() => null)
     this.#next = null
     await next?.file.close()

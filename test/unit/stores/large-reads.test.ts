@@ -45,6 +45,29 @@ test('the WAL reads 6 MB of entries in two slices', async () => {
   expect(sizes).toHaveLength(2)
 })
 
+test('the WAL keeps a segment open between large reads, and closes it after a small read and at `close`', async () => {
+  const directory = await temporaryDirectory()
+  const files = new DirectoryFiles(directory)
+  const store = new WalLogStore({ directory, files })
+  await fill(store)
+  const calls: string[] = []
+  const open = files.open.bind(files)
+  files.open = async (name) => {
+    const file = await open(name)
+    const close = file.close.bind(file)
+    calls.push('open')
+    return Object.assign(file, { close: () => (calls.push('close'), close()) })
+  }
+  const first = await readAll(store)
+  expect((await readAll(store)).at(-1)).toEqual(first.at(-1))
+  expect(calls).toEqual(['open'])
+  await store.read(1, 1, ENTRY_BYTES)
+  expect(calls).toEqual(['open', 'close'])
+  await readAll(store)
+  await store.close()
+  expect(calls).toEqual(['open', 'close', 'open', 'close'])
+})
+
 test('the LevelDB log store reads 6 MB of entries in two slices', async () => {
   const { logStore } = levelStorage({ directory: await temporaryDirectory() })
   await fill(logStore)
