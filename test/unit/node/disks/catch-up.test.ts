@@ -66,6 +66,16 @@ describe('the log of a node with a state on disk', () => {
     expect(keptEntries(a)).toBe(2)
   })
 
+  it('the log is not given up to make room for a copy of the state that nobody has asked for', async () => {
+    const cluster = new DiskCluster()
+    measured(cluster, ['a']).stateBytes = 752 * MIB
+    const a = await cluster.start()
+    await write(cluster, a, 4)
+    await cluster.settled(a.node.takeSnapshot())
+    await cluster.clock.run(1_000)
+    expect(a.node.status().firstIndex).toBe(1)
+  })
+
   it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', async () => {
     const cluster = new DiskCluster()
     measured(cluster, ['a']).freeBytes = 300 * MIB
