@@ -41,7 +41,7 @@ describe('the deployments profile', () => {
   it.each([
     ['diskless-gets-vote', 'voter-may-vote'],
     ['close-does-not-wait-for-spare', 'vote-handed-over'],
-    ['damaged-disks-found-anew', 'one-cluster'],
+    ['damaged-disk-bootstraps', 'one-cluster'],
     ['silence-taken-for-absence', 'one-cluster'],
     ['copy-speaks-first', 'copy-stays-out'],
     ['stalled-keeps-beating', 'stalled-is-replaced'],
