@@ -4,12 +4,13 @@
 import { textOf } from '../../errors.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
+import { MARGIN_SHARE } from '../../node/space/disk-space.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { ALL_KEYS, isEmpty, type Range } from '../keys.js'
 import type { Database, Operation, Table, Tables } from './database.js'
 import { bestSpan, budgetOf, DELETED_RANGES_KEY, DeletedRanges, type Span } from './deleted-ranges.js'
-import { REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
+import { NO_KEY, REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
 
 /** What a compactor needs from the owner of its database. */
 export interface CompactorHost {
@@ -28,12 +29,9 @@ export interface CompactorHost {
 const CHECK_DELAY_MS = 1_000
 /** The size of a piece, in tables. Each piece also rewrites up to about this many tables outside its range. */
 const PIECE_TABLES = 8
-/** Disk space is short while less than this multiple of the reserve is free: just before writes are refused. */
-const SHORT_RESERVES = 1.25
 /** While disk space is short, a compaction may rewrite this many times more than usual. */
 const SHORT_BUDGET_FACTOR = 16
-/** A span without keys. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
-const NO_KEYS: Span = { first: '\x09', last: '\x09' }
+const NO_KEYS: Span = { first: NO_KEY, last: NO_KEY }
 /**
  * Deletions of two impossible keys, on either side of all data. LevelDB rewrites a table of the deepest level only
  * if a higher table overlaps it, and a table that a flush has placed there can hold both values and their tombstones.
@@ -146,7 +144,7 @@ export class Compactor {
     const { freeBytes, reserveBytes } = await this.#tables.space()
     if (freeBytes < reserveBytes) await this.#releaseReplacedTables()
     await this.#recordSkipsBeyondReads()
-    const isShort = freeBytes < SHORT_RESERVES * reserveBytes
+    const isShort = freeBytes < (1 + MARGIN_SHARE) * reserveBytes
     if (this.#isStopped || !(this.#isCheckDue || isShort)) return
     this.#isCheckDue = false
     // LevelDB's own compactions also leave files behind.

@@ -37,12 +37,20 @@ export interface Tables {
   startCompaction(first: string, last: string): Promise<{ readonly done: Promise<void> }>
 }
 
+export interface WriteOptions {
+  /**
+   * Whether the write fills a database that isn't in use yet. It then isn't numbered, because the write counter would
+   * make every table overlap all others.
+   */
+  readonly isBulkLoad?: boolean
+}
+
 export interface Database {
   readonly reader: Reader
   /** Omitted by a database in memory, which needs neither compaction nor verification. */
   readonly tables?: Tables
   /** Writes the operations atomically, and resolves once they are durable. Calls never overlap. */
-  write(operations: readonly Operation[]): Promise<void>
+  write(operations: readonly Operation[], options?: WriteOptions): Promise<void>
   close(): Promise<void>
   /** Closes and deletes the database. */
   destroy(): Promise<void>

@@ -17,7 +17,7 @@ import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { tableBytesFor } from '../../stores/level/table-size.js'
 import { hasCode } from '../../values.js'
 import { notOpenError } from '../errors.js'
-import type { Database, Operation, Tables } from './database.js'
+import type { Database, Operation, Tables, WriteOptions } from './database.js'
 import { levelTables } from './level-tables.js'
 
 export interface GuardedLevelOptions {
@@ -109,15 +109,18 @@ export class GuardedLevel implements Database {
     return this.#opened.level
   }
 
-  async write(operations: readonly Operation[]): Promise<void> {
+  async write(operations: readonly Operation[], { isBulkLoad = false }: WriteOptions = {}): Promise<void> {
     if (this.#failure !== null) throw this.#failure.error
     // A write that failed for lack of file descriptors has not reached the disk, so it is safe to retry.
     await retryOnExhaustion(async () => {
       if (this.#mustReopen) await this.#reopen()
+      const { level, journal } = this.#opened
       try {
-        await this.#opened.journal.commit((number, options) =>
-          writeEncoded(this.reader, [...operations, countOperation(number)], options),
-        )
+        if (isBulkLoad) await journal.run(() => writeEncoded(level, operations, { sync: true }))
+        else
+          await journal.commit((number, options) =>
+            writeEncoded(level, [...operations, countOperation(number)], options),
+          )
       } catch (error) {
         this.#mustReopen = lacksFiles(error)
         if (!this.#mustReopen) this.#failure = { error }

@@ -2,7 +2,6 @@
 // in one batch, together with the node's record of that commit (the receipt). A restore fills a new database, which
 // becomes the current one at the next commit.
 import type { LogIndex } from '../../core/types.js'
-import { RaftError, textOf } from '../../errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import type { NodeOpenContext, ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
@@ -12,7 +11,7 @@ import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
 import { fromReadError, isShortage, notOpenError } from '../errors.js'
 import { ALL_KEYS, type Range } from '../keys.js'
-import { LEVEL_LIMITS } from '../limits.js'
+import { failRestore, loadSnapshot } from './bulk-load.js'
 import { ChangeLog, type Writes } from './change-log.js'
 import type { Database, Databases, Operation } from './database.js'
 import { DELETED_RANGES_KEY, type Span } from './deleted-ranges.js'
@@ -34,8 +33,7 @@ import {
   WITNESSES,
 } from './records.js'
 import { Scrubber } from './scrubber.js'
-import { decodeSnapshot, encodeSnapshot } from './snapshot-format.js'
-import type { Entry } from './verified-reads.js'
+import { encodeSnapshot } from './snapshot-format.js'
 import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
@@ -217,7 +215,7 @@ export class LevelStore {
     const opened = this.#required()
     const next = this.#hold(await opened.databases.openNext().catch(failRestore), opened)
     try {
-      this.#summary = await fill(next.database, chunks)
+      this.#summary = await loadSnapshot(next.database, chunks)
     } catch (error) {
       this.#generations.release(next)
       throw error
@@ -326,48 +324,4 @@ export class LevelStore {
 
 function buffersOf(layers: readonly Layer[]): WriteBuffer[] {
   return layers.map(({ buffer }) => buffer)
-}
-
-/** Size of a batch that a restore writes, in pages. Each batch costs a sync, and two are in memory at a time. */
-const RESTORE_BATCH_PAGES = 4
-
-/** Writes a snapshot's entries into an empty database. The next batch is decoded while the last one is written. */
-async function fill(database: Database, chunks: AsyncIterable<Uint8Array>): Promise<Summary> {
-  let operations: Operation[] = []
-  let bytes = 0
-  let writing = Promise.resolve()
-  const beginWrite = async (): Promise<void> => {
-    await writing
-    writing = database.write(operations).catch(failRestore)
-    // Avoid an unhandled rejection. The next batch awaits this write and reports its failure.
-    writing.catch(ignore)
-    operations = []
-    bytes = 0
-  }
-  const store = async (entries: readonly Entry[]): Promise<void> => {
-    for (const [key, sealed] of entries) {
-      // Copy the value, because the stream may reuse its chunks.
-      addRecords(operations, key, Buffer.from(sealed))
-      bytes += key.length + sealed.length
-      const pages = Math.max(bytes / LEVEL_LIMITS.pageBytes, operations.length / (2 * LEVEL_LIMITS.pageEntries))
-      if (pages >= RESTORE_BATCH_PAGES) await beginWrite()
-    }
-  }
-  try {
-    const summary = await decodeSnapshot(chunks, store)
-    await beginWrite()
-    await writing
-    return summary
-  } finally {
-    // After a failure, the caller deletes the database, so no write may still be running.
-    await writing.catch(ignore)
-  }
-}
-
-/**
- * Throws RAFT_STORAGE for a failed restore, so that the node doesn't report a full disk as a bug in the state machine.
- */
-function failRestore(cause: unknown): never {
-  const text = `a LevelState could not write the snapshot that it restores: ${textOf(cause)}`
-  throw new RaftError('RAFT_STORAGE', `${text}; fix the disk or free space on it, then restart`, { cause })
 }

@@ -23,6 +23,8 @@ export const REPLACED_VALUES = '\x07'
  * page, and would otherwise have to step over all deleted keys at the end of the database.
  */
 export const FENCED_KEY = '\x08'
+/** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
+export const NO_KEY = '\x09'
 
 const FORMAT = 1
 const CHECKSUM_BYTES = 4

@@ -1,0 +1,111 @@
+// Writes a snapshot's entries into an empty database. The entries arrive in order, so LevelDB needn't compact them as
+// long as no two tables overlap. A table with both values and witnesses would overlap every other one. The witnesses
+// are therefore collected in memory, and get tables of their own.
+import { RaftError, textOf } from '../../errors.js'
+import { ignore } from '../../node/platform/promises.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import type { Database, Operation } from './database.js'
+import { NO_KEY, type Summary, VALUES, WITNESS_BYTES, WITNESSES, witnessOf } from './records.js'
+import { decodeSnapshot } from './snapshot-format.js'
+import type { Entry } from './verified-reads.js'
+
+/** Size of a batch, in pages. Each batch costs a sync, and two are in memory at a time. */
+const BATCH_PAGES = 4
+/** Approximate memory of a collected witness, besides its key. */
+const WITNESS_OVERHEAD_BYTES = 40
+/** The witnesses are written once they take this much memory. */
+const MAX_COLLECTED_BYTES = 8 * 1024 * 1024
+
+/** The witnesses of one batch of values, packed to save memory. */
+interface Witnesses {
+  readonly keys: readonly string[]
+  readonly bytes: Buffer
+}
+
+/** Fills the database, and resolves to the snapshot's summary. @throws RaftError; what the stream throws */
+export async function loadSnapshot(database: Database, chunks: AsyncIterable<Uint8Array>): Promise<Summary> {
+  const loader = new Loader(database)
+  try {
+    const summary = await decodeSnapshot(chunks, (entries) => loader.add(entries))
+    await loader.finish()
+    return summary
+  } finally {
+    // After a failure, the caller deletes the database, so no write may still be running.
+    await loader.writing.catch(ignore)
+  }
+}
+
+/** Throws RAFT_STORAGE, so that the node doesn't report a full disk as a bug in the state machine. */
+export function failRestore(cause: unknown): never {
+  const text = `a LevelState could not write the snapshot that it restores: ${textOf(cause)}`
+  throw new RaftError('RAFT_STORAGE', `${text}; fix the disk or free space on it, then restart`, { cause })
+}
+
+class Loader {
+  /** The write in progress. The next batch is decoded meanwhile. */
+  writing: Promise<void> = Promise.resolve()
+  readonly #database: Database
+  #batch: Entry[] = []
+  #batchBytes = 0
+  #collected: Witnesses[] = []
+  #collectedBytes = 0
+
+  constructor(database: Database) {
+    this.#database = database
+  }
+
+  async add(entries: readonly Entry[]): Promise<void> {
+    for (const [key, sealed] of entries) {
+      // Copy the value, because the stream may reuse its chunks.
+      this.#batch.push([key, Buffer.from(sealed)])
+      this.#batchBytes += key.length + sealed.length
+      this.#collectedBytes += key.length + WITNESS_OVERHEAD_BYTES
+      const pages = Math.max(this.#batchBytes / LEVEL_LIMITS.pageBytes, this.#batch.length / LEVEL_LIMITS.pageEntries)
+      if (pages < BATCH_PAGES) continue
+      await this.#writeValues()
+      if (this.#collectedBytes >= MAX_COLLECTED_BYTES) await this.#writeWitnesses()
+    }
+  }
+
+  async finish(): Promise<void> {
+    await this.#writeValues()
+    await this.#writeWitnesses()
+    await this.writing
+  }
+
+  async #writeValues(): Promise<void> {
+    const batch = this.#batch
+    this.#batch = []
+    this.#batchBytes = 0
+    const bytes = Buffer.allocUnsafe(batch.length * WITNESS_BYTES)
+    batch.forEach(([, sealed], at) => bytes.set(witnessOf(sealed), at * WITNESS_BYTES))
+    this.#collected.push({ keys: batch.map(([key]) => key), bytes })
+    await this.#write(batch.map(([key, value]) => ({ type: 'put', key: VALUES + key, value })))
+  }
+
+  async #writeWitnesses(): Promise<void> {
+    this.#collectedBytes = 0
+    await this.#flush()
+    for (const { keys, bytes } of this.#collected.splice(0)) {
+      const witnessAt = (at: number): Buffer => bytes.subarray(at * WITNESS_BYTES, (at + 1) * WITNESS_BYTES)
+      await this.#write(keys.map((key, at) => ({ type: 'put', key: WITNESSES + key, value: witnessAt(at) })))
+    }
+    await this.#flush()
+  }
+
+  #write(operations: readonly Operation[]): Promise<void> {
+    return this.#begin(() => this.#database.write(operations, { isBulkLoad: true }))
+  }
+
+  /** Ends the current table. */
+  #flush(): Promise<void> {
+    return this.#begin(async () => await (await this.#database.tables?.startCompaction(NO_KEY, NO_KEY))?.done)
+  }
+
+  async #begin(write: () => Promise<void>): Promise<void> {
+    await this.writing
+    this.writing = write().catch(failRestore)
+    // Avoid an unhandled rejection. The next step awaits this write and reports its failure.
+    this.writing.catch(ignore)
+  }
+}
