@@ -5,6 +5,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
+import { MARGIN_SHARE } from '../space/disk-space.js'
 import { LogCosts } from './log-costs.js'
 
 const MIB = 1024 * 1024
@@ -23,8 +24,6 @@ export const KEPT_ON_FULL_DISK: { readonly bytes: number; readonly bytesForPeers
   bytes: MIB,
   bytesForPeers: 16 * MIB,
 }
-/** Disk space is short while the spare space is less than this share of the reserve. */
-const SHORT_SHARE = 1 / 4
 /** Between snapshots, the log is compacted once this share of it can go, unless disk space requires it sooner. */
 const COMPACTION_SHARE = 1 / 8
 /** Even for disk space, it waits until this much can go, or every few entries would cause a compaction. */
@@ -88,7 +87,7 @@ export interface CompactionLimits {
 
 /** Whether the disk is so near its reserve that log and snapshots kept for peers must go. */
 export function isDiskShort({ spareBytes, reserveBytes }: RetentionRuntime['diskSpace']): boolean {
-  return spareBytes < reserveBytes * SHORT_SHARE
+  return spareBytes < reserveBytes * MARGIN_SHARE
 }
 
 export class LogRetention {
@@ -189,7 +188,7 @@ export class LogRetention {
     if (diskSpace.spareBytes === Number.POSITIVE_INFINITY) return 0
     const usableBytes = this.#costs.after(state.log.baseIndex) + diskSpace.spareBytes
     const halfBytes = (usableBytes - diskSpace.reserveBytes) / 2
-    const besideSnapshotBytes = usableBytes - neededBytes - diskSpace.reserveBytes * SHORT_SHARE
+    const besideSnapshotBytes = usableBytes - neededBytes - diskSpace.reserveBytes * MARGIN_SHARE
     const limitBytes = besideSnapshotBytes > 0 ? Math.min(halfBytes, besideSnapshotBytes) : halfBytes
     return this.#costs.baseWithin(Math.max(limitBytes, KEPT_ON_FULL_DISK.bytes))
   }
