@@ -36,8 +36,9 @@ export interface TransportLocal {
   /**
    * Reports that a connection was established (`up`), closed locally (`closed`), or closed by the peer with FIN or RST
    * (`reset`). A `reset` may trigger an early election.
+   * @param isPlanned - whether the peer had called `announceStop`. It affects only what is logged.
    */
-  peerStatus(id: NodeId, status: 'up' | 'closed' | 'reset'): void
+  peerStatus(id: NodeId, status: 'up' | 'closed' | 'reset', isPlanned?: boolean): void
 }
 
 /** The peer that a message is for. */
@@ -107,6 +108,11 @@ export interface Transport {
    * only `address`.
    */
   addressesOf?(address: string): Promise<readonly string[]>
+  /**
+   * Notifies the connected peers that this node is stopping gracefully, and resolves once they know. The node waits at
+   * most heartbeatIntervalMs for it, and then calls `stop`. Without this method, peers warn as they do after a crash.
+   */
+  announceStop?(): Promise<void>
   /**
    * Closes all connections and cancels all timers. Idempotent, and works without `start`. The node waits for it at most
    * 2 × electionTimeoutMs.

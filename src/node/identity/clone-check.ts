@@ -57,8 +57,8 @@ export class CloneCheck {
       receive: (from, message) => {
         if (isPeer(from)) node.receive(from, message)
       },
-      peerStatus: (peer, status) => {
-        if (isPeer(peer)) node.peerStatus(peer, status)
+      peerStatus: (peer, status, isPlanned) => {
+        if (isPeer(peer)) node.peerStatus(peer, status, isPlanned)
       },
     }
   }

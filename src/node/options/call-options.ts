@@ -113,7 +113,7 @@ export interface ResolvedCallOptions {
 export interface StopOptions {
   /**
    * How long the node may take to finish its calls and, if it is the leader, transfer leadership, in ms; 0 to stop
-   * immediately.
+   * immediately, which its peers treat as a crash.
    * @defaultValue 2 × electionTimeoutMs
    */
   transferMs?: number | undefined

@@ -3,6 +3,7 @@
 import type { Output, Repair, RoleChange } from '../../core/output.js'
 import { peersWithoutEntries } from '../../core/large-messages.js'
 import type { Envelope } from '../../core/messages.js'
+import { heardAt } from '../../core/progress.js'
 import type { CoreView } from '../../core/state.js'
 import { hasQuorum } from '../../core/quorum.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
@@ -24,6 +25,8 @@ import type { StorageLogger, PeerLogger, RunningOptions, NodeRuntime } from '../
  * ms.
  */
 const CLOCK_LAG_MS = 1_000
+/** How long a member may be silent before the leader warns, even if the member stopped gracefully, in ms. */
+const LONG_ABSENCE_MS = 60_000
 
 export class NodeLogger implements StorageLogger, PeerLogger {
   readonly #options: RunningOptions
@@ -40,8 +43,10 @@ export class NodeLogger implements StorageLogger, PeerLogger {
    */
   #hasHandedOver = false
   #lastIndex: LogIndex
-  /** Heartbeat deadline at the last check for lost messages, so that the check runs once per round. */
+  /** Heartbeat deadline at the last check of the peers, so that the check runs once per round. */
   #checkedDeadline = 0
+  /** The members whose current absence has been logged as long. */
+  #longAbsent: readonly NodeId[] = []
 
   constructor(runtime: NodeRuntime) {
     const { options, clock, state } = runtime
@@ -154,13 +159,29 @@ export class NodeLogger implements StorageLogger, PeerLogger {
     this.#logger.info({ term }, `Node ${node} is a FOLLOWER`)
   }
 
-  onPeerLost(peer: NodeId, status: 'closed' | 'reset'): void {
-    const fields = { node: this.#options.id, peer, status }
+  onPeerLost(peer: NodeId, status: 'closed' | 'reset', isPlanned: boolean): void {
     this.#progress.onPeerLost(peer)
-    // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
-    const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
-    if (this.#hasJustWoken) this.#logger.debug(fields, 'Peer unreachable')
-    else if (this.#throttle.allows(`unreachable ${peer}`)) this.#logger[level](fields, 'Peer unreachable')
+    if (isPlanned) this.log('info', 'Peer stopped', { peer }, `stopped ${peer}`)
+    else if (this.#hasJustWoken) this.log('debug', 'Peer unreachable', { peer, status })
+    else this.log(this.#absenceLevel, 'Peer unreachable', { peer, status }, `unreachable ${peer}`)
+  }
+
+  /** Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits. */
+  get #absenceLevel(): 'warn' | 'info' {
+    return tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
+  }
+
+  /** Leader only: logs each long absence once, so that a member that stops and never returns is noticed. */
+  #logLongAbsences(state: CoreView): void {
+    if (this.awakeMs(state.now) < LONG_ABSENCE_MS) return
+    const absent: NodeId[] = []
+    for (const [peer, progress] of state.progress) {
+      const silentMs = Math.round(state.now - heardAt(state, progress))
+      if (peer === this.#options.id || silentMs < LONG_ABSENCE_MS) continue
+      absent.push(peer)
+      if (!this.#longAbsent.includes(peer)) this.log(this.#absenceLevel, 'Peer unreachable', { peer, silentMs })
+    }
+    this.#longAbsent = absent
   }
 
   onRepair({ peer, firstIndex, lastIndex, isRepaired }: Repair): void {
@@ -186,6 +207,7 @@ export class NodeLogger implements StorageLogger, PeerLogger {
     }
     if (state.role !== 'leader' || state.heartbeatDeadline === this.#checkedDeadline) return
     this.#checkedDeadline = state.heartbeatDeadline
+    this.#logLongAbsences(state)
     const peers = peersWithoutEntries(state, settings.electionTimeoutMs)
     if (peers.length === 0 || !this.#throttle.allows(`large ${peers.join()}`)) return
     this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)

@@ -44,6 +44,7 @@ export class MemoryTransport implements Transport {
   readonly #pendingResets = new Set<NodeId>()
   #local: TransportLocal | null = null
   #isStopped = false
+  #hasAnnouncedStop = false
 
   constructor(id: NodeId, exchange: Exchange) {
     this.#id = id
@@ -99,6 +100,10 @@ export class MemoryTransport implements Transport {
     if (!peer.#accepts(this) || !this.#accepts(peer))
       throw new RaftError('RAFT_IDENTITY', 'one of the two nodes refuses the other (RAFT_IDENTITY)')
     return address
+  }
+
+  async announceStop(): Promise<void> {
+    this.#hasAnnouncedStop = true
   }
 
   async stop(): Promise<void> {
@@ -187,7 +192,7 @@ export class MemoryTransport implements Transport {
     const link = this.#links.get(peer.#id)
     if (link?.peer !== peer) return
     this.#links.delete(peer.#id)
-    if (this.#isRunning && link.state === 'met') this.#local?.peerStatus(peer.#id, 'reset')
+    if (this.#isRunning && link.state === 'met') this.#local?.peerStatus(peer.#id, 'reset', peer.#hasAnnouncedStop)
   }
 }
 
