@@ -44,6 +44,8 @@ export const SILENT_SWEEPS: number = 12
 export const KEEP_ALIVE_MS: number = 15_000
 /** Grace period for flushing queued data on stop, in ms. */
 export const STOP_GRACE_MS: number = 500
+/** How long failed dials to a peer cause no warning after it has announced a graceful stop, in ms. */
+export const PLANNED_ABSENCE_MS: number = 60_000
 /** Time after which a peer without connections is evicted, in ms. */
 export const EVICT_AFTER_MS: number = 60_000
 

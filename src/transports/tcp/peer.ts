@@ -4,7 +4,7 @@
 import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
 import { type Frame, Lane, type LaneContext } from './lane.js'
-import { MAX_CONTROL_QUEUED_BYTES } from './limits.js'
+import { MAX_CONTROL_QUEUED_BYTES, PLANNED_ABSENCE_MS } from './limits.js'
 import { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
@@ -21,6 +21,8 @@ export class Peer {
   readonly #lanes: Readonly<Record<LaneName, Lane>>
   readonly #addresses: PeerAddresses
   #isUp = false
+  /** When the peer announced a graceful stop, in ms; -Infinity if it didn't, or has come up since. */
+  #stopNoticeAtMs = Number.NEGATIVE_INFINITY
 
   constructor({ platform, maxQueuedBytes, dial, onDropped }: PeerContext) {
     const peerAddresses = new PeerAddresses(platform)
@@ -40,6 +42,16 @@ export class Peer {
    */
   get isWanted(): boolean {
     return this.#lanes.control.isWanted || this.#lanes.bulk.isWanted
+  }
+
+  /** Records that the peer has announced a graceful stop. */
+  onStopNotice(nowMs: number): void {
+    this.#stopNoticeAtMs = nowMs
+  }
+
+  /** Whether the peer announced a graceful stop so recently that it may just be restarting. */
+  isAbsencePlanned(nowMs: number): boolean {
+    return nowMs - this.#stopNoticeAtMs < PLANNED_ABSENCE_MS
   }
 
   /** Sends a frame on a lane. Returns false if the peer has neither an address nor a connection to respond on. */
@@ -108,6 +120,7 @@ export class Peer {
   }
 
   isEvictable(nowMs: number): boolean {
+    if (this.isAbsencePlanned(nowMs)) return false
     const { control, bulk } = this.#lanes
     return control.isEvictable(nowMs) && bulk.isEvictable(nowMs) && this.#addresses.isEvictable(nowMs)
   }
@@ -122,9 +135,10 @@ export class Peer {
 
   /** Marks the peer as up, and returns whether it was down. */
   #comeUp(): boolean {
-    const wasUp = this.#isUp
+    if (this.#isUp) return false
     this.#isUp = true
-    return !wasUp
+    this.#stopNoticeAtMs = Number.NEGATIVE_INFINITY
+    return true
   }
 
   #eachLane(act: (lane: Lane) => void): void {

@@ -33,6 +33,7 @@ export function probe(socket: TcpSocket, target: DialTarget, owner: ConnectionOw
       each.close({ status: 'closed', counter: null, reason: 'the question is answered' })
     },
     onMessage: () => undefined,
+    onStopNotice: () => undefined,
     onEnded: (_, { reason, counter }) => {
       if (answer.id === null) answer = { id: null, reason, counter }
     },

@@ -212,6 +212,14 @@ export class TcpTransport implements Transport {
   }
 
   /**
+   * Notifies the connected peers that this node is stopping gracefully. Resolves once each has confirmed or
+   * disconnected. For the next minute, they count their failed dials to this node without a warning.
+   */
+  async announceStop(): Promise<void> {
+    await this.#connections?.announceStop()
+  }
+
+  /**
    * Closes all connections, cancels all timers and frees the port. Messages already queued get half a second to be
    * flushed.
    */

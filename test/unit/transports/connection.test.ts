@@ -36,6 +36,7 @@ function connection(): { socket: StuckSocket; connection: Connection; endings: C
     ownHello: () => new Uint8Array(10),
     accept: () => 'b',
     onHint: () => undefined,
+    onStopNotice: () => undefined,
     onEstablished: () => undefined,
     onMessage: () => undefined,
     onEnded: (_, ending) => void endings.push(ending),

@@ -59,10 +59,10 @@ export class ObservedTransport extends TcpTransport {
       receive: (from, message) => {
         if (observer.intercepts?.(from, message) !== true) local.receive(from, message)
       },
-      peerStatus: (id, status) => {
+      peerStatus: (id, status, isPlanned) => {
         if (status === 'up') this.#connected.add(id)
         else this.#connected.delete(id)
-        local.peerStatus(id, status)
+        local.peerStatus(id, status, isPlanned)
         observer.onPeerStatus?.(id, status === 'up')
       },
     })
