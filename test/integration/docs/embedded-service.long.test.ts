@@ -1,4 +1,5 @@
-// Runs the typed service of the embedding guide with the guide's own command lines, unmodified except for the ports.
+// Type-checks and runs the typed service of the embedding guide with the guide's own command lines, unmodified except
+// for the ports.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -8,7 +9,7 @@ import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { read } from '../../unit/docs/references.js'
 import { toJavaScript } from './find-state-machines.js'
-import { cleanUp, freePorts, killOnCleanUp, root } from './samples.js'
+import { cleanUp, freePorts, killOnCleanUp, root, run } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -63,3 +64,20 @@ it('the TypeScript service of the embedding guide replicates writes, admits a fo
   expect(await call('d', 'POST', '/ann/1')).toMatchObject({ code: expect.stringMatching(/^RAFT_/) })
   expect(await stop('SIGINT', 'd')).toEqual([0])
 }, 180_000)
+
+it.each(['typescript', 'typescript-native'])(
+  "the embedding guide's type-check commands accept its samples and the README's in a new folder, with %s",
+  async (compiler) => {
+    const page = read('docs/how-to/embed.md')
+    const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
+    const samples = [...`${page}${read('README.md')}`.matchAll(/```ts\n(\/\/ (\S+\.mts)\n[^]*?)```/g)]
+    for (const [, code = '', name = ''] of samples) writeFileSync(join(cwd, name), code)
+    const tsc = (flags: string) => run(cwd, [join(root, 'node_modules', compiler, 'bin/tsc'), ...flags.split(' ')])
+    const [init = '', check = ''] = [...page.matchAll(/`npx tsc ([^`]+)`/g)].map(([, flags]) => flags)
+    expect(await tsc(init)).toMatchObject({ code: 0 })
+    const { code, printed } = await tsc(`${check} --listFiles`)
+    expect(code, printed).toBe(0)
+    for (const name of ['accounts.mts', 'server.mts', 'counter.mts']) expect(printed).toContain(name)
+  },
+  120_000,
+)
