@@ -74,7 +74,7 @@ console.log(await placeOrder(cluster, order), await placeOrder(cluster, order), 
     page: 'docs/how-to/back-up-and-restore.md',
     part: 'dryRun: true',
     before: `${NODES}
-import { levelStorage as storageOf } from 'helios-raft/level'
+import { walStorage as storageOf } from 'helios-raft/wal'
 const [lone] = founders
 const survivor = await start(lone, { bootstrap: [lone], ...storageOf({ directory: './data' }) })
 await survivor.propose(1)

@@ -168,7 +168,7 @@ describe('documentation samples', () => {
 /** Backs a node up with the functions of the guide, restores it, and adds a second member. */
 const DRILL = `
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
-import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
 import { backUp, restore } from './backup.mjs'
 
 const start = async (id, network, options) => {
@@ -192,7 +192,7 @@ await old.stop()
 const { lastIncludedIndex } = await restore('state.backup', './restored', member)
 console.log('restored index ' + lastIncludedIndex + ', acknowledged ' + index)
 const network = new MemoryNetwork()
-const [a, sumOfA] = await start('a', network, levelStorage({ directory: './restored' }))
+const [a, sumOfA] = await start('a', network, walStorage({ directory: './restored' }))
 const [b, sumOfB] = await start('b', network, memoryStorage())
 await a.ready()
 console.log('sum', await sumOfA())
