@@ -7,7 +7,7 @@ import { Headline } from './headline.js'
 import { Legend } from './legend.js'
 import { Logs } from './logs.js'
 import { OpenedCard, OpenForm } from './opened.js'
-import { SceneCard, ScenePicker } from './scene-card.js'
+import { SceneCard, SceneIntro, ScenePicker } from './scene-card.js'
 import { Stage } from './stage.js'
 import { Story } from './story.js'
 import { Transport } from './transport.js'
@@ -37,6 +37,7 @@ export function App({ desk }: { readonly desk: PageState }): VNode {
         </p>
       )}
       <main>
+        {opened === null ? <SceneIntro desk={desk} /> : null}
         <div class="board">
           <section class="cluster" aria-label="Cluster">
             {headline}

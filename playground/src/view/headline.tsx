@@ -48,7 +48,8 @@ function leadershipSummary(nodes: readonly NodeView[]): { readonly title: string
     const counts = candidates.map(
       ({ id, state }) => `${id} has ${state?.grants.length} of the ${needed} votes it needs`,
     )
-    return { title: 'An election', why: `${counts.join(', ')}.` }
+    const verb = candidates.length === 1 ? 'asks' : 'ask'
+    return { title: `${list(candidates.map(({ id }) => id))} ${verb} for votes`, why: `${counts.join(', ')}.` }
   }
   const up = nodes.filter(({ isUp }) => isUp).length
   if (up * 2 <= nodes.length) {

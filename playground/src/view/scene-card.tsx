@@ -46,6 +46,12 @@ export function ScenePicker({ desk }: { readonly desk: PageState }): VNode {
   )
 }
 
+/** Shows the scene's explanation above the cluster in a narrow window, where the card is below the first screen. */
+export function SceneIntro({ desk }: { readonly desk: PageState }): VNode {
+  const { scene, isRuleBroken } = desk.live.settings
+  return <p class="intro">{textOf(scene, isRuleBroken).about}</p>
+}
+
 export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
   const { settings } = desk.live
   const { scene, isRuleBroken, seed } = settings
@@ -53,7 +59,7 @@ export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
   return (
     <section class="about">
       <h2>{scene.title}</h2>
-      <p>{about}</p>
+      <p class="explanation">{about}</p>
       {scene.rule === undefined ? null : (
         <label class={isRuleBroken ? 'rule broken' : 'rule'}>
           <input

@@ -221,6 +221,20 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
   })
 
+  it("the playground shows a scene's explanation once, on the first screen of a phone and of a desktop", async () => {
+    for (const viewport of [PHONE, DESK]) {
+      const { page } = await playground('#scene=partition', { ...STILL, viewport })
+      const box = await page.getByText('The leader and one follower').filter({ visible: true }).boundingBox()
+      expect(box!.y + box!.height).toBeLessThan(viewport.height)
+    }
+  })
+
+  it("the playground's headline names the candidate during an election, and not another scene", async () => {
+    const { page } = await playground('#scene=partition')
+    await stepUntil(page, /starts an election/)
+    expect(await headline(page)).toMatch(/^n\d asks for votes/)
+  })
+
   it.each(LAYOUTS)(
     "the playground at %s shows the nodes' logs without scrolling in a 1280 × 800 window, and no line between nodes crosses a label",
     async (hash) => {
