@@ -56,6 +56,15 @@ export class KeySpace {
   }
 }
 
+/** Splits a key into the name of its database and the bytes that the application gave. */
+export function splitKey(key: string): { readonly database: string; readonly bytes: Buffer } {
+  const end = key.indexOf('\0')
+  return {
+    database: Buffer.from(key.slice(0, end), 'latin1').toString(),
+    bytes: Buffer.from(key.slice(end + 1), 'latin1'),
+  }
+}
+
 export function contains({ gte, lt }: Range, key: string): boolean {
   return key >= gte && key < lt
 }

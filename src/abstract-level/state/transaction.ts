@@ -1,13 +1,24 @@
 // The reads and writes of one log entry. The writes take effect atomically at the end, so no reader sees a partial
 // result, and the entry can be run again if a read failed for lack of file descriptors.
-import { refuse } from '../../option-checks.js'
+import { refuse, show } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'
-import type { Range } from '../keys.js'
+import { type Range, splitKey } from '../keys.js'
 import type { Writes } from './change-log.js'
 import type { LevelStore } from './level-store.js'
 import { seal, type Sealed, valueOf } from './records.js'
 import type { Entry } from './verified-reads.js'
 import { WriteBuffer } from './write-buffer.js'
+
+/**
+ * Maps a store to a function that is notified of each missing `await`. Only the test tools set it. What `execute` left
+ * running then neither writes nor throws, because an unhandled rejection would end the test run.
+ */
+export const missingAwaitListeners: WeakMap<LevelStore, (text: string) => void> = new WeakMap()
+
+/** The stores for which a missing `await` has been reported as a process warning. */
+const warnedStores = new WeakSet<LevelStore>()
+
+const AWAIT_ADVICE = 'an `await` is missing. Await each `entries()`, and each function that uses the transaction'
 
 export class Transaction {
   readonly #store: LevelStore
@@ -15,7 +26,9 @@ export class Transaction {
   /** The transaction's writes in sorted form; null until the first range read needs them. */
   #buffer: WriteBuffer | null = null
   #failure: { readonly error: unknown } | null = null
-  #hasEnded = false
+  /** The ranges that are being read. */
+  readonly #reading = new Set<Range>()
+  #stage: 'active' | 'returned' | 'failed' = 'active'
 
   constructor(store: LevelStore) {
     this.#store = store
@@ -23,7 +36,7 @@ export class Transaction {
 
   /** Returns a key's value, including this transaction's writes. The caller must not modify the result. */
   get(key: string): Buffer | undefined {
-    this.#checkActive()
+    if (!this.#isActive(key, 'read') && this.#store.opening === null) return undefined
     try {
       const sealed = this.#writes.has(key) ? this.#writes.get(key) : this.#store.getSync(key)
       return sealed === undefined || sealed === null ? undefined : valueOf(sealed)
@@ -34,29 +47,52 @@ export class Transaction {
 
   /** Records a write in the transaction. @param value - null deletes the key */
   set(key: string, value: Uint8Array | null): void {
-    this.#checkActive()
+    if (!this.#isActive(key, 'wrote to')) return
     const sealed = value === null ? null : seal(key, value)
     this.#writes.set(key, sealed)
     this.#buffer?.set(key, sealed)
   }
 
   entries(range: Range, limit: number): Promise<readonly Entry[]> {
-    this.#checkActive()
-    const entries = this.#read(range, limit).catch((error: unknown) => this.#fail(error))
+    if (!this.#isActive(range.gte, 'read')) return new Promise(ignore)
+    this.#reading.add(range)
+    const entries = this.#read(range, limit)
+      .catch((error: unknown) => this.#fail(error))
+      .finally(() => {
+        this.#reading.delete(range)
+        return this.#stage !== 'active' && missingAwaitListeners.has(this.#store) ? new Promise(ignore) : undefined
+      })
     // Avoid an unhandled rejection if the application throws before it awaits the read.
     entries.catch(ignore)
     return entries
   }
 
   /**
-   * Ends the transaction and returns its writes.
+   * Ends the transaction after its command has returned, and returns its writes.
    * @throws the error of a failed read, even if the application caught it. The same read succeeded on the other nodes,
    * so continuing would make the replicas diverge.
    */
   end(): Writes {
-    this.#hasEnded = true
+    this.#stage = this.#failure === null ? 'returned' : 'failed'
     if (this.#failure !== null) throw this.#failure.error
+    // Don't throw, because the entry is committed: a program that never needed the read could not replay its log.
+    const [unread] = this.#reading
+    if (unread !== undefined) this.#report(`\`execute\` returned while it was reading ${nameOf(unread.gte)}`)
     return this.#writes
+  }
+
+  /**
+   * Ends the transaction after its command has thrown.
+   * @throws the error of a failed read, which takes precedence; otherwise the command's error
+   */
+  abort(error: unknown): never {
+    this.#stage = 'failed'
+    if (this.#failure !== null) throw this.#failure.error
+    const [unread] = this.#reading
+    // Using the promise of a read as if it were the entries throws a TypeError.
+    if (unread === undefined || !(error instanceof TypeError)) throw error
+    const hint = `\`execute\` was still reading ${nameOf(unread.gte)}, so an \`await\` may be missing before \`entries()\``
+    throw new TypeError(`${error.message} (${hint})`, { cause: error })
   }
 
   async #read(range: Range, limit: number): Promise<readonly Entry[]> {
@@ -79,8 +115,28 @@ export class Transaction {
     throw error
   }
 
-  #checkActive(): void {
-    if (this.#hasEnded)
-      refuse('the transaction has ended: use it only until `execute` returns, and await what `execute` starts')
+  /**
+   * Returns whether the transaction is still active.
+   * @throws RaftError RAFT_INVALID_OPTION instead of returning false, unless a test tool listens
+   */
+  #isActive(key: string, action: 'read' | 'wrote to'): boolean {
+    if (this.#stage === 'active') return true
+    const text = `the transaction has ended, but \`execute\` then ${action} ${nameOf(key)}, which had no effect`
+    if (this.#stage === 'returned') this.#report(text)
+    return missingAwaitListeners.has(this.#store) ? false : refuse(`${text}: ${AWAIT_ADVICE}`)
   }
+
+  /** Reports a missing `await`. An error isn't enough, because the promise that it rejects has no one waiting for it. */
+  #report(problem: string): void {
+    const text = `${problem}: ${AWAIT_ADVICE}`
+    const listener = missingAwaitListeners.get(this.#store)
+    if (listener !== undefined) return listener(text)
+    if (!warnedStores.has(this.#store)) process.emitWarning(text, 'HeliosRaftWarning')
+    warnedStores.add(this.#store)
+  }
+}
+
+/** Names the database of a key. The key itself is omitted, because keys are application data. */
+function nameOf(key: string): string {
+  return `the database ${show(splitKey(key).database)}`
 }
