@@ -179,12 +179,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       this.#store.write(context.index, writes)
       return result
     }
-    const fail = (error: unknown): never => {
-      // If a read failed, `transaction.end()` throws the read's error, which takes precedence over the error that the
-      // application threw.
-      transaction.end()
-      throw error
-    }
+    const fail = (error: unknown): never => transaction.abort(error)
     let result: Result | Promise<Result>
     try {
       result = isWriteCommand(command)

@@ -1,7 +1,7 @@
 // Tests custom commands on a LevelState, and its snapshots and stored formats.
 import { createHash } from 'node:crypto'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelError } from '../../../src/abstract-level/errors.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
@@ -25,6 +25,14 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
 
 async function* inPieces(bytes: Buffer, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+}
+
+/** Returns the texts of the process warnings that the current test causes. */
+function recordWarnings(): unknown[] {
+  const warnings: unknown[] = []
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(text))
+  onTestFinished(() => spy.mockRestore())
+  return warnings
 }
 
 describe('a command of a LevelState', () => {
@@ -100,10 +108,39 @@ describe('a command of a LevelState', () => {
     expect(await driver.level().get('key')).toBeUndefined()
   })
 
-  it("a LevelState command can't use its transaction after it has returned", async () => {
+  it('a LevelState command that uses its transaction after it has returned gets an error, and one warning names the missing await', async () => {
+    const warnings = recordWarnings()
     const driver = await Driver.open(new Scripted())
     const kept = (await run(driver, (transaction) => transaction)) as LevelTransaction
-    expect(() => kept.database('db').put('key', 'value')).toThrow(/transaction has ended/)
+    expect(() => kept.database('db').put('key', 'value')).toThrow(/transaction has ended.+an `await` is missing/)
+    expect(() => kept.database('db').get('key')).toThrow(/then read the database 'db'/)
+    expect(warnings).toEqual([expect.stringMatching(/then wrote to the database 'db'.+an `await` is missing/)])
+  })
+
+  it('a LevelState command that returns during a range read takes effect, with a warning that names the missing await', async () => {
+    const warnings = recordWarnings()
+    const driver = await Driver.open(new Scripted())
+    await run(driver, (transaction) => transaction.database('db').entries())
+    expect(warnings).toEqual([])
+    let reading: Promise<unknown> | undefined
+    await run(driver, (transaction) => {
+      reading = transaction.database('db').entries()
+      transaction.database('db').put('key', 'value')
+    })
+    await reading
+    expect(driver.state.database('db').get('key')).toBe('value')
+    expect(warnings).toEqual([expect.stringMatching(/while it was reading the database 'db': an `await` is missing/)])
+  })
+
+  it('a LevelState command that iterates over the promise of entries() fails with an error that names the missing await', async () => {
+    const driver = await Driver.open(new Scripted())
+    let reading: unknown
+    const running = run(driver, (transaction) => {
+      reading = transaction.database('db').entries()
+      return [...(reading as [])]
+    })
+    await expect(running).rejects.toThrow(/not iterable.+the database 'db', so an `await` may be missing/)
+    await reading
   })
 
   it.each([
