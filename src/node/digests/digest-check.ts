@@ -12,7 +12,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 /** Interval between two comparisons, in election timeouts. */
 const INTERVAL_TIMEOUTS = 20
 /** Maximum length of a valid digest, in characters. */
-const MAX_DIGEST_LENGTH = 256
+export const MAX_DIGEST_LENGTH = 256
 
 /** The node runtime, plus the callback that `DigestCheck` uses to report a divergence. */
 export interface DigestCheckRuntime extends NodeRuntime {
