@@ -1,14 +1,15 @@
 // Reapplies a log to fresh state machines and puts them through the scenarios that nodes face: two apply the same
 // commands, one is restored from a snapshot midway, and a lagging one installs a snapshot. A difference is reported by
 // its name in the user's program.
-import { isDeepStrictEqual } from 'node:util'
+import { inspect, isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { type Contrast, differenceOf, print } from './difference.js'
+import { type Contrast, differenceOf, exactDifferenceOf, Printed, print, printPair } from './difference.js'
 import { detectImpurity } from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
+import { hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
 
 /**
  * Maximum number of commands to reapply. Cutting a longer log short is safe, because any prefix of a log is also a
@@ -26,6 +27,13 @@ const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restor
 /** Hint added to the error message when a field differs but the snapshots don't. */
 const UNSEEN = ' (if this field is not state, use the `digest` option to define what is)'
 
+const STALE_CACHE = '. Does something of the older state survive the restore, such as a cache?'
+
+/** Explains a state machine's own digest that differs although no other difference was found. */
+export const DIGEST_ADVICE: string =
+  ', although the states seem equal, so nodes would report a divergence: compute it only from what a snapshot holds, ' +
+  'and in a fixed order'
+
 export interface MachineUnderTest {
   /** Creates a new state machine on each call. */
   readonly create: () => AnyStateMachine
@@ -36,6 +44,8 @@ export interface MachineUnderTest {
   readonly digest: ((stateMachine: AnyStateMachine) => unknown) | null
   /** Whether nodes take snapshots, in which case `snapshot` and `restore` are tested too. @defaultValue true */
   readonly takesSnapshots?: boolean
+  /** The method in which the user applies commands, for messages. @defaultValue 'apply' */
+  readonly method?: 'apply' | 'execute'
   /** The user's queries, keyed by name. */
   readonly questions?: ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown>
 }
@@ -81,16 +91,21 @@ export async function findMutatedResult({
   log,
 }: Pick<MachineUnderTest, 'create' | 'log'>): Promise<string | null> {
   const replica = new Replica(create())
-  const given: { readonly answer: unknown; readonly text: string; readonly tell: (now: string) => string }[] = []
+  const given: {
+    readonly command: LoggedCommand
+    readonly answer: unknown
+    readonly first: Printed
+    readonly text: string
+  }[] = []
   for (const command of log.slice(0, MAX_COMMANDS)) {
     const answer = await replica.apply(command)
-    const [asked, first] = [print(command.decode()), print(answer)]
-    const tell = (now: string): string => `the answer to ${asked} ${BEFORE_AND_AFTER(first, now)} after later commands`
-    given.push({ answer, text: textOfState(answer), tell })
+    given.push({ command, answer, first: new Printed(answer), text: textOfState(answer) })
   }
   const changed = given.find(({ answer, text }) => textOfState(answer) !== text)
   if (changed === undefined) return null
-  return `${changed.tell(print(changed.answer))}: \`apply\` must return a copy of any object that it mutates later`
+  const change = BEFORE_AND_AFTER(...printPair([changed.first, changed.answer]))
+  const advice = '`apply` must return a copy of any object that it mutates later'
+  return `the answer to ${print(changed.command.decode())} ${change} after later commands: ${advice}`
 }
 
 /**
@@ -98,6 +113,7 @@ export async function findMutatedResult({
  * match.
  */
 export function compareStates(tried: MachineUnderTest, replicas: readonly [Replica, Replica]): Promise<string | null> {
+  replicas[1].moveTo(replicas[0])
   return new Trial(tried).stateThatDiffers(replicas, BEFORE_AND_AFTER)
 }
 
@@ -111,14 +127,14 @@ class Trial {
 
   /** Applies the log to two state machines with different clocks, and compares them. */
   async compareTwins(): Promise<string | null> {
-    const { log } = this.#tried
+    const { log, method = 'apply' } = this.#tried
     const [one, other] = [await this.#create(), await this.#create()]
     const read = new Set<string>()
     const answers = await detectImpurity(read, () => resultsOf(one, log))
     const others = await detectImpurity(new Set(), () => resultsOf(other, log), OTHER_CLOCK_MS)
     const error = answers.at(-1)
     if (error instanceof Thrown)
-      return `\`apply\` threw '${error.message}', which stops the node: to refuse a command, return a value`
+      return `\`${method}\` threw '${error.message}', which stops the node: to refuse a command, return a value`
     const difference =
       resultThatDiffers(log, [answers, others], ON_TWO_NODES) ??
       (await this.stateThatDiffers([one, other], ON_TWO_NODES))
@@ -130,7 +146,7 @@ class Trial {
     const advice = sources.includes('clock')
       ? 'use `context.timestamp`'
       : 'draw them before you propose, and put them into the command'
-    return `\`apply\` reads ${sources}, so nodes that applied the same commands differ: ${difference}. Instead, ${advice}`
+    return `\`${method}\` reads ${sources}, so nodes that applied the same commands differ: ${difference}. Instead, ${advice}`
   }
 
   /** Tests `restore` as on a restarting node, and as on a lagging node that installs a snapshot. */
@@ -143,14 +159,17 @@ class Trial {
     const fault =
       (await this.#restore(restarted, original, 'after `restore`')) ??
       (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,')) ??
-      (await this.#continueAndCompare(original, restarted, log.slice(middle)))
+      (await this.#continueAndCompare(original, log.slice(middle), [
+        { replica: restarted, when: 'after `restore`' },
+        { replica: lagging, when: 'after `restore` over an older state,', hint: STALE_CACHE },
+      ]))
     if (fault !== null) return fault
     await this.#release(lagging)
     return (
       (await this.#restore(await this.#create(), original, 'after `restore`')) ??
       // Apply the same commands a second time, because state that the snapshot omitted may only affect a repeated
       // command.
-      (await this.#continueAndCompare(original, restarted, continued(log)))
+      (await this.#continueAndCompare(original, continued(log), [{ replica: restarted, when: 'after `restore`' }]))
     )
   }
 
@@ -173,23 +192,32 @@ class Trial {
 
   async #continueAndCompare(
     original: Replica,
-    restored: Replica,
     log: readonly LoggedCommand[],
+    restored: readonly { readonly replica: Replica; readonly when: string; readonly hint?: string }[],
   ): Promise<string | null> {
-    const [answers, others] = [await resultsOf(original, log), await resultsOf(restored, log)]
-    const difference =
-      resultThatDiffers(log, [answers, others], WITHOUT_AND_WITH) ??
-      (await this.stateThatDiffers([original, restored], WITHOUT_AND_WITH))
-    return difference === null
-      ? null
-      : `after \`restore\` and further commands the state machine differs: ${difference}`
+    const answers = await resultsOf(original, log)
+    for (const { replica, when, hint = '' } of restored) {
+      const difference =
+        resultThatDiffers(log, [answers, await resultsOf(replica, log)], WITHOUT_AND_WITH) ??
+        (await this.stateThatDiffers([original, replica], WITHOUT_AND_WITH))
+      if (difference !== null) return `${when} and further commands the state machine differs: ${difference}${hint}`
+    }
+    return null
   }
 
   async stateThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
+    const difference = await this.#contentThatDiffers([one, other], contrast)
+    if (difference !== null) return difference
+    const digests = [await one.digest(), await other.digest()] as const
+    if (isDeepStrictEqual(...digests)) return null
+    return `the state machine's \`digest\` ${contrast(...printPair(digests))}${DIGEST_ADVICE}`
+  }
+
+  async #contentThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const { digest, questions = new Map() } = this.#tried
     if (digest !== null) {
       const values = [await digest(one.stateMachine), await digest(other.stateMachine)] as const
-      return isDeepStrictEqual(...values) ? null : (differenceOf('digest', values, contrast) ?? 'the digests differ')
+      return isDeepStrictEqual(...values) ? null : exactDifferenceOf('digest', values, contrast)
     }
     // Fields that differ but may be harmless caches, each with a description of its difference. Such a field is
     // reported as a bug only if query results or snapshots differ too.
@@ -221,7 +249,7 @@ class Trial {
     // Report no difference if two snapshots of the same replica already differ (they may embed a timestamp or counter),
     // or if the replicas' snapshots hold the same bytes in another order.
     if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
-    return `what \`snapshot\` gives ${contrast(printBytes(first), printBytes(second))}`
+    return await snapshotDifferenceOf('what `snapshot` gives', [first, second], contrast)
   }
 
   /**
@@ -260,7 +288,11 @@ function cacheWarningOf(name: string): string {
 }
 
 /** Stands in for the result of an `apply` that threw. */
-class Thrown extends Error {}
+class Thrown extends Error {
+  [inspect.custom](): string {
+    return `the error ${print(this.message)}`
+  }
+}
 
 /** Applies the log and returns the results. If `apply` throws, its error is the last item. */
 async function resultsOf(replica: Replica, log: readonly LoggedCommand[]): Promise<unknown[]> {
@@ -282,7 +314,7 @@ function resultThatDiffers(
 ): string | null {
   const at = answers.findIndex((answer, number) => !isDeepStrictEqual(answer, others[number]))
   if (at < 0) return null
-  return `the answer to ${print(log[at]?.decode())} ${contrast(print(answers[at]), print(others[at]))}`
+  return `the answer to ${print(log[at]?.decode())} ${contrast(...printPair([answers[at], others[at]]))}`
 }
 
 /**
@@ -298,29 +330,14 @@ function mayBeCaches(one: unknown, other: unknown): boolean {
   })
 }
 
-/** Returns a copy of the log's commands with indexes and timestamps that continue after its last entry. */
+/** Returns a copy of the log's commands with indexes and timestamps that continue after its last entry, and its version. */
 function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
-  const { index = 0, timestamp = 0, term = 0 } = log.at(-1)?.context ?? {}
-  return log.map(({ decode, context }, at) => {
-    return { decode, context: { ...context, term, index: index + at + 1, timestamp: timestamp + at + 1 } }
+  const { index = 0, timestamp = 0, term = 0, version = 1 } = log.at(-1)?.context ?? {}
+  return log.map(({ decode }, at) => {
+    return { decode, context: { term, version, index: index + at + 1, timestamp: timestamp + at + 1 } }
   })
 }
 
 function laterSnapshot(replica: Replica): Promise<Uint8Array> {
   return detectImpurity(new Set(), () => replica.snapshot(), OTHER_CLOCK_MS)
-}
-
-/** Returns whether both arrays contain the same bytes, in any order. */
-function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  if (one.length !== other.length) return false
-  const counts = new Int32Array(256)
-  for (const byte of one) counts[byte] = (counts[byte] as number) + 1
-  for (const byte of other) counts[byte] = (counts[byte] as number) - 1
-  return counts.every((count) => count === 0)
-}
-
-function printBytes(bytes: Uint8Array): string {
-  if (bytes.length === 0) return 'empty'
-  const text = new TextDecoder().decode(bytes)
-  return /[\p{Cc}\u{FFFD}]/u.test(text) ? print(bytes) : print(text)
 }

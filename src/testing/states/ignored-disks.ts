@@ -1,5 +1,6 @@
 // Finds state machines whose `disk` property implements only part of `StateDisk`. A node ignores most such properties,
 // because older programs may use the name `disk` for something else.
+import { nameOfPart, partsByPath } from './parts.js'
 
 const METHODS = ['open', 'commit', 'close'] as const
 
@@ -17,14 +18,14 @@ export interface IgnoredDisk {
  * Returns the incomplete `disk` properties of a state machine and, if it was made by `combine`, of its sub-state
  * machines.
  */
-export function findIgnoredDisks(machine: object, path: readonly string[] = []): readonly IgnoredDisk[] {
-  const { disk, parts, through } = machine as { disk?: unknown; parts?: Record<string, object>; through?: unknown }
-  if (typeof through === 'function' && parts !== undefined)
-    return Object.entries(parts).flatMap(([name, part]) => findIgnoredDisks(part, [...path, name]))
+export function findIgnoredDisks(machine: object): readonly IgnoredDisk[] {
+  return [...partsByPath(machine)].flatMap(([path, part]) => ignoredDiskOf(part, nameOfPart(path)))
+}
+
+function ignoredDiskOf({ disk }: { readonly disk?: unknown }, owner: string): readonly IgnoredDisk[] {
   if (typeof disk !== 'object' || disk === null) return []
   const missing = METHODS.filter((method) => typeof (disk as Record<string, unknown>)[method] !== 'function')
   if (missing.length === 0 || missing.length === METHODS.length) return []
-  const owner = path.length === 0 ? 'the state machine' : `the part '${path.join('/')}'`
   const text =
     `the \`disk\` of ${owner} has no method ${missing.map((name) => `\`${name}\``).join(' or ')}, so a node ignores it and ` +
     'never opens or commits it: implement `open`, `commit` and `close`, or rename the member if it is something else'

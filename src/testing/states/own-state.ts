@@ -27,10 +27,13 @@ const OPEN_CLASSES = new WeakSet<object>()
 
 /** Returns the state machine's fields by name, excluding functions. */
 export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
+  return new Map([...allFieldsOf(machine)].filter(([name]) => !NOT_STATE.test(name)))
+}
+
+/** Like `ownStateOf`, but includes the fields that are named like caches and counters. */
+export function allFieldsOf(machine: object): ReadonlyMap<string, unknown> {
   const fields = [...fieldsOf(machine), ...hiddenFieldsOf(machine)]
-  return new Map(
-    fields.filter(([name, value]) => !NOT_STATE.test(name) && typeof value !== 'function' && !isApplyContext(value)),
-  )
+  return new Map(fields.filter(([, value]) => typeof value !== 'function' && !isApplyContext(value)))
 }
 
 /**

@@ -23,7 +23,7 @@ export class ContractViolation extends Error {}
 export class Replica {
   readonly stateMachine: AnyStateMachine
   readonly #atFirst: ReadonlyMap<string, string | null>
-  #last: ApplyContext = { index: 0, term: 0, timestamp: 0 }
+  #last: ApplyContext = { index: 0, term: 0, timestamp: 0, version: 1 }
 
   constructor(stateMachine: AnyStateMachine) {
     this.stateMachine = stateMachine
@@ -48,20 +48,35 @@ export class Replica {
 
   /**
    * Returns the state machine's fields that `apply` has changed, by name. Only these count as state, unlike bookkeeping
-   * set by `restore`, for example. Fields that just hold the last entry's index or timestamp are excluded, because the
-   * next `apply` supplies those again.
+   * set by `restore`, for example. Fields that just hold the last entry's index, timestamp or version are excluded,
+   * because the next `apply` supplies those again.
    */
   changed(): ReadonlyMap<string, unknown> {
     const isChanged = ([name, value]: readonly [string, unknown]): boolean =>
       value !== this.#last.index &&
       value !== this.#last.timestamp &&
+      !(value === this.#last.version && /version/i.test(name)) &&
       textOfState(value) !== (this.#atFirst.get(name) ?? textOfState(undefined))
     return new Map([...ownStateOf(this.stateMachine)].filter(isChanged))
   }
 
+  /** Records that the state machine has reached the log position of `other`, such as by a restore. */
+  moveTo(other: Replica): void {
+    this.#last = other.#last
+  }
+
+  /** Returns the state machine's own digest, or undefined if it has none. Throws if `digest` does. */
+  async digest(): Promise<unknown> {
+    try {
+      return await this.stateMachine.digest?.({ version: this.#last.version ?? 1 })
+    } catch (error) {
+      throw new ContractViolation(`\`digest\` threw '${textOf(error)}', so nodes can't compare their states`)
+    }
+  }
+
   /** Takes a snapshot and returns its bytes. Throws if `snapshot` fails or yields anything other than bytes. */
   async snapshot(): Promise<Uint8Array> {
-    const { index, term, version } = this.#last
+    const { index, term, version = 1 } = this.#last
     const { signal } = new AbortController()
     const chunks: Uint8Array[] = []
     try {
@@ -69,7 +84,7 @@ export class Replica {
       for await (const chunk of snapshotChunks(given)) {
         if (!isBytes(chunk))
           throw new ContractViolation(`\`snapshot\` must yield Uint8Array, and yielded ${kindOf(chunk)}`)
-        chunks.push(chunk.slice())
+        chunks.push(new Uint8Array(chunk))
       }
     } catch (error) {
       if (error instanceof ContractViolation) throw error
@@ -84,7 +99,8 @@ export class Replica {
    * @param chunkBytes - chunk size, which varies between stores and transports
    */
   async restore(bytes: Uint8Array, of: Replica, chunkBytes: number): Promise<string | null> {
-    const { index, term, timestamp, version = 1 } = (this.#last = of.#last)
+    this.moveTo(of)
+    const { index, term, timestamp, version = 1 } = this.#last
     const meta: SnapshotMeta = {
       lastIncludedIndex: index,
       lastIncludedTerm: term,

@@ -104,6 +104,14 @@ class Appends extends Stock {
   }
 }
 
+class StaleCache extends Stock {
+  readonly cache = new Map<string, unknown>()
+  override apply(change: Change) {
+    this.items.set(change.item, this.cache.get(change.item) ?? this.items.get(change.item))
+    this.cache.set(change.item, super.apply(change))
+  }
+}
+
 class Tree {
   readonly shape: string
   constructor(shape: string) {
@@ -184,6 +192,11 @@ describe('findFault on faulty state machines', () => {
       'merges a snapshot into its old state',
       () => new Appends(),
       /^after `restore` over an older state.*: `items.get\('nuts'\)` was \d+ and is \d+$/,
+    ],
+    [
+      'keeps its cache across a restore',
+      () => new StaleCache(),
+      /^after `restore` over an older state, and further commands .*`items.get\('nuts'\)`.* such as a cache\?$/,
     ],
     [
       'yields strings instead of bytes',
@@ -271,6 +284,22 @@ describe('findFault on correct state machines', () => {
   ])('the state machine checker (findFault) reports no problem for a state machine that %s', async (_, create) => {
     expect(await find(create)).toEqual({ fault: null, warnings: [] })
   })
+
+  it('the state machine checker (findFault) never lowers the version when it applies a log a second time', async () => {
+    const upgraded = log.map(({ decode, context }, at) => ({
+      decode,
+      context: { ...context, version: at < 3 ? 1 : 2 },
+    }))
+    const versions: number[][] = []
+    const create = () => {
+      const seen = versions[versions.push([]) - 1]!
+      return { ...closure(true)(), apply: (_: Change, { version }: ApplyContext) => void seen.push(version!) }
+    }
+    expect((await findFault({ create, log: upgraded, digest: null })).fault).toBeNull()
+    expect(versions.some((seen) => seen.length === 2 * log.length)).toBe(true)
+    for (const seen of versions) expect(seen).toEqual(seen.toSorted())
+  })
+
   it('the state machine checker (findFault) only warns, and does not fail, if restore() loses a field that may be just a cache', async () => {
     const squares = also((self, { by }) => self.squares.set(by, by * by), {
       squares: new Map(),

@@ -1,0 +1,127 @@
+// Describes how two snapshots differ. The formats of `combine`, `LevelState` and `createStateMachine` are decoded, so
+// that the description names the part, and the key or field. Any other snapshot is compared as bytes.
+import { splitKey } from '../../abstract-level/keys.js'
+import { valueOf } from '../../abstract-level/state/records.js'
+import { decodeSnapshot } from '../../abstract-level/state/snapshot-format.js'
+import { isRaftError } from '../../errors.js'
+import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
+import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
+import { createStateMachine } from '../../state-machines/create-state-machine.js'
+import { readTable, SectionReader } from '../../state-machines/sections.js'
+import { equalBytes } from '../../values.js'
+import { type Contrast, exactDifferenceOf, type Pair, print, printBytes, printPair } from './difference.js'
+
+/** The snapshot of one state machine that isn't combined. */
+export interface PartSnapshot {
+  readonly bytes: Uint8Array
+  /** The part's active version; 0 if it is unused, or isn't a part. */
+  readonly version: number
+}
+
+/**
+ * Describes the first difference, or returns null if the bytes are equal.
+ * @param name - what to call a snapshot whose format is unknown
+ */
+export async function snapshotDifferenceOf(
+  name: string,
+  snapshots: Pair<Uint8Array>,
+  contrast: Contrast,
+): Promise<string | null> {
+  if (equalBytes(...snapshots)) return null
+  const [parts, others] = [await splitSnapshot(snapshots[0]), await splitSnapshot(snapshots[1])]
+  for (const [path, { bytes }] of parts) {
+    const other = others.get(path)?.bytes ?? bytes
+    if (!equalBytes(bytes, other)) return inPart(path, await partDifferenceOf(name, [bytes, other], contrast))
+  }
+  for (const [path, { version }] of parts) {
+    const other = others.get(path)?.version ?? version
+    if (version !== other) return inPart(path, `the active version ${contrast(String(version), String(other))}`)
+  }
+  return `${name} ${contrast(...printPair(snapshots))}`
+}
+
+/** Returns the snapshot of each part by its path, such as `shop/orders`. A snapshot that isn't combined has the path ''. */
+export async function splitSnapshot(bytes: Uint8Array, version = 0): Promise<ReadonlyMap<string, PartSnapshot>> {
+  const parts = await unlessOtherFormat(async () => {
+    const pieces = new ChunkBuffer(snapshotChunks(bytes), 'the snapshot')
+    const found = new Map<string, PartSnapshot>()
+    for (const section of await readTable(pieces)) {
+      const inner = await splitSnapshot(await readAll(new SectionReader(pieces, false).chunks()), section.version)
+      for (const [path, part] of inner) found.set(path === '' ? section.name : `${section.name}/${path}`, part)
+    }
+    return found
+  })
+  return parts ?? new Map([['', { bytes, version }]])
+}
+
+/** Prefixes a description with the part that it is about, if there is one. */
+export function inPart(path: string, text: string): string {
+  return path === '' ? text : `in the part '${path}', ${text}`
+}
+
+/** Returns whether both arrays contain the same bytes, in any order. */
+export function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  if (one.length !== other.length) return false
+  const counts = new Int32Array(256)
+  for (const byte of one) counts[byte] = (counts[byte] as number) + 1
+  for (const byte of other) counts[byte] = (counts[byte] as number) - 1
+  return counts.every((count) => count === 0)
+}
+
+async function partDifferenceOf(name: string, snapshots: Pair<Uint8Array>, contrast: Contrast): Promise<string> {
+  const [level, otherLevel] = [await decodeLevel(snapshots[0]), await decodeLevel(snapshots[1])]
+  if (level !== null && otherLevel !== null) return levelDifferenceOf([level, otherLevel], contrast)
+  const [state, otherState] = [await decodePlain(snapshots[0]), await decodePlain(snapshots[1])]
+  if (state !== null && otherState !== null) return exactDifferenceOf('state', [state, otherState], contrast)
+  return `${name} ${contrast(...printPair(snapshots))}`
+}
+
+interface LevelContent {
+  readonly values: ReadonlyMap<string, Uint8Array>
+  readonly digest: string
+}
+
+function levelDifferenceOf([one, other]: Pair<LevelContent>, contrast: Contrast): string {
+  for (const key of [...new Set([...one.values.keys(), ...other.values.keys()])].sort()) {
+    const [value, otherValue] = [one.values.get(key), other.values.get(key)]
+    const isInBoth = value !== undefined && otherValue !== undefined
+    if (isInBoth && equalBytes(value, otherValue)) continue
+    const texts = isInBoth ? printPair([value, otherValue]) : ([printStored(value), printStored(otherValue)] as const)
+    const { database, bytes } = splitKey(key)
+    return `the key ${printBytes(bytes)} of the database ${print(database)} ${contrast(texts[0], texts[1])}`
+  }
+  const cause = 'the keys and values are equal, but the writes that led to them differ, if only in their order'
+  return `the digest ${contrast(one.digest, other.digest)} (${cause})`
+}
+
+function printStored(value: Uint8Array | undefined): string {
+  return value === undefined ? 'missing' : printBytes(value)
+}
+
+function decodeLevel(bytes: Uint8Array): Promise<LevelContent | null> {
+  return unlessOtherFormat(async () => {
+    const values = new Map<string, Uint8Array>()
+    const { hash, index } = await decodeSnapshot(snapshotChunks(bytes), async (entries) => {
+      for (const [key, sealed] of entries) values.set(key, valueOf(sealed))
+    })
+    return { values, digest: `${hash.toString(16)}@${index}` }
+  })
+}
+
+function decodePlain(bytes: Uint8Array): Promise<object | null> {
+  return unlessOtherFormat(async () => {
+    const machine = createStateMachine({ initialState: {}, apply: () => undefined })
+    const position = { lastIncludedIndex: 0, lastIncludedTerm: 0, lastIncludedTimestamp: 0, configurationIndex: 0 }
+    await machine.restore(snapshotChunks(bytes), { ...position, configuration: { members: [], votersOutgoing: [] } })
+    return machine.state
+  })
+}
+
+async function unlessOtherFormat<T>(decode: () => Promise<T>): Promise<T | null> {
+  try {
+    return await decode()
+  } catch (error) {
+    if (isRaftError(error, 'RAFT_VERSION', 'RAFT_CORRUPTION')) return null
+    throw error
+  }
+}
