@@ -1,9 +1,11 @@
 // Conformance cases for StateMachine, one per rule of its contract in interfaces/state-machine.ts: two instances that
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
+import { Printed, printPair } from '../states/difference.js'
 import { findFault } from '../states/find-fault.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
+import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
@@ -20,18 +22,20 @@ const applying: readonly StateMachineCase[] = [
     contract: 'apply depends only on its commands, and a snapshot holds the whole state',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const { fault, warnings } = await findFault(fixture.underTest(log))
+      const { fault, warnings } = await findFault(await fixture.underTest(log))
       if (fault !== null) throw new Error(fault)
       warnOnce(warnings)
     },
   }),
+  ...HOOK_CASES,
   rule({
     name: 'apply reads no clock and draws no random numbers',
     contract: DETERMINISTIC,
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
       const { impurities } = await fixture.applied(log)
-      if (impurities.size > 0) throw new Error(`apply read ${[...impurities].join(' and ')}`)
+      if (impurities.size > 0)
+        throw new Error(`${(await fixture.traits()).method} read ${[...impurities].join(' and ')}`)
     },
   }),
   rule({
@@ -54,10 +58,12 @@ const applying: readonly StateMachineCase[] = [
     body: async (fixture, log) => {
       const replica = await fixture.create()
       for (const command of log) {
-        const [given, pristine] = [fixture.decode(command), fixture.decode(command)]
-        await replica.applyDecoded(given)
+        const proposal = replica.propose(command)
+        const [given, pristine] = [proposal.decode?.(), proposal.decode?.()]
+        await replica.applyProposal(proposal, given)
         if (isDeepStrictEqual(given, pristine)) continue
-        throw new Error(`apply changed its command to ${fixture.print(given)}, it was ${fixture.print(pristine)}`)
+        const [now, before] = printPair([given, pristine])
+        throw new Error(`${(await fixture.traits()).method} changed its command to ${now}, it was ${before}`)
       }
     },
   }),
@@ -68,8 +74,9 @@ const applying: readonly StateMachineCase[] = [
     body: async (fixture, { log, next }) => {
       const [replica, twin] = [await fixture.create(), await fixture.applied(log)]
       for (const command of log) {
-        const given = fixture.decode(command)
-        await replica.applyDecoded(given)
+        const proposal = replica.propose(command)
+        const given = proposal.decode?.()
+        await replica.applyProposal(proposal, given)
         scribble(given)
       }
       const what = 'after the bytes of each command were overwritten once it was applied'
@@ -81,18 +88,16 @@ const applying: readonly StateMachineCase[] = [
     contract: 'the result of apply is handed to the caller of propose: it is a value, not a view of the state',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const results: unknown[] = []
+      const results: { readonly result: unknown; readonly first: Printed; readonly text: string }[] = []
       const replica = await fixture.create()
-      const printed: string[] = []
       for (const command of log) {
-        const result = await replica.apply(command)
-        results.push(result)
-        printed.push(fixture.fc.stringify(result))
-        results.forEach((earlier, at) => {
-          const now = fixture.fc.stringify(earlier)
-          if (now === printed[at]) return
-          const change = `the result of command ${at + 1} was ${printed[at]}, it became ${now}`
-          throw new Error(`${change} when command ${results.length} was applied`)
+        const given = await replica.apply(command)
+        results.push({ result: given, first: new Printed(given), text: fixture.fc.stringify(given) })
+        results.forEach(({ result, first, text }, at) => {
+          if (fixture.fc.stringify(result) === text) return
+          const [before, now] = printPair([first, result])
+          const change = `the result of command ${at + 1} was ${before}, it became ${now}`
+          throw new Error(`${change} when command ${results.length} was applied: return a copy`)
         })
       }
     },
@@ -109,6 +114,7 @@ export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [
   ...DISK_COMMIT_CASES,
   ...SNAPSHOT_CASES,
   ...DISK_SNAPSHOT_CASES,
+  ...COVERAGE_CASES,
 ]
 
 /** Recursively overwrites all byte arrays in a value. */

@@ -17,6 +17,8 @@ const LAGGING = { ...MANUAL, isLagging: true } as const
 
 const ONLY_COMMIT = 'nothing that apply or restore does survives a crash before commit'
 const UP_TO_THE_CALL = 'commit stores the changes up to its call; apply continues meanwhile, for the next commit'
+const IN_TRANSACTION = 'a LevelState must keep all of its state in the transaction, not in fields or variables'
+const IN_SNAPSHOT = ', and any other part must hold all of its state in its snapshot, and read no other part'
 const STAGED = 'build the restored state next to the old one, starting from nothing, and switch to it in `commit`'
 
 /**
@@ -62,9 +64,13 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
     body: async (fixture, { log, during, next, isSameObject }) => {
       const [replica, twin] = [await fixture.applied(log, MANUAL), await fixture.applied(log, MANUAL)]
       const results = await applyDuringCommit(replica, during)
-      await withAdvice('keep the changes that `commit` is writing readable until it has finished', async () => {
-        fixture.expectEqual('the list of results during a commit', results, await twin.applyAll(during))
-      })
+      await withAdvice(
+        fixture,
+        'keep the changes that `commit` is writing readable until it has finished',
+        async () => {
+          fixture.expectEqual('the list of results during a commit', results, await twin.applyAll(during))
+        },
+      )
       const advice = 'when `commit` has finished, discard only the changes that it wrote, not those made since its call'
       const all = [...log, ...during]
       await expectState(fixture, replica, { log: all, next, when: 'after commands during a commit', advice })
@@ -169,11 +175,11 @@ export const DISK_SNAPSHOT_CASES: readonly StateMachineCase[] = [
     input: (fixture) => fixture.fc.record({ log: fixture.log(), during: fixture.log(6) }),
     body: async (fixture, { log, during }) => {
       const replica = await fixture.applied(log, MANUAL)
-      const index = replica.lastApplied
+      const { position } = replica
       const chunks = await snapshotWhileApplying(replica, during, { commitsEach: true })
       const restored = await fixture.create(LAGGING)
       const advice = '`snapshot` must pin a view of the database, such as an iterator, before its first `await`'
-      await withAdvice(advice, () => restored.restore(streamOf(chunks), index))
+      await withAdvice(fixture, advice, () => restored.restore(streamOf(chunks), position))
       await expectState(fixture, restored, { log, when: 'in a snapshot that was read during commits', advice })
     },
   }),
@@ -229,8 +235,8 @@ async function applyDuringCommit(replica: Replica, commands: Log): Promise<unkno
 }
 
 async function install(fixture: Fixture, replica: Replica, log: Log): Promise<void> {
-  const { chunks, index } = await fixture.snapshotOf(log)
-  await replica.restore(streamOf(chunks), index)
+  const { chunks, position } = await fixture.snapshotOf(log)
+  await replica.restore(streamOf(chunks), position)
 }
 
 /**
@@ -245,9 +251,9 @@ async function abandonRestore(
 ): Promise<void> {
   const replica = await committed(fixture, old, LAGGING)
   await replica.applyAll(lost)
-  const { chunks, index } = await fixture.snapshotOf(log)
+  const { chunks, position } = await fixture.snapshotOf(log)
   // Ignore a rejection here; other cases check when `restore` must reject.
-  await replica.restoreUncommitted(streamOfBytes(concat(chunks)), index).catch(() => {})
+  await replica.restoreUncommitted(streamOfBytes(concat(chunks)), position).catch(() => {})
   await replica.restart({ isSameObject })
   const expected = { advice: `\`restore\` must ${STAGED}`, isLagging: true }
   await expectState(fixture, replica, {
@@ -286,15 +292,18 @@ async function expectState(fixture: Fixture, replica: Replica, expected: Expecte
   const { log, next = [], isLagging = false, when, advice } = expected
   const twin = await fixture.applied(log, { ...MANUAL, isLagging })
   const results = await twin.applyAll(next)
-  const state = await twin.digest()
+  const observed = await twin.observe()
   await fixture.release(twin)
-  await withAdvice(advice, async () => {
+  await withAdvice(fixture, advice, async () => {
     fixture.expectEqual(`${when}: the list of results of what followed`, await replica.applyAll(next), results)
-    fixture.expectEqual(`${when}: the state`, await replica.digest(), state)
+    await fixture.expectObserved(when, [await replica.observe(), observed])
   })
 }
 
-async function withAdvice(advice: string, check: () => Promise<void>): Promise<void> {
+/** Adds advice to the check's failure. `diskAdvice` is for the author of a `disk`, and is replaced for anyone else. */
+async function withAdvice(fixture: Fixture, diskAdvice: string, check: () => Promise<void>): Promise<void> {
+  const { hasOwnDisk, isCombined } = await fixture.traits()
+  const advice = hasOwnDisk ? diskAdvice : IN_TRANSACTION + (isCombined ? IN_SNAPSHOT : '')
   try {
     await check()
   } catch (error) {

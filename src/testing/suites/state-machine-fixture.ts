@@ -1,13 +1,17 @@
 // Helpers for testStateMachine: replicas of the user's state machine, driven as a node drives them, and property checks
 // over them. A failure reports the contract, the observed behaviour, and the smallest input that reproduces it.
 import { isDeepStrictEqual } from 'node:util'
-import type { LogIndex } from '../../core/types.js'
-import { RaftError, textOf } from '../../errors.js'
-import type { Codec } from '../../interfaces/codec.js'
-import type { TriedMachine } from '../states/find-fault.js'
-import { withPatchedSources } from '../states/impurity-detector.js'
+import { textOf } from '../../errors.js'
+import { oneLine } from '../../values.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
-import { isBytes } from '../../values.js'
+import { type Contrast, exactDifferenceOf, type Pair, printPair } from '../states/difference.js'
+import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
+import { withPatchedSources } from '../states/impurity-detector.js'
+import { LevelStateWatch } from '../states/level-state-watch.js'
+import type { LoggedCommand } from '../states/replica.js'
+import { snapshotDifferenceOf } from '../states/snapshot-difference.js'
+import { warnOnce } from '../states/warn-once.js'
+import { arbUpgrades, describeUpgrades, History, type Position, type Upgrade } from './state-machine-history.js'
 import {
   findTraits,
   Instance,
@@ -16,7 +20,8 @@ import {
   runAll,
   type Traits,
 } from './state-machine-instances.js'
-import { contextOf, Replica } from './state-machine-replica.js'
+import type { Proposer } from './state-machine-proposals.js'
+import { contextOf, type Observation, Replica } from './state-machine-replica.js'
 
 /** The default number of inputs for each case (`numRuns`). */
 const DEFAULT_RUNS = 100
@@ -40,8 +45,9 @@ const COMMIT_EVERY = 5
  */
 const FIRST_INDEX = 1_001
 
-/** Maximum number of characters of a state printed in an error message. */
-const MAX_PRINTED = 500
+const AWAITS_ALL = 'the transaction ends when `execute` returns, or when its promise settles'
+
+const MUST_BE: Contrast = (actual, expected) => `is ${actual}, it must be ${expected}`
 
 export interface FixtureOptions extends InstanceOptions {
   readonly fc: FastCheck
@@ -50,18 +56,23 @@ export interface FixtureOptions extends InstanceOptions {
    * Returns the value by which state machines are compared. If this is null, their snapshots are compared byte by byte.
    */
   readonly digest: ((stateMachine: Machine) => unknown) | null
-  readonly codec: Codec<unknown> | null
+  readonly proposer: Proposer
   readonly seed: number
   /** The number of inputs for each case; null for the default. */
   readonly numRuns: number | null
 }
 
-/** Options for creating a replica. They affect only a state machine that keeps its state on disk. */
+/** Options for creating a replica. */
 interface CreateOptions {
   /**
-   * Whether the replica's log indexes stay below those of the other replicas, so that it can restore their snapshots.
+   * Whether the replica's log indexes and version don't get ahead of those of the other replicas, so that it can
+   * restore their snapshots.
    */
   readonly isLagging?: boolean
+  /** The log index before the first command, in place of the default. */
+  readonly baseIndex?: number
+  /** The state machine version of the replica's whole log, in place of the run's upgrades. */
+  readonly version?: number
   /** The replica commits its states on disk after each index that is a multiple of this number. */
   readonly commitEvery?: number
 }
@@ -73,10 +84,14 @@ export class StateMachineFixture {
   /** The replicas of the current run that haven't been released. */
   readonly #replicas = new Set<Replica>()
   #traits: Promise<Traits> | null = null
+  /** The logs of the current run. */
+  #history: History
+  #watch = new LevelStateWatch()
 
   constructor(options: FixtureOptions) {
     this.#options = options
     this.fc = options.fc
+    this.#history = new History(options.proposer, [])
   }
 
   traits(): Promise<Traits> {
@@ -89,11 +104,21 @@ export class StateMachineFixture {
     return this.fc.array(this.#options.command, { minLength, maxLength })
   }
 
-  /** Bundles a list of commands with the state machine factory, in the form that `findFault` takes. */
-  underTest(log: readonly unknown[]): TriedMachine {
+  /** Proposes the commands, and bundles the accepted ones with the state machine factory, as `findFault` takes them. */
+  async underTest(commands: readonly unknown[]): Promise<TriedMachine> {
+    const proposer = await this.create({ baseIndex: FIRST_INDEX - 1 })
+    const log: LoggedCommand[] = []
+    for (const command of commands) {
+      const { index, version } = proposer.position
+      const { decode } = proposer.propose(command)
+      if (decode !== null) log.push({ decode, context: contextOf({ index: index + 1, version }) })
+      await proposer.apply(command)
+    }
+    await this.release(proposer)
     const replicas = new Map<Machine, Replica>()
     return {
-      log: log.map((command, at) => ({ decode: () => this.decode(command), context: contextOf(FIRST_INDEX + at) })),
+      log,
+      method: (await this.traits()).method,
       create: async () => {
         const replica = await this.create()
         const machine = replica.instance.hasDisk ? replica.withoutFields() : replica.instance.stateMachine
@@ -101,18 +126,7 @@ export class StateMachineFixture {
         return machine
       },
       release: (machine) => this.release(replicas.get(machine) as Replica),
-      digest: this.#options.digest === null ? null : (machine) => replicas.get(machine)?.digest(),
-    }
-  }
-
-  /** Returns a copy of the command, as if decoded from the log. */
-  decode(command: unknown): unknown {
-    const { codec } = this.#options
-    try {
-      return codec === null ? structuredClone(command) : codec.decode(codec.encode(command))
-    } catch (error) {
-      const message = `the command ${this.print(command)} can't be copied: give the \`codec\` of the commands`
-      throw new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
+      digest: this.#options.digest === null ? null : (machine) => replicas.get(machine)?.state(),
     }
   }
 
@@ -124,12 +138,17 @@ export class StateMachineFixture {
   }
 
   /** Returns a new replica whose on-disk states aren't open yet. It is released at the end of the run. */
-  async createClosed({ isLagging = false, commitEvery = COMMIT_EVERY }: CreateOptions = {}): Promise<Replica> {
-    const { hasDisk, readsFolder } = await this.traits()
-    const replica = new Replica(new Instance(this.#options, readsFolder), {
-      baseIndex: hasDisk && !isLagging ? DISK_BASE_INDEX : 0,
+  async createClosed(options: CreateOptions = {}): Promise<Replica> {
+    const { hasDisk, readsFolder, method } = await this.traits()
+    const { isLagging = false, commitEvery = COMMIT_EVERY, version } = options
+    const { baseIndex = hasDisk && !isLagging ? DISK_BASE_INDEX : 0 } = options
+    const replica = new Replica(new Instance(this.#options, readsFolder, this.#watch), {
+      history: this.#history,
+      baseIndex,
+      isLagging,
+      version,
       commitEvery,
-      decode: (command) => this.decode(command),
+      method,
       digest: this.#options.digest,
     })
     this.#replicas.add(replica)
@@ -145,11 +164,11 @@ export class StateMachineFixture {
   }
 
   /** Applies the commands in `log` to a new replica, and returns its snapshot. */
-  async snapshotOf(log: readonly unknown[]): Promise<{ readonly chunks: Uint8Array[]; readonly index: LogIndex }> {
+  async snapshotOf(log: readonly unknown[]): Promise<{ readonly chunks: Uint8Array[]; readonly position: Position }> {
     const source = await this.applied(log)
     const chunks = await source.snapshot()
     await this.release(source)
-    return { chunks, index: source.lastApplied }
+    return { chunks, position: source.position }
   }
 
   async release(replica: Replica): Promise<void> {
@@ -163,20 +182,25 @@ export class StateMachineFixture {
     body: (input: Input) => Promise<void>,
   ): Promise<void> {
     const { fc } = this
-    const { seed } = this.#options
-    const { hasDisk, readsFolder, ignoredDisks } = await this.traits()
+    const { seed, proposer } = this.#options
+    const traits = await this.traits()
+    const { hasDisk, readsFolder, ignoredDisks, olderVersions } = traits
     const wantedRuns = this.#options.numRuns ?? (hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS)
-    const releaseAll = (): Promise<void> => runAll([...this.#replicas].map((replica) => () => this.release(replica)))
-    const property = fc.asyncProperty(input, (value) => runAll([() => body(value), releaseAll]))
+    const property = fc.asyncProperty(input, arbUpgrades(fc, traits), (value, upgrades) =>
+      this.#run(() => body(value), upgrades),
+    )
     const details = await withPatchedSources(() => fc.check(property, { seed, numRuns: Math.min(wantedRuns, maxRuns) }))
+    warnOnce(proposer.takeWarnings())
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
-    const seen = textOf(errorInstance)
     const lines = [
-      seen,
+      textOf(errorInstance),
       ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
-      `  contract: ${contract}`,
-      `  counterexample, shrunk ${numShrinks} times: ${fc.stringify(counterexample?.[0])}`,
+      `  contract: ${errorInstance instanceof MissingAwait ? AWAITS_ALL : contract}`,
+      `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(counterexample?.[0]))}`,
+      ...(olderVersions.length > 0
+        ? [`  members support: ${describeUpgrades(counterexample?.[1] ?? [], traits)}`]
+        : []),
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
     ]
     throw new Error(lines.join('\n'), { cause: errorInstance })
@@ -189,33 +213,55 @@ export class StateMachineFixture {
     expected: { readonly replica: Replica; readonly next?: readonly unknown[] },
   ): Promise<void> {
     const { replica, next = [] } = expected
-    this.expectEqual(`${what}: the state`, await actual.digest(), await replica.digest())
+    await this.expectObserved(what, [await actual.observe(), await replica.observe()])
     for (const [at, command] of next.entries()) {
       const results = [await actual.apply(command), await replica.apply(command)] as const
       this.expectEqual(`${what}: the result of the command ${at + 1} that followed`, ...results)
     }
     if (next.length > 0)
-      this.expectEqual(`${what}: the state after what followed`, await actual.digest(), await replica.digest())
+      await this.expectObserved(`${what}, after what followed`, [await actual.observe(), await replica.observe()])
+  }
+
+  /** Throws unless the actual observation (first) equals the expected one. */
+  async expectObserved(what: string, [actual, expected]: Pair<Observation>): Promise<void> {
+    const difference = await this.stateDifference([actual.state, expected.state])
+    if (difference !== null) throw new Error(`${what}: ${difference}`)
+    if (!isDeepStrictEqual(actual.digest, expected.digest)) {
+      const digests = MUST_BE(...printPair([actual.digest, expected.digest]))
+      throw new Error(`${what}: the state machine's \`digest\` ${digests}${DIGEST_ADVICE}`)
+    }
+    if (actual.wantedVersion === expected.wantedVersion) return
+    const versions = MUST_BE(String(actual.wantedVersion), String(expected.wantedVersion))
+    throw new Error(`${what}: \`wantedVersion\` ${versions}: compute it only from what a snapshot holds`)
+  }
+
+  /** Describes how two results of `Replica.state` differ, or returns null if they are equal. */
+  async stateDifference(states: Pair, contrast: Contrast = MUST_BE): Promise<string | null> {
+    if (this.#options.digest === null)
+      return await snapshotDifferenceOf('the state', states as Pair<Uint8Array>, contrast)
+    return isDeepStrictEqual(...states) ? null : `the state's ${exactDifferenceOf('digest', states, contrast)}`
   }
 
   expectEqual(what: string, actual: unknown, expected: unknown): void {
-    if (isDeepStrictEqual(actual, expected)) return
-    throw new Error(`${what} is ${this.print(actual)}, it must be ${this.print(expected)}`)
+    if (!isDeepStrictEqual(actual, expected)) throw new Error(`${what} ${MUST_BE(...printPair([actual, expected]))}`)
   }
 
-  /** Formats a value, showing bytes as text if they are printable. */
-  print(value: unknown): string {
-    const text = isBytes(value) ? printBytes(value) : this.fc.stringify(value)
-    return text.length <= MAX_PRINTED ? text : `${text.slice(0, MAX_PRINTED)}… (${text.length} characters)`
+  /** Runs a case on one input, and releases its replicas. */
+  async #run(body: () => Promise<void>, upgrades: readonly Upgrade[]): Promise<void> {
+    const watch = new LevelStateWatch()
+    this.#watch = watch
+    this.#history = new History(this.#options.proposer, upgrades)
+    const releaseAll = (): Promise<void> => runAll([...this.#replicas].map((replica) => () => this.release(replica)))
+    const [outcome] = await Promise.allSettled([runAll([body, releaseAll])])
+    watch.end()
+    // Any other failure may be a consequence of the missing `await`.
+    if (watch.missingAwait !== null) throw new MissingAwait(watch.missingAwait)
+    if (outcome.status === 'fulfilled') return
+    const causes = watch.changedFields().map((text) => `\n  possible cause: ${text}`)
+    throw causes.length === 0
+      ? outcome.reason
+      : new Error(textOf(outcome.reason) + causes.join(''), { cause: outcome.reason })
   }
 }
 
-function printBytes(bytes: Uint8Array): string {
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    if (!/[^\P{Cc}\n\r\t]/u.test(text)) return JSON.stringify(text)
-  } catch {
-    // The bytes aren't valid UTF-8, so fall through and print them in hexadecimal.
-  }
-  return `bytes(${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')})`
-}
+class MissingAwait extends Error {}

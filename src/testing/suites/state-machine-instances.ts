@@ -9,9 +9,14 @@ import { findDisks, type NamedDiskStates } from '../../node/disks/find-disks.js'
 import { refuse } from '../../option-checks.js'
 import { kindOf } from '../../values.js'
 import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
+import { isLevelState, type LevelStateWatch } from '../states/level-state-watch.js'
+import { partsByPath } from '../states/parts.js'
 import { DiskDriver } from './state-machine-disks.js'
 
 export type Machine = StateMachine<unknown, unknown, SnapshotData>
+
+/** The most versions below the newest that are tested. */
+const MAX_OLDER_VERSIONS = 100
 
 export interface InstanceOptions {
   readonly create: (context?: { readonly folder: string }) => Machine | Promise<Machine>
@@ -26,6 +31,17 @@ export interface Traits {
   /** Whether the factory reads the folder that it is given. */
   readonly readsFolder: boolean
   readonly ignoredDisks: readonly IgnoredDisk[]
+  /** Whether the user wrote any of the disks, unlike that of a `LevelState`. */
+  readonly hasOwnDisk: boolean
+  readonly isCombined: boolean
+  /** The method in which the user applies commands. */
+  readonly method: 'apply' | 'execute'
+  readonly hasBeforePropose: boolean
+  /** The paths of the parts that have a `digest`; '' stands for a state machine that isn't combined. */
+  readonly pathsWithDigest: readonly string[]
+  readonly newestVersion: number
+  /** The older versions that runs upgrade from, newest first. */
+  readonly olderVersions: readonly number[]
 }
 
 /** A temporary folder. It is created on first use, so a state machine in memory needs no file system. */
@@ -52,11 +68,13 @@ export class Instance {
   readonly #folder = new TemporaryFolder()
   readonly #options: InstanceOptions
   readonly #passesFolder: boolean
+  readonly #watch: LevelStateWatch | undefined
   #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
   /** The state machine object that still needs cleanup. It is set even if the object's `disk` property is invalid. */
   #unreleased: Machine | null = null
 
-  constructor(options: InstanceOptions, passesFolder: boolean) {
+  constructor(options: InstanceOptions, passesFolder: boolean, watch?: LevelStateWatch) {
+    this.#watch = watch
     this.#options = options
     this.#passesFolder = passesFolder
     this.disks = new DiskDriver(() => this.#folder.path)
@@ -98,6 +116,7 @@ export class Instance {
     this.#current = null
     this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }
     this.disks.states = this.#current.states
+    this.#watch?.add(this.#unreleased)
   }
 
   /** Closes the disks and cleans up the state machine, but keeps the folder. */
@@ -148,7 +167,28 @@ export async function findTraits(options: InstanceOptions): Promise<Traits> {
 async function traitsOf(instance: Instance): Promise<Traits> {
   await runAll([() => instance.construct(), () => instance.release()])
   const { hasDisk, hasDiskParts, usesFolder, stateMachine } = instance
-  return { hasDisk, hasDiskParts, readsFolder: usesFolder, ignoredDisks: findIgnoredDisks(stateMachine) }
+  const parts = [...partsByPath(stateMachine)] as [string, Machine][]
+  const isCombined = parts[0]?.[1] !== stateMachine
+  const { version: newestVersion = 1 } = stateMachine
+  // A combined state machine activates the newest versions of all its parts together, so it has no steps in between.
+  const combinedVersions = parts.some(([, { version = 1 }]) => version > 1) ? [1] : []
+  return {
+    hasDisk,
+    hasDiskParts,
+    readsFolder: usesFolder,
+    ignoredDisks: findIgnoredDisks(stateMachine),
+    hasOwnDisk: parts.some(([, part]) => part.disk !== undefined && !isLevelState(part)),
+    isCombined,
+    method: isLevelState(stateMachine) ? 'execute' : 'apply',
+    hasBeforePropose: parts.some(([, part]) => part.beforePropose !== undefined),
+    pathsWithDigest: parts.filter(([, part]) => part.digest !== undefined).map(([path]) => path),
+    newestVersion,
+    olderVersions: isCombined ? combinedVersions : versionsBelow(newestVersion),
+  }
+}
+
+function versionsBelow(newest: number): readonly number[] {
+  return Array.from({ length: Math.min(newest - 1, MAX_OLDER_VERSIONS) }, (_, at) => newest - 1 - at)
 }
 
 /** Runs all steps in order, even if some fail. @throws the first error, since later ones may be its consequences */

@@ -1,13 +1,16 @@
-// One replica in testStateMachine: applies commands, takes and restores snapshots, commits and restarts, in the orders
+// One replica in testStateMachine: proposes and applies commands, takes and restores snapshots, commits and restarts, in the orders
 // that a node uses. It checks no rule itself.
 import type { LogIndex } from '../../core/types.js'
 import { textOf } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../values.js'
+import { print } from '../states/difference.js'
 import { detectImpurity } from '../states/impurity-detector.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
+import { type History, type Position, type Start, wantedVersionOf } from './state-machine-history.js'
 import type { Instance, Machine } from './state-machine-instances.js'
+import type { Proposal } from './state-machine-proposals.js'
 
 /** Timestamp of the first entry of each log, in ms since the Unix epoch. */
 const FIRST_TIMESTAMP = 1_700_000_000_000
@@ -18,14 +21,25 @@ const FIRST_TIMESTAMP = 1_700_000_000_000
  */
 const KEPT_ENTRIES = 4
 
-export interface ReplicaOptions {
-  /** The log index before the replica's first command. */
-  readonly baseIndex: LogIndex
+/** Stands in for the result of a command that `beforePropose` refused. */
+const REFUSED = Symbol('refused')
+
+export interface ReplicaOptions extends Start {
+  readonly history: History
   /** A state on disk is committed after each index that is a multiple of this number. */
   readonly commitEvery: number
-  /** Returns a copy of the command, as if decoded from the log. */
-  readonly decode: (command: unknown) => unknown
+  readonly method: 'apply' | 'execute'
   readonly digest: ((stateMachine: Machine) => unknown) | null
+}
+
+/** Everything that must be equal on replicas at the same position. */
+export interface Observation {
+  /** What the option `digest` returns, or else the bytes of a snapshot. */
+  readonly state: unknown
+  /** The state machine's own digest, which nodes compare; undefined if it has none. */
+  readonly digest: unknown
+  /** The state machine's `wantedVersion`, or the version in effect if that is higher. */
+  readonly wantedVersion: number
 }
 
 interface RunningSnapshot {
@@ -40,16 +54,17 @@ export class Replica {
   /** Clocks and sources of randomness that `apply` has read. */
   readonly impurities: Set<string> = new Set()
   readonly #options: ReplicaOptions
-  #lastApplied: LogIndex
+  /** Null until the replica is opened. */
+  #position: Position | null = null
   /** The log index at which the states on disk were last committed. */
   #committedIndex: LogIndex
   /**
    * The snapshot from which a restart rebuilds the in-memory parts of a combined state machine. It is kept only if the
    * combination also has parts on disk.
    */
-  #base: { readonly index: LogIndex; readonly chunks: readonly Uint8Array[] }
-  /** The commands applied since the snapshot in `#base`, which a restart replays. */
-  #log: unknown[] = []
+  #base: { readonly position: Position; readonly chunks: readonly Uint8Array[] } | null = null
+  /** The commands proposed since the snapshot in `#base`, which a restart replays. */
+  #log: Proposal[] = []
   /**
    * The iterator of the latest snapshot, until it has been read to its end. Tracked only if the instance uses files.
    */
@@ -58,37 +73,40 @@ export class Replica {
   constructor(instance: Instance, options: ReplicaOptions) {
     this.instance = instance
     this.#options = options
-    this.#lastApplied = options.baseIndex
     this.#committedIndex = options.baseIndex
-    this.#base = { index: options.baseIndex, chunks: [] }
+  }
+
+  get position(): Position {
+    if (this.#position === null) throw new Error('the replica has no position: call open() first')
+    return this.#position
   }
 
   get lastApplied(): LogIndex {
-    return this.#lastApplied
+    return this.position.index
   }
 
-  /** Opens the on-disk states of a new instance. */
+  /** Opens a new instance and its on-disk states. */
   async open(): Promise<void> {
-    if (!this.instance.hasDisk) return
     await this.instance.disks.open()
+    this.#position = this.#options.history.start(this.instance.machine, this.#options)
     await this.#rebase()
   }
 
-  apply(command: unknown): Promise<unknown> {
-    this.#log.push(command)
-    return this.applyDecoded(this.#options.decode(command))
+  /** Proposes a command, without applying it. */
+  propose(command: unknown): Proposal {
+    return this.#options.history.propose(this.instance.machine, this.position, command)
   }
 
-  /** Applies the command object itself, without copying it. */
-  async applyDecoded(command: unknown): Promise<unknown> {
-    let result: unknown
-    try {
-      result = await detectImpurity(this.impurities, () => this.#applyNext(command))
-    } catch (error) {
-      const message = `apply threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
-      throw new Error(message, { cause: error })
-    }
-    if (this.instance.hasDisk && this.#lastApplied % this.#options.commitEvery === 0) await this.commit()
+  /** Proposes a command, and applies it unless it is refused. */
+  async apply(command: unknown): Promise<unknown> {
+    return await this.applyProposal(this.propose(command))
+  }
+
+  /** Applies a proposal. @param command - the decoded copy to give to `apply` */
+  async applyProposal(proposal: Proposal, command: unknown = proposal.decode?.()): Promise<unknown> {
+    this.#log.push(proposal)
+    const result = await this.#advance(proposal, command)
+    if (this.instance.hasDisk && this.lastApplied % this.#options.commitEvery === 0) await this.commit()
     return result
   }
 
@@ -99,9 +117,9 @@ export class Replica {
   }
 
   /** Commits the states on disk, if there are any. Each `disk.commit` is called before this method returns. */
-  commit(keepAfter: LogIndex = this.#lastApplied - KEPT_ENTRIES): Promise<void> {
-    this.#committedIndex = this.#lastApplied
-    return this.instance.disks.commit({ index: this.#lastApplied, keepAfter })
+  commit(keepAfter: LogIndex = this.#keepAfter()): Promise<void> {
+    this.#committedIndex = this.lastApplied
+    return this.instance.disks.commit({ index: this.lastApplied, keepAfter })
   }
 
   /**
@@ -111,7 +129,8 @@ export class Replica {
    */
   async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
     if (this.instance.hasDisk) await this.commit()
-    const had = this.instance.machine.snapshot({ index: this.#lastApplied, term: 1, signal })
+    const { index, version } = this.position
+    const had = this.instance.machine.snapshot({ index, term: 1, version, signal })
     const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
     if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
@@ -135,15 +154,15 @@ export class Replica {
     const chunks: Uint8Array[] = []
     for (let pulled = await first; pulled.done !== true; pulled = await iterator.next()) {
       expectChunk(pulled.value)
-      chunks.push(pulled.value.slice())
+      chunks.push(new Uint8Array(pulled.value))
     }
     return chunks
   }
 
   /** Restores a snapshot, and commits it. */
-  async restore(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
-    await this.restoreUncommitted(chunks, lastIncludedIndex)
-    await this.commit(lastIncludedIndex - 1)
+  async restore(chunks: AsyncIterable<Uint8Array>, position: Position): Promise<void> {
+    await this.restoreUncommitted(chunks, position)
+    await this.commit(position.index - 1)
     await this.#rebase()
   }
 
@@ -151,16 +170,20 @@ export class Replica {
    * Restores a snapshot without committing it. Only `commit`, `reopen` or `restart` may follow, even if the restore
    * fails.
    */
-  async restoreUncommitted(chunks: AsyncIterable<Uint8Array>, lastIncludedIndex: LogIndex): Promise<void> {
+  async restoreUncommitted(chunks: AsyncIterable<Uint8Array>, position: Position): Promise<void> {
     const meta: SnapshotMeta = {
-      lastIncludedIndex,
+      lastIncludedIndex: position.index,
       lastIncludedTerm: 1,
-      lastIncludedTimestamp: contextOf(lastIncludedIndex).timestamp,
-      configuration: { members: [], votersOutgoing: [] },
+      lastIncludedTimestamp: contextOf(position).timestamp,
+      configuration: {
+        members: [],
+        votersOutgoing: [],
+        ...(position.version > 1 && { stateVersion: position.version }),
+      },
       configurationIndex: 0,
     }
     await this.instance.disks.restoring(() => this.instance.machine.restore(chunks, meta))
-    this.#lastApplied = lastIncludedIndex
+    this.#position = position
   }
 
   /** Closes and reopens the on-disk states, without changing anything in memory. */
@@ -177,35 +200,53 @@ export class Replica {
    */
   async restart({ isSameObject }: { readonly isSameObject: boolean }): Promise<ReadonlyMap<LogIndex, unknown>> {
     const { instance } = this
-    if (isSameObject) await instance.disks.close()
+    const { position, chunks } = this.#base ?? { position: this.position, chunks: [] }
+    // A node never takes a state in memory back to an older version, so that needs a new object.
+    const isReused = isSameObject && !(instance.hasDiskParts && position.version < this.position.version)
+    if (isReused) await instance.disks.close()
     else {
       await instance.stop()
       await instance.construct()
     }
     await instance.disks.open()
-    const { index, chunks } = this.#base
+    const { index } = position
     const committedIndex = this.#committedIndex
     // Like a node, call `restore` if there is a snapshot. Also call it if the state machine object is reused, to reset
     // its in-memory parts.
-    if (instance.hasDiskParts && (isSameObject || index > this.#options.baseIndex)) {
-      await this.restoreUncommitted(streamOf(chunks), index)
+    if (instance.hasDiskParts && (isReused || index > this.#options.baseIndex)) {
+      await this.restoreUncommitted(streamOf(chunks), position)
       await this.commit()
     }
-    this.#lastApplied = index
+    this.#position = position
     this.#committedIndex = committedIndex
     this.#log = this.#log.slice(0, committedIndex - index)
     const results = new Map<LogIndex, unknown>()
-    for (const command of this.#log) {
-      const result = await this.#applyNext(this.#options.decode(command))
-      if (instance.disks.skippedIndex !== this.#lastApplied) results.set(this.#lastApplied, result)
+    for (const proposal of this.#log) {
+      const result = await this.#advance(proposal, proposal.decode?.())
+      if (instance.disks.skippedIndex !== this.lastApplied) results.set(this.lastApplied, result)
     }
     return results
   }
 
-  /** Returns the value that must be equal on all replicas. */
-  async digest(): Promise<unknown> {
+  /** Returns what the option `digest` returns, or else the bytes of a snapshot. */
+  async state(): Promise<unknown> {
     const { digest } = this.#options
     return digest === null ? concat(await this.snapshot()) : await digest(this.instance.stateMachine)
+  }
+
+  /** Returns the state machine's own digest, or undefined if it has none. */
+  async digest(): Promise<unknown> {
+    try {
+      return await this.instance.machine.digest?.({ version: this.position.version })
+    } catch (error) {
+      throw new Error(`digest threw '${textOf(error)}', so nodes can't compare their states`, { cause: error })
+    }
+  }
+
+  async observe(): Promise<Observation> {
+    const wantedVersion = Math.max(wantedVersionOf(this.instance.machine), this.position.version)
+    // Take the digest first, because a node takes it without a commit or a snapshot.
+    return { wantedVersion, digest: await this.digest(), state: await this.state() }
   }
 
   /**
@@ -222,19 +263,37 @@ export class Replica {
    * disk hold buffers and handles, which may differ between correct replicas.
    */
   withoutFields(): Machine {
+    // `findFault` brings its own log, so only the index and the version of the position count.
+    const at = (index: LogIndex, version = 1): Position => ({ ...this.position, index, version })
     return {
-      apply: (command, { index }) => {
-        this.#lastApplied = index - 1
-        return this.#applyNext(command)
+      apply: (command, context) => {
+        this.#position = at(context.index, context.version)
+        return this.#applyIn(context, command)
       },
+      digest: () => this.digest() as Promise<string>,
       snapshot: async () => streamOf(await this.snapshot()),
-      restore: (chunks, { lastIncludedIndex }) => this.restore(chunks, lastIncludedIndex),
+      restore: (chunks, meta) => this.restore(chunks, at(meta.lastIncludedIndex, meta.configuration.stateVersion)),
     }
   }
 
-  #applyNext(command: unknown): unknown {
+  async #advance(proposal: Proposal, command: unknown): Promise<unknown> {
+    const { position } = this
+    const { history, method } = this.#options
+    const context = contextOf({ index: position.index + 1, version: position.version })
+    let result: unknown = REFUSED
+    try {
+      if (proposal.decode !== null)
+        result = await detectImpurity(this.impurities, () => this.#applyIn(context, command))
+    } catch (error) {
+      const message = `${method} threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
+      throw new Error(`${message}. The command was ${print(proposal.decode?.())}`, { cause: error })
+    }
+    this.#position = history.after(this.instance.machine, position, proposal)
+    return result
+  }
+
+  #applyIn(context: ApplyContext, command: unknown): unknown {
     const { machine, disks, hasDisk } = this.instance
-    const context = contextOf(++this.#lastApplied)
     const applied = machine.apply(command, context)
     if (!hasDisk) return applied
     return Promise.resolve(applied).then((result) => {
@@ -243,14 +302,20 @@ export class Replica {
     })
   }
 
+  /** Returns the index up to which receipts may be deleted. As on a node, that excludes entries that parts replay. */
+  #keepAfter(): LogIndex {
+    const recent = this.lastApplied - KEPT_ENTRIES
+    return this.instance.hasDiskParts ? Math.min(recent, this.#base?.position.index ?? 0) : recent
+  }
+
   async #rebase(): Promise<void> {
-    this.#base = { index: this.#lastApplied, chunks: this.instance.hasDiskParts ? await this.snapshot() : [] }
+    this.#base = { position: this.position, chunks: this.instance.hasDiskParts ? await this.snapshot() : [] }
     this.#log = []
   }
 }
 
-export function contextOf(index: LogIndex): ApplyContext {
-  return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * 1_000 }
+export function contextOf({ index, version }: Pick<Position, 'index' | 'version'>): ApplyContext {
+  return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * 1_000, version }
 }
 
 /** Throws unless the value is a valid snapshot chunk. */

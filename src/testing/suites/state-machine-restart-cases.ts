@@ -2,10 +2,13 @@
 // node replays its log into such a state machine, even if the database already holds those commands.
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
+import { type Contrast, printPair } from '../states/difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_GUIDE, DiskViolation } from './state-machine-disks.js'
 import type { StateMachineFixture } from './state-machine-fixture.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
+
+const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one}, and is ${other}`
 
 export const RESTART_CASES: readonly StateMachineCase[] = [
   {
@@ -37,9 +40,9 @@ export const RESTART_CASES: readonly StateMachineCase[] = [
 async function findReplayProblem(fixture: StateMachineFixture, log: readonly unknown[]): Promise<string | null> {
   const [replica, twin] = [await fixture.create(), await fixture.create()]
   const firstIndex = replica.lastApplied + 1
-  const [results, state] = [await replica.applyAll(log), await replica.digest()]
+  const [results, state] = [await replica.applyAll(log), await replica.state()]
   // Skip a state machine that isn't deterministic: other cases report that with a more precise message.
-  if (!isDeepStrictEqual([results, state], [await twin.applyAll(log), await twin.digest()])) return null
+  if (!isDeepStrictEqual([results, state], [await twin.applyAll(log), await twin.state()])) return null
   await replica.commit()
   let replayed: ReadonlyMap<number, unknown>
   try {
@@ -50,13 +53,12 @@ async function findReplayProblem(fixture: StateMachineFixture, log: readonly unk
       'if the earlier instance still holds the folder, release it in `Symbol.asyncDispose` or the option `cleanup`'
     return `the restart failed with '${textOf(error)}' (${release})`
   }
-  const after = await replica.digest()
-  if (!isDeepStrictEqual(after, state))
-    return `the state was ${fixture.print(state)}, and is ${fixture.print(after)} after a restart, which applies the commands again`
+  const difference = await fixture.stateDifference([state, await replica.state()], BEFORE_AND_AFTER)
+  if (difference !== null) return `${difference} after a restart, which applies the commands again`
   for (const [index, result] of replayed) {
     const first = results[index - firstIndex]
     if (isDeepStrictEqual(result, first)) continue
-    const change = `the result of command ${index - firstIndex + 1} was ${fixture.print(first)}, and is ${fixture.print(result)}`
+    const change = `the result of command ${index - firstIndex + 1} ${BEFORE_AND_AFTER(...printPair([first, result]))}`
     return `${change} when it is replayed after a restart, so a session that retries it gets the wrong result. Storing the index and skipping old entries is not enough`
   }
   return null

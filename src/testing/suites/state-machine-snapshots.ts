@@ -1,8 +1,8 @@
 // Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
 // of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
 // nothing.
-import type { LogIndex } from '../../core/types.js'
 import type { Arbitrary } from '../base/fast-check.js'
+import type { Position } from './state-machine-history.js'
 import { type Replica, concat, expectChunk, streamOf } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
 
@@ -33,10 +33,10 @@ const snapshots: readonly StateMachineCase[] = [
     input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
     body: async (fixture, { before, during }) => {
       const replica = await fixture.applied(before)
-      const index = replica.lastApplied
+      const { position } = replica
       const chunks = await snapshotWhileApplying(replica, during)
       const restored = await fixture.create(LAGGING)
-      await restored.restore(streamOf(chunks), index)
+      await restored.restore(streamOf(chunks), position)
       const straight = await fixture.applied(before)
       const what = 'what was restored from a snapshot during which commands were applied'
       await fixture.expectSame(what, restored, { replica: straight, next: during })
@@ -50,9 +50,11 @@ const snapshots: readonly StateMachineCase[] = [
     body: async (fixture, { before, during }) => {
       const given: { readonly chunk: Uint8Array; readonly copy: Uint8Array }[] = []
       const replica = await fixture.applied(before)
-      await snapshotWhileApplying(replica, during, { onChunk: (chunk) => given.push({ chunk, copy: chunk.slice() }) })
+      await snapshotWhileApplying(replica, during, {
+        onChunk: (chunk) => given.push({ chunk, copy: new Uint8Array(chunk) }),
+      })
       given.forEach(({ chunk, copy }, at) => {
-        fixture.expectEqual(`chunk ${at + 1}, looked at when the snapshot was over,`, chunk.slice(), copy)
+        fixture.expectEqual(`chunk ${at + 1}, looked at when the snapshot was over,`, new Uint8Array(chunk), copy)
       })
     },
   }),
@@ -100,7 +102,7 @@ const restores: readonly StateMachineCase[] = [
     body: async (fixture, { log, sizes }) => {
       const straight = await fixture.applied(log)
       const restored = await fixture.create(LAGGING)
-      await restored.restore(streamOf(cut(concat(await straight.snapshot()), sizes)), straight.lastApplied)
+      await restored.restore(streamOf(cut(concat(await straight.snapshot()), sizes)), straight.position)
       await fixture.expectSame(`what was restored from chunks of ${sizes.join(', ')} bytes`, restored, {
         replica: straight,
       })
@@ -122,9 +124,9 @@ const restores: readonly StateMachineCase[] = [
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {
       const replica = await fixture.applied(old, LAGGING)
-      const { chunks, index } = await fixture.snapshotOf(log)
+      const { chunks, position } = await fixture.snapshotOf(log)
       const stream = new BrokenStream(part(concat(chunks), share), new Error('the stream broke'))
-      const isRejected = await rejectsRestore(replica, stream, index)
+      const isRejected = await rejectsRestore(replica, stream, position)
       // `restore` may legitimately succeed if it had all the data it needed and stopped reading before the stream
       // threw.
       if (!isRejected && !stream.hasThrown) return
@@ -141,11 +143,11 @@ const restores: readonly StateMachineCase[] = [
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {
       const replica = await fixture.applied(old, LAGGING)
-      const { chunks, index } = await fixture.snapshotOf(log)
+      const { chunks, position } = await fixture.snapshotOf(log)
       const stream = new BrokenStream(part(concat(chunks), share), null)
       // `restore` may accept a truncated snapshot, because the remaining bytes may still be a valid state. Detecting
       // truncation is the job of the snapshot stores, which check the length.
-      if (!(await rejectsRestore(replica, stream, index))) return
+      if (!(await rejectsRestore(replica, stream, position))) return
       await fixture.expectSame('after a restore that rejected', replica, {
         replica: await fixture.applied(old, LAGGING),
         next,
@@ -186,9 +188,9 @@ function arbBrokenRestore(fixture: Fixture): Arbitrary<BrokenRestore> {
 
 /** Restores a snapshot of the state after `log`, on a new state machine or on `target`. */
 async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: Replica): Promise<Replica> {
-  const { chunks, index } = await fixture.snapshotOf(log)
+  const { chunks, position } = await fixture.snapshotOf(log)
   const restored = target ?? (await fixture.create(LAGGING))
-  await restored.restore(streamOf(chunks), index)
+  await restored.restore(streamOf(chunks), position)
   return restored
 }
 
@@ -219,7 +221,7 @@ export async function snapshotWhileApplying(
     if (pulled.done === true) break
     expectChunk(pulled.value)
     onChunk?.(pulled.value)
-    chunks.push(pulled.value.slice())
+    chunks.push(new Uint8Array(pulled.value))
     await applyNext()
   }
   await replica.applyAll(rest)
@@ -264,10 +266,10 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
  * Returns whether `restore` rejects a broken stream. The on-disk states are committed first, because a node closes them
  * after a failed restore.
  */
-async function rejectsRestore(replica: Replica, stream: BrokenStream, index: LogIndex): Promise<boolean> {
+async function rejectsRestore(replica: Replica, stream: BrokenStream, position: Position): Promise<boolean> {
   await replica.commit()
   try {
-    await replica.restoreUncommitted(stream.chunks(), index)
+    await replica.restoreUncommitted(stream.chunks(), position)
     return false
   } catch {
     await replica.reopen()

@@ -8,11 +8,12 @@ import { checkIntegerOption } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
 import { type FixtureOptions, StateMachineFixture } from './state-machine-fixture.js'
+import { Proposer } from './state-machine-proposals.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
 /** Options of `testStateMachine`. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
-  /** Generates the commands. */
+  /** Generates the commands, as you would propose them. Those that `beforePropose` refuses aren't applied. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /**
    * Returns a value that must be structurally equal on all replicas. Like a query, it must reflect changes that aren't
@@ -20,7 +21,10 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
    * @defaultValue the bytes of a snapshot; for a state machine without a `disk` property, also its fields
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
-  /** Codec used to copy commands, as the log does. @defaultValue structuredClone */
+  /**
+   * The node's `codec`, through which each command passes.
+   * @defaultValue `msgpackCodec`; a command that it refuses is copied with `structuredClone`, and causes a warning
+   */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
@@ -42,7 +46,8 @@ const MAX_SEED = 0x7fff_ffff
 
 /**
  * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure reports
- * the rule, the observed behaviour, the smallest log that reproduces it, and the seed.
+ * the rule, the observed behaviour, the smallest log that reproduces it, and the seed. If the state machine has a
+ * `version`, half of the runs begin at an older one and upgrade midway.
  *
  * @param factory - creates a new state machine, and may be asynchronous; instances must share nothing. It may read a
  * temporary `folder` from its argument during the call. The folder is either empty or, to simulate a restart, holds the
@@ -84,7 +89,8 @@ export async function testStateMachine<
   const givenRuns = arbitraries.numRuns ?? null
   const numRuns = givenRuns === null ? null : checkIntegerOption('numRuns', givenRuns, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
-  const options = { fc, create: factory, command, digest, codec, cleanup, seed, numRuns } as FixtureOptions
+  const proposer = new Proposer(codec as Codec<unknown> | null)
+  const options = { fc, create: factory, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
   await runCases({
     title: 'StateMachine',
     cases: STATE_MACHINE_CASES,

@@ -124,7 +124,7 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
   it('testStateMachine recommends adding a `disk` property if replaying the log after a restart applies a payment twice', async () => {
     const tested = testStateMachine(({ folder }) => new DirectBank(folder), { command: payment, seed: 7 })
     await expect(tested).rejects.toThrow(
-      /the state was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`.+keep-the-state-on-disk\.md/,
+      /the state was 'a 1\\n', and is 'a 2\\n' after a restart.+ needs a `disk`.+keep-the-state-on-disk\.md/,
     )
   })
 

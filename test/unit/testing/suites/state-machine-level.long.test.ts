@@ -106,7 +106,7 @@ describe('testStateMachine on LevelDB', { timeout: 600_000 }, () => {
 
   it('testStateMachine recommends adding a `disk` property if replaying the log after a restart applies a payment to LevelDB twice', async () => {
     const tested = testStateMachine(({ folder }) => openDirect(folder), { command: payment, seed: 7, cleanup })
-    await expect(tested).rejects.toThrow(/was "a 1\\n", and is "a 2\\n" after a restart.+ needs a `disk`/)
+    await expect(tested).rejects.toThrow(/was 'a 1\\n', and is 'a 2\\n' after a restart.+ needs a `disk`/)
   })
 
   it('testStateMachine recommends adding a `disk` property if a state machine skips the entries that LevelDB holds and so loses their results', async () => {

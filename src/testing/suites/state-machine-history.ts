@@ -1,0 +1,136 @@
+// The logs of one run of testStateMachine. In a cluster, one node calls `beforePropose` and one decides on an upgrade,
+// and the others follow the log. Likewise, the first replica to reach a position decides what comes next, and the
+// others reuse that. So `beforePropose` may read a clock or draw random numbers.
+import type { LogIndex } from '../../core/types.js'
+import type { Arbitrary, FastCheck } from '../base/fast-check.js'
+import type { Machine, Traits } from './state-machine-instances.js'
+import type { Proposal, Proposer } from './state-machine-proposals.js'
+
+/** The latest command after which a generated upgrade takes place. It is early, so that most commands follow it. */
+const LAST_UPGRADE = 6
+
+/** Holds the cluster at an older state machine version for its first commands, as an outdated member would. */
+export interface Upgrade {
+  readonly from: number
+  readonly afterCount: number
+}
+
+/** A point in a log. Replicas that were given the same commands share one. */
+export interface Position {
+  readonly index: LogIndex
+  /** The state machine version for the next command, and for a snapshot or digest at this point. */
+  readonly version: number
+  /** The state machine's `wantedVersion` at this point. */
+  readonly wantedVersion: number
+  /** The number of commands before this point. */
+  readonly commandCount: number
+  readonly upgrades: readonly Upgrade[]
+  /** The outcome of each generated command that was proposed at this point. */
+  readonly proposals: Map<unknown, Proposal>
+  readonly next: Map<Proposal, Position>
+}
+
+export interface Start {
+  /** The log index before the first command. */
+  readonly baseIndex: LogIndex
+  /** Whether the log stays at the run's first version, so that no snapshot from another log has an older one. */
+  readonly isLagging: boolean
+  /** The version of the whole log, in place of the run's upgrades. */
+  readonly version?: number | undefined
+}
+
+export class History {
+  readonly #proposer: Proposer
+  readonly #upgrades: readonly Upgrade[]
+  readonly #starts = new Map<string, Position>()
+
+  constructor(proposer: Proposer, upgrades: readonly Upgrade[]) {
+    this.#proposer = proposer
+    this.#upgrades = upgrades
+  }
+
+  /** Returns the position of a new state machine. */
+  start(machine: Machine, { baseIndex, isLagging, version }: Start): Position {
+    const key = `${baseIndex} ${isLagging} ${version}`
+    const from = version ?? (isLagging ? supportedVersion(this.#upgrades, 0) : null)
+    const upgrades = from === null ? this.#upgrades : [{ from, afterCount: Number.POSITIVE_INFINITY }]
+    const start =
+      this.#starts.get(key) ?? positionOf(machine, { index: baseIndex, version: 1, commandCount: 0, upgrades })
+    this.#starts.set(key, start)
+    return start
+  }
+
+  /** Proposes a command on a state machine that is at `position`, unless another has already done so there. */
+  propose(machine: Machine, position: Position, command: unknown): Proposal {
+    const { version, upgrades, commandCount, proposals } = position
+    const isCounted = supportedVersion(upgrades, commandCount) >= newestVersionOf(machine)
+    const proposal = proposals.get(command) ?? this.#proposer.propose(machine, command, { version, isCounted })
+    proposals.set(command, proposal)
+    return proposal
+  }
+
+  /**
+   * Returns the position of a state machine that has just applied `proposal` at `position`. A refused command takes an
+   * index too, like any entry that isn't a command.
+   * @throws if its `wantedVersion` has decreased
+   */
+  after(machine: Machine, position: Position, proposal: Proposal): Position {
+    const { index, commandCount, wantedVersion } = position
+    const next =
+      position.next.get(proposal) ??
+      positionOf(machine, { ...position, index: index + 1, commandCount: commandCount + 1 })
+    if (next.wantedVersion < wantedVersion) {
+      const text = `wantedVersion fell from ${wantedVersion} to ${next.wantedVersion} at command ${next.commandCount}`
+      throw new Error(`${text}: it must never decrease, because an upgrade can't be undone`)
+    }
+    position.next.set(proposal, next)
+    return next
+  }
+}
+
+/** Returns an arbitrary for the upgrades of a run. Half of the runs have none, and use the newest version throughout. */
+export function arbUpgrades(fc: FastCheck, { olderVersions }: Traits): Arbitrary<readonly Upgrade[]> {
+  if (olderVersions.length === 0) return fc.constant([])
+  const from = fc.constantFrom(...olderVersions)
+  const upgrade = fc.record({ from, afterCount: fc.integer({ min: 1, max: LAST_UPGRADE }) })
+  const some = fc.array(upgrade, { minLength: 1, maxLength: Math.min(2, olderVersions.length) })
+  return fc.oneof({ withCrossShrink: true }, fc.constant([]), some)
+}
+
+/** Describes the versions of a run, such as `version 1 up to command 3, then version 2`. */
+export function describeUpgrades(upgrades: readonly Upgrade[], { newestVersion, isCombined }: Traits): string {
+  const nameOf = (version: number): string => {
+    if (!isCombined) return `version ${version}`
+    return version === newestVersion ? 'the newest version of each part' : 'version 1 of each part'
+  }
+  const stages: string[] = []
+  for (let count = 1; count <= LAST_UPGRADE; count++) {
+    const version = supportedVersion(upgrades, count - 1)
+    if (version < supportedVersion(upgrades, count)) stages.push(`${nameOf(version)} up to command ${count}`)
+  }
+  return [...stages, nameOf(newestVersion)].join(', then ')
+}
+
+export function newestVersionOf({ version = 1 }: Pick<Machine, 'version'>): number {
+  return version
+}
+
+/** Returns the version that a node would ask the cluster for. */
+export function wantedVersionOf(machine: Machine): number {
+  const [wanted, newest] = [machine.wantedVersion, newestVersionOf(machine)]
+  return Number.isInteger(wanted) ? Math.max(1, Math.min(wanted as number, newest)) : newest
+}
+
+function positionOf(
+  machine: Machine,
+  { index, version, commandCount, upgrades }: Pick<Position, 'index' | 'version' | 'commandCount' | 'upgrades'>,
+): Position {
+  const wantedVersion = wantedVersionOf(machine)
+  const raised = Math.max(version, Math.min(wantedVersion, supportedVersion(upgrades, commandCount)))
+  return { index, version: raised, wantedVersion, commandCount, upgrades, proposals: new Map(), next: new Map() }
+}
+
+/** Returns the highest version that the upgrades allow after this many commands; Infinity once all have taken place. */
+function supportedVersion(upgrades: readonly Upgrade[], commandCount: number): number {
+  return Math.min(...upgrades.filter(({ afterCount }) => commandCount < afterCount).map(({ from }) => from))
+}
