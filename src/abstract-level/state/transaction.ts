@@ -2,6 +2,7 @@
 // result, and the entry can be run again if a read failed for lack of file descriptors.
 import { refuse, show } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'
+import { isError } from '../../values.js'
 import { type Range, splitKey } from '../keys.js'
 import type { Writes } from './change-log.js'
 import type { LevelStore } from './level-store.js'
@@ -90,7 +91,7 @@ export class Transaction {
     if (this.#failure !== null) throw this.#failure.error
     const [unread] = this.#reading
     // Using the promise of a read as if it were the entries throws a TypeError.
-    if (unread === undefined || !(error instanceof TypeError)) throw error
+    if (unread === undefined || !isError(error) || error.name !== 'TypeError') throw error
     const hint = `\`execute\` was still reading ${nameOf(unread.gte)}, so an \`await\` may be missing before \`entries()\``
     throw new TypeError(`${error.message} (${hint})`, { cause: error })
   }
