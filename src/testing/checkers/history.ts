@@ -184,8 +184,10 @@ export class History {
       if (record.isRead || record.isOnce === true || record.outcome !== 'ok') continue
       record.indexes.forEach((index, at) => {
         const entry = committed.at(index)?.entry
-        const isThere =
-          entry?.term === record.term && keyOf(entry.data) === keyOf(record.commands[at] ?? new Uint8Array(0))
+        // A node that isn't ready yet prepares the commands for two versions, and logs one of the results.
+        const candidates =
+          record.commands.length > record.indexes.length ? record.commands : record.commands.slice(at, at + 1)
+        const isThere = entry?.term === record.term && candidates.some((each) => keyOf(each) === keyOf(entry.data))
         if (!isThere)
           this.#fail(
             'call-place',
