@@ -49,7 +49,11 @@ export class AnnouncedKnowledge implements VersionKnowledge {
   }
 
   #hasReplayed(): boolean {
-    if (this.#replayIndex === Number.POSITIVE_INFINITY) return false
+    if (this.#replayIndex === Number.POSITIVE_INFINITY) {
+      // A new cluster asks for its members' versions as soon as they run, which may be before `begin`.
+      const { role, lastIndex } = this.#engine.node.status()
+      return role !== 'stopped' && lastIndex === 0
+    }
     if (this.#replayIndex !== null && this.#engine.node.status().lastApplied >= this.#replayIndex)
       this.#replayIndex = null
     return this.#replayIndex === null
