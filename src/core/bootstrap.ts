@@ -4,6 +4,7 @@
 // campaigns, so no other node can create the cluster.
 import { assert } from './assert.js'
 import { type Core, currentConfiguration } from './core.js'
+import type { FoundEvent } from './event.js'
 import { appendAndAdopt } from './members.js'
 import { becomeFollower } from './roles.js'
 import { isTermDurable } from './send.js'
@@ -20,7 +21,7 @@ const FIRST_INDEX = 1
  * persisted before the first entry is created. If a crash loses that entry, the next attempt uses a later term, so no
  * two entries share an index and term.
  */
-export function onBootstrap(core: Core, members: readonly Member[]): void {
+export function onBootstrap(core: Core, { members, stateVersion = 1 }: FoundEvent): void {
   const { state, options } = core
   assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store creates a cluster')
   assert(
@@ -28,6 +29,7 @@ export function onBootstrap(core: Core, members: readonly Member[]): void {
     'the node that bootstraps a cluster is one of its voters',
   )
   state.founding = members
+  state.initialVersion = stateVersion
   becomeFollower(core, state.currentTerm + 1, 'bootstraps the cluster')
 }
 
@@ -39,7 +41,8 @@ export function continueBootstrap(core: Core): void {
   const { state } = core
   if (state.founding === null || currentConfiguration(state) !== null || !isTermDurable(state)) return
   const members = state.founding.map((each) => asInitialMember(core, each))
-  const index = appendAndAdopt(core, { members, votersOutgoing: [] })
+  const { initialVersion: stateVersion } = state
+  const index = appendAndAdopt(core, { members, votersOutgoing: [], ...(stateVersion > 1 && { stateVersion }) })
   assert(index === FIRST_INDEX, 'the log begins with it')
 }
 

@@ -226,12 +226,14 @@ export interface CancelChangeEvent {
 }
 
 /** Bootstraps the cluster on this node, whose store is empty. Only one node ever receives this event. */
-interface FoundEvent {
+export interface FoundEvent {
   readonly type: 'found'
   readonly now: number
   readonly wallTime: number
   /** The initial members of the cluster, this node included, with the store ids of all others. */
   readonly members: readonly Member[]
+  /** The newest state machine version that all of them support. @defaultValue 1 */
+  readonly stateVersion?: number | undefined
 }
 
 /** Updates the timings and limits. Includes all values, changed or not. Does not affect membership. */

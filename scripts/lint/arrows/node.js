@@ -36,7 +36,7 @@ export const node = [
   }),
   folder('proposals', {
     values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls'],
-    types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
+    types: ['interfaces', 'node/options', 'node/log', 'node/peers', 'node/replicated'],
   }),
   folder('identity', {
     values: ['core', 'codec', 'node/platform', 'node/options'],

@@ -25,6 +25,8 @@ const PROBE_OPTIONS = {
 } as const
 
 export class Readiness {
+  /** Whether this node has been ready at some time since its start. */
+  wasReady = false
   readonly #runtime: CallsRuntime
   readonly #reads: Reads
   /** The last configuration checked, and whether this node is a member of it. */
@@ -58,6 +60,7 @@ export class Readiness {
     try {
       this.#probe = this.#reads.read(() => {
         this.#proven = leadership
+        this.wasReady = true
       }, PROBE_OPTIONS)
       this.#probe.promise.catch(() => undefined)
     } catch {

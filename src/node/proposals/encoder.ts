@@ -7,23 +7,26 @@ import type { NodeRules } from '../rules/node-rules.js'
 
 /**
  * Encodes all of the commands, or none, into our own buffers: a codec may return a view of a buffer that it reuses.
- * @param prepare - returns what goes into the log for a command, or throws to refuse it
+ * @param prepare - returns what goes into the log for a command under a state machine version, or throws to refuse it
  * @throws RaftError RAFT_INVALID_OPTION, which says which command failed
  */
 export function encoderOf(
   codec: Codec<unknown>,
   rules: Pick<NodeRules, 'keepEncoded'>,
-  prepare: (command: unknown) => unknown,
-): (commands: readonly unknown[]) => Uint8Array[] {
+  prepare: (command: unknown, version: number) => unknown,
+): (commands: readonly unknown[], version: number) => Uint8Array[] {
   const chunks = new SharedChunks()
   const copy = (bytes: Uint8Array): Uint8Array => chunks.copy(bytes)
-  return (commands) =>
+  return (commands, version) =>
     commands.map((command, position) => {
       try {
-        return rules.keepEncoded(encode(codec, prepare(command)), copy)
+        return rules.keepEncoded(encode(codec, prepare(command, version)), copy)
       } catch (error) {
         if (commands.length === 1 || !isRaftError(error)) throw error
-        throw new RaftError(error.code, `commands[${position}]: ${error.message}`, { cause: error.cause })
+        throw new RaftError(error.code, `commands[${position}]: ${error.message}`, {
+          cause: error.cause,
+          retryable: error.retryable,
+        })
       }
     })
 }

@@ -33,6 +33,15 @@ export interface Proposal {
   readonly commands: readonly Uint8Array[]
   /** Whether the call resolves with a list of results. */
   readonly isMany: boolean
+  /** Set if the call must wait until this node is first ready, and `commands` are provisional until then. */
+  readonly choice?: Choice
+}
+
+/** The possible encodings of a call's commands. */
+export interface Choice {
+  readonly candidates: readonly (readonly Uint8Array[])[]
+  /** Returns the candidate to submit. @throws the error with which the call must be rejected instead */
+  readonly choose: () => readonly Uint8Array[]
 }
 
 const NOTHING: readonly Uint8Array[] = Object.freeze([])
@@ -43,6 +52,8 @@ export class ProposalCall extends PendingCall<unknown> {
   readonly entryType: ProposedType
   /** The encoded commands. Emptied once they are in a log, which then holds them. */
   commands: readonly Uint8Array[]
+  /** The choice that is still to be made before the call is submitted, if any. */
+  choice: Choice | undefined
   readonly sizeBytes: number
   /** The tracing spans of the call's stages; null if the call isn't being traced. */
   readonly trace: ProposalTrace | null
@@ -62,6 +73,7 @@ export class ProposalCall extends PendingCall<unknown> {
     this.#owner = owner
     this.entryType = proposal.entryType
     this.commands = proposal.commands
+    this.choice = proposal.choice
     this.commandCount = proposal.commands.length
     this.sizeBytes = sizeBytes
     this.#results = proposal.isMany ? [] : null

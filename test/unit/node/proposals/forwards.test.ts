@@ -22,7 +22,7 @@ function follower(maxMessageBytes = 1_000_000) {
   state.leaderContactAt = 0
   const peers = { isSeenAsForeign: false }
   const budget = new LogBudget(DEFAULTS)
-  const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false }
+  const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false, wasReady: true }
   const proposals = new Proposals(runtime, { calls, budget, peers })
   let number = 0
   /** Acts as the core: forwards each batch under the next number. Returns the number of batches. */

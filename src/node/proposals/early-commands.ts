@@ -1,0 +1,47 @@
+// Encodes the commands that are proposed before a node is first ready. Such a node hasn't caught up, so it knows neither
+// the version in force nor what the other members can apply. Encoding can't wait, because the caller may change a command
+// once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
+// the choice is made once the node is ready.
+import type { ReplicatedState } from '../replicated/replicated-state.js'
+import type { Proposal } from './proposal-call.js'
+
+type Encoded = readonly Uint8Array[]
+type Attempt = { readonly encoded: Encoded } | { readonly error: unknown }
+
+interface EarlyContext {
+  readonly state: ReplicatedState
+  readonly maxVersion: number
+  /** Runs `beforePropose` with `version`, and encodes the results. */
+  readonly encode: (version: number) => Encoded
+}
+
+/**
+ * Returns the encoded commands, with the `choice` between their encodings if there is one to make.
+ * @throws the error with which the state machine rejects the commands under both versions
+ */
+export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
+  const wanted = state.versionUpTo(maxVersion)
+  if (!state.hasBeforePropose || wanted <= state.version) return { commands: encode(state.version) }
+  const current = attempt(() => encode(state.version))
+  const upgraded = attempt(() => encode(wanted))
+  const choose = (): Encoded => {
+    // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
+    const isUpgraded = state.version >= wanted && state.versionUpTo(maxVersion) === wanted
+    return resultOf(isUpgraded ? upgraded : current)
+  }
+  const candidates = [current, upgraded].flatMap((each) => ('encoded' in each ? [each.encoded] : []))
+  return { commands: candidates.at(-1) ?? resultOf(upgraded), choice: { candidates, choose } }
+}
+
+function attempt(encode: () => Encoded): Attempt {
+  try {
+    return { encoded: encode() }
+  } catch (error) {
+    return { error }
+  }
+}
+
+function resultOf(attempted: Attempt): Encoded {
+  if ('error' in attempted) throw attempted.error
+  return attempted.encoded
+}

@@ -1,0 +1,113 @@
+// A new cluster applies its first command by the newest rules that all its initial members have.
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { openCluster } from '../../../src/cluster/index.js'
+import type { StateMachine } from '../../../src/index.js'
+import { combine, createStateMachine, MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
+
+const CALL = { timeoutMs: 20_000 }
+
+/** Returns the version by which it applied a command, and the command. It refuses 'new' before version 2. */
+function program(version: number) {
+  return createStateMachine({
+    initialState: {},
+    version,
+    beforePropose(command: string[], context) {
+      if (command[0] === 'new' && context.version < 2) throw new Error('too early')
+      return command
+    },
+    apply: (_state, command: string[], context) => `${command.join()} by ${context.version}`,
+  })
+}
+
+interface Member<Command> {
+  readonly stateMachine: StateMachine<Command, string>
+  readonly suffrage?: 'learner'
+  readonly maxVersion?: number
+}
+
+async function start<Command>(...members: Member<Command>[]): Promise<RaftNode<Command, string>[]> {
+  const network = new MemoryNetwork()
+  const bootstrap = members.map(({ suffrage }, at) => ({ id: `n${at}`, address: `n${at}`, suffrage }))
+  const nodes = members.map(({ stateMachine, maxVersion }, at) => {
+    const id = `n${at}`
+    const transport = network.transport(id)
+    const node = new RaftNode({ id, bootstrap, stateMachine, maxVersion, transport, ...memoryStorage() })
+    onTestFinished(() => node.stop({ transferMs: 0 }))
+    return node
+  })
+  await Promise.all(nodes.map((node) => node.start()))
+  return nodes
+}
+
+function proposeOnAll<Command>(nodes: RaftNode<Command, string>[], command: Command): Promise<string[]> {
+  return Promise.all(nodes.map(async (node) => (await node.propose(command, CALL)).result))
+}
+
+describe('the version of a new cluster', () => {
+  it.each([
+    ['one member', [{}]],
+    ['three voters', [{}, {}, {}]],
+    ['a voter and a learner', [{}, { suffrage: 'learner' as const }]],
+  ])('a new cluster of %s applies a new command by version 2 right after start()', async (_name, members) => {
+    const nodes = await start(...members.map((member) => ({ ...member, stateMachine: program(2) })))
+    const first = nodes[0]!.waitFor(({ lastIndex }) => lastIndex > 0, CALL)
+    expect(await proposeOnAll(nodes, ['new'])).toEqual(nodes.map(() => 'new by 2'))
+    expect((await first).configuration.stateVersion).toBe(2)
+  })
+
+  it.each([
+    ['an older program', { stateMachine: program(2) }],
+    ['a learner with an older program', { stateMachine: program(2), suffrage: 'learner' as const }],
+    ['a lower maxVersion', { stateMachine: program(3), maxVersion: 2 }],
+  ])('a new cluster starts with the version of the one member that has %s', async (_name, older) => {
+    const nodes = await start({ stateMachine: program(3) }, { stateMachine: program(3) }, older)
+    expect(await proposeOnAll(nodes, ['old'])).toEqual(['old by 2', 'old by 2', 'old by 2'])
+  })
+
+  it('a command that is proposed right after start() is refused if an older member keeps its version out of force', async () => {
+    const [node] = await start({ stateMachine: program(2) }, { stateMachine: program(1) })
+    const [refused, applied] = [node!.propose(['new'], CALL), node!.propose(['old'], CALL)]
+    await expect(refused).rejects.toThrow('too early')
+    expect((await applied).result).toBe('old by 1')
+  })
+
+  it('commands that are proposed before the node is ready keep their order, and ignore later changes by the caller', async () => {
+    const [node] = await start({ stateMachine: program(2) }, { stateMachine: program(2) })
+    const command = ['first']
+    const calls = [node!.proposeMany([command], CALL), node!.proposeMany([['second'], ['third']], CALL)]
+    command[0] = 'changed'
+    const applied = (await Promise.all(calls)).flat().sort((one, other) => one.index - other.index)
+    expect(applied.map(({ result }) => result)).toEqual(['first by 2', 'second by 2', 'third by 2'])
+  })
+
+  it.each(['start()', 'ready()'])(
+    "a part of combine applies a new cluster's first command by its version 2 after %s",
+    async (when) => {
+      const nodes = await start(...[0, 1, 2].map(() => ({ stateMachine: combine({ a: program(1), b: program(2) }) })))
+      if (when === 'ready()') await nodes[1]!.ready(CALL)
+      expect((await nodes[1]!.propose({ part: 'b', command: ['new'] }, CALL)).result).toBe('new by 2')
+    },
+  )
+
+  it.each([1, 3])(
+    'a state of openCluster applies the first command of %i new processes by its version 2',
+    async (count) => {
+      const network = new MemoryNetwork()
+      const ids = ['a', 'b', 'c'].slice(0, count)
+      const members = Object.fromEntries(ids.map((id) => [id, id]))
+      const open = async (id: string) => {
+        const transport = network.transport(id)
+        const cluster = await openCluster({
+          id,
+          members,
+          transport,
+          storage: memoryStorage(),
+          states: { data: program(2) },
+        })
+        onTestFinished(() => cluster.node.stop({ transferMs: 0 }))
+        return cluster.state('data').propose(['new'], CALL)
+      }
+      expect(await Promise.all(ids.map(open))).toEqual(ids.map(() => 'new by 2'))
+    },
+  )
+})
