@@ -18,6 +18,7 @@ import { snapshotChunks } from '../platform/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
 import type { NodeOpenContext, ProgressLog } from './open-context.js'
+import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
@@ -30,6 +31,7 @@ export interface DiskOwner {
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
   readonly logProgress?: ProgressLog
   readonly reserveBytes?: number | undefined
+  readonly ownCommands?: OwnCommands
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
 }
@@ -119,7 +121,14 @@ export class DiskState implements Machine {
     this.#owner = owner
     const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
     const logProgress: ProgressLog = (fields, message) => owner.logProgress?.({ state: name, ...fields }, message)
-    const context: NodeOpenContext = { folder, reportCorruption, logProgress, reserveBytes: owner.reserveBytes }
+    const declareCommands = owner.ownCommands?.declare.bind(owner.ownCommands, name)
+    const context: NodeOpenContext = {
+      folder,
+      reportCorruption,
+      logProgress,
+      reserveBytes: owner.reserveBytes,
+      declareCommands,
+    }
     let receipts: readonly Receipt[]
     try {
       receipts = decodeAll(await this.#disk.open(context))

@@ -8,4 +8,6 @@ export interface NodeOpenContext extends StateOpenContext {
   readonly logProgress?: ProgressLog
   /** The node's `limits.diskReserveBytes` at startup; undefined for the default. */
   readonly reserveBytes?: number | undefined
+  /** Declares whether the state has commands of its own. Returns a check that throws while a member lacks them. */
+  readonly declareCommands?: ((hasCommands: boolean) => () => void) | undefined
 }
