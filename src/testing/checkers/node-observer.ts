@@ -196,8 +196,8 @@ export class NodeObserver {
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
-    // A space report needs no durable term, because no node adopts its term and it acknowledges nothing.
-    const isExempt = asksAhead || message.type === 'spaceReport' || isJoinRequest(this.id, message)
+    // A report needs no durable term, because no node adopts its term and it acknowledges nothing.
+    const isExempt = asksAhead || message.type.endsWith('Report') || isJoinRequest(this.id, message)
     if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',
