@@ -74,6 +74,19 @@ export class Part {
   }
 
   /**
+   * Returns the value to log for a command of this part.
+   * @throws the error with which the part rejects it. A refusal that waits for a version also names the part
+   */
+  beforePropose(command: unknown, version: number): unknown {
+    try {
+      return this.machine.beforePropose === undefined ? command : this.machine.beforePropose(command, { version })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_VERSION') || !error.retryable) throw error
+      throw new RaftError(error.code, `part '${this.name}': ${error.message}`, { cause: error, retryable: true })
+    }
+  }
+
+  /**
    * Applies a command to the part's state machine.
    * @throws any error that the state machine's `apply` throws
    */
