@@ -3,7 +3,16 @@
 import type { MembershipChange } from './membership-change.js'
 import type { Message } from './messages.js'
 import type { SnapshotSource } from './state.js'
-import type { AnnouncedVersion, HardState, LogIndex, Member, NodeId, ProposedType, SnapshotMeta } from './types.js'
+import type {
+  AnnouncedVersion,
+  HardState,
+  LogIndex,
+  Member,
+  MemberTag,
+  NodeId,
+  ProposedType,
+  SnapshotMeta,
+} from './types.js'
 
 /** A timer tick. The driver must send one no later than `Output.deadline`. */
 export interface TickEvent {
@@ -252,6 +261,8 @@ export interface ReconfigureEvent {
    * @defaultValue the list of the previous event
    */
   readonly announcedVersions?: readonly AnnouncedVersion[] | undefined
+  /** The tags for a leader to record. @defaultValue the list of the previous event */
+  readonly memberTags?: readonly MemberTag[] | undefined
 }
 
 /** Any input event of the core. The driver passes them to `step`, one at a time. */

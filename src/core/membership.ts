@@ -5,6 +5,7 @@
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
+import { withMemberTags } from './member-tags.js'
 import { appendConfiguration, boundToStores, dropRemovedPeers } from './members.js'
 import {
   isSameMembers,
@@ -137,19 +138,20 @@ export function continueMembership(core: Core): boolean {
   // would leave the target of its leadership transfer behind.
   if (!isLeaving && boundToStores(core, configuration) !== configuration) appendConfiguration(core, configuration)
   else if (state.change !== null) continueChange(core, state.change, configuration)
-  else if (!isLeaving && state.departingSince === null) raiseStateVersion(core, configuration)
+  else if (!isLeaving && state.departingSince === null) recordSupport(core, configuration)
   if (state.log.configurations.at(-1) !== held) return false
   return isLeaving && transferBeforeLeaving(core)
 }
 
 /**
- * Leader only: appends a configuration with the newest state machine version that all members support. Not called while
- * a removed node still receives the log, because that node may support only the older version and would never learn of
- * its removal.
+ * Leader only: appends a configuration with the members' tags, and the newest state machine version that they all
+ * support. Not called while a removed node still receives the log, because that node may support only the older version
+ * and would never learn of its removal.
  */
-function raiseStateVersion(core: Core, current: Configuration): void {
+function recordSupport(core: Core, current: Configuration): void {
   const stateVersion = nextStateVersion(core, current)
-  if (stateVersion !== null) appendConfiguration(core, { ...current, stateVersion })
+  const next = withMemberTags(core, stateVersion === null ? current : { ...current, stateVersion })
+  if (next !== current) appendConfiguration(core, next)
 }
 
 /**

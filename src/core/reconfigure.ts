@@ -21,6 +21,7 @@ export function onReconfigure(core: Core, event: ReconfigureEvent): void {
     entryBytes,
     stateVersion,
     announcedVersions: event.announcedVersions ?? before.announcedVersions,
+    memberTags: event.memberTags ?? before.memberTags,
   }
   const isAsBefore =
     electionTimeoutMs === before.electionTimeoutMs && heartbeatIntervalMs === before.heartbeatIntervalMs

@@ -114,6 +114,13 @@ export interface SnapshotMeta {
   readonly termHistory?: readonly TermStart[] | undefined
 }
 
+/** A value for the leader to record in a member's metadata. An empty value removes the key. */
+export interface MemberTag {
+  readonly id: NodeId
+  readonly key: string
+  readonly value: string
+}
+
 /**
  * The state machine version that a member last announced through the log. The leader uses it while the member is
  * unreachable.

@@ -115,7 +115,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   {
     name: 'raft_state_version',
     help: 'Version of the state machine that is in force',
-    read: ({ configuration }) => configuration.stateVersion ?? 1,
+    read: ({ stateVersion, configuration }) => stateVersion?.inForce ?? configuration.stateVersion ?? 1,
   },
   {
     name: 'raft_diverged',

@@ -56,6 +56,8 @@ function describeMessage(message: Message): string {
       return message.name
     case 'spaceReport':
       return `${term} spare=${message.spareBytes}`
+    case 'supportReport':
+      return `${term} version=${message.version}`
     case 'unansweredForward':
       return `${term} bytes=${message.sizeBytes}`
     case 'replicasRequest':

@@ -90,7 +90,7 @@ export const node = [
       'node/peers',
       'node/space',
     ],
-    types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots'],
+    types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots', 'node/replicated'],
   }),
   folder('driver', {
     values: [

@@ -2,6 +2,7 @@
 import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
+import type { NodeOpenContext } from '../../node/disks/open-context.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
@@ -60,6 +61,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** The node calls this for each command. Subclasses implement `execute` instead. */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   readonly #store: LevelStore
+  /** Throws while a member's program has no `execute`. Unset once a command was applied, which such a member can't pass. */
+  #checkMembers: (() => void) | undefined
 
   /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: LevelStateOptions = {}) {
@@ -77,7 +80,13 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
     this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
     storeOfState.set(this, this.#store)
-    this.disk = this.#store.disk
+    this.disk = {
+      ...this.#store.disk,
+      open: (context: NodeOpenContext) => {
+        this.#checkMembers = context.declareCommands?.(this.execute !== undefined)
+        return this.#store.disk.open(context)
+      },
+    }
     this.apply = (command, context) => this.#apply(command, context)
     // Lock the property, so that a subclass that declares its own `apply` field throws instead of silently replacing
     // this function.
@@ -87,7 +96,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /**
    * Applies one of your own commands. Like `apply`, it must be deterministic, and an error that it throws stops the node:
    * to reject a command, return a value. Its writes take effect together when it returns. Keep all state in the
-   * transaction, because the method is called again if a read had to wait for a file descriptor.
+   * transaction, because the method is called again if a read had to wait for a file descriptor. While a member
+   * runs a program without `execute`, your commands are refused with a retryable RAFT_VERSION.
    */
   protected execute?(command: Command, transaction: LevelTransaction, context: ApplyContext): Result | Promise<Result>
 
@@ -130,7 +140,10 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       refuse(
         'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',
       )
-    else this.validate?.(command, context)
+    else {
+      this.validate?.(command, context)
+      this.#checkMembers?.()
+    }
     return command
   }
 
@@ -196,6 +209,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       const text = `entry ${context.index} is a command for a subclass of LevelState: start the program that has its \`execute\``
       throw new RaftError('RAFT_VERSION', text)
     }
+    this.#checkMembers = undefined
     return this.execute(
       command,
       { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings) },

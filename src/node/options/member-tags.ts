@@ -32,6 +32,8 @@ export interface MemberTags {
  * below, so they must not change.
  */
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
+/** The metadata key under which the leader lists a member's states that have no commands of their own. */
+export const NO_COMMANDS_TAG = 'helios.noCommands'
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**
  * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases parse it as "one voter wanted". If they
@@ -73,7 +75,7 @@ export function withTags(tags: MemberTags, metadata: Member['metadata'] = {}): R
 
 /** Returns only the application's own metadata. */
 export function withoutTags(member: Member): Readonly<Record<string, string>> {
-  const tags = tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`)
+  const tags = [NO_COMMANDS_TAG, ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
   return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !tags.includes(name)))
 }
 

@@ -21,10 +21,15 @@ interface EarlyContext {
  */
 export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
   const wanted = state.versionUpTo(maxVersion)
-  if (!state.hasBeforePropose || wanted <= state.version) return { commands: encode(state.version) }
-  const current = attempt(() => encode(state.version))
-  const upgraded = attempt(() => encode(wanted))
+  const ownCommands = state.disks?.ownCommands
+  const checked = new Set<string>()
+  const attemptFor = (version: number): Attempt =>
+    attempt(() => ownCommands?.recording(checked, () => encode(version)) ?? encode(version))
+  const current = attemptFor(state.version)
+  const upgraded = state.hasBeforePropose && wanted > state.version ? attemptFor(wanted) : current
+  if (upgraded === current && checked.size === 0) return { commands: resultOf(current) }
   const choose = (): Encoded => {
+    for (const name of checked) ownCommands?.check(name)
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
     const isUpgraded = state.version >= wanted && state.versionUpTo(maxVersion) === wanted
     return resultOf(isUpgraded ? upgraded : current)

@@ -26,6 +26,7 @@ import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import { explainSnapshot, restoringText } from './snapshot-explanation.js'
 import type { Standstill } from './standstill.js'
+import type { StateVersionStatus } from './version-status.js'
 
 /** The state of a node at one moment. Indexes are log indexes; times are in ms. */
 export interface RaftStatus {
@@ -123,6 +124,8 @@ export interface RaftStatus {
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
   /** The space on the log's volume. Absent if the store doesn't report it, or if the node isn't running. */
   readonly diskSpace?: DiskSpaceStatus | undefined
+  /** The state machine version in force, and who holds an upgrade back. Absent if the node isn't running. */
+  readonly stateVersion?: StateVersionStatus | undefined
   /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -147,6 +150,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly pendingProposals: number
   readonly uncommittedBytes: number
   readonly diskSpace?: DiskSpaceStatus | undefined
+  readonly stateVersion?: StateVersionStatus | undefined
   /** Omitted if nothing tracks how long there has been no leader. */
   readonly standstill?: Standstill | null
   readonly leaderlessSince?: number | null
@@ -196,6 +200,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
     ...(facts.diskSpace && { diskSpace: facts.diskSpace }),
+    ...(facts.stateVersion && { stateVersion: facts.stateVersion }),
   })
 }
 

@@ -20,7 +20,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 7,
+  maxVersion: 8,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -75,7 +75,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 8, maxVersion: 9 }, 'RAFT_VERSION', /8 to 9/],
+    ['only newer protocol versions', { minVersion: 9, maxVersion: 10 }, 'RAFT_VERSION', /9 to 10/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)

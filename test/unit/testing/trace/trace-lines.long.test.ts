@@ -34,6 +34,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
   spaceReport: ['type', 'term', 'isAnnouncement', 'isFull', 'spareBytes'],
+  supportReport: ['type', 'term', 'version', 'withoutCommands'],
   unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
   channelBatch: ['type', 'term', 'boot', 'link', 'sentBytes', 'wantsReceipt', 'name', 'confirmed', 'first', 'items'],
@@ -77,7 +78,7 @@ const STATE_FIELDS = [
 
 /** These runs have no leadership transfer, membership change, replica count, version upgrade or log compaction. */
 function isExpected(type: string): boolean {
-  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|spaceReport|unanswered|channel|installSnapshot)/.test(
+  return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|spaceReport|supportReport|unanswered|channel|installSnapshot)/.test(
     type,
   )
 }

@@ -1,0 +1,143 @@
+// Tells the leader what each member's program supports, wherever that differs from the configuration: a newer version, or
+// other states without commands of their own. The leader records the latter in the configuration. Reported versions only
+// explain who holds an upgrade back; the core asks for itself before it raises the version. A report is repeated until the
+// configuration agrees with it, so a lost or outdated one is corrected.
+import { findMember, peersOf } from '../../core/configuration.js'
+import type { Message } from '../../core/messages.js'
+import { stateVersionOf } from '../../core/state-version.js'
+import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
+import { NO_COMMANDS_TAG } from '../options/member-tags.js'
+import { coreSettings } from '../options/settings.js'
+import type { StateVersionStatus } from '../reporting/version-status.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** A report expires after this many election timeouts. */
+const EXPIRY_TIMEOUTS = 2
+
+interface Received {
+  readonly at: number
+  readonly version: number
+  /** Undefined if the member has only answered the core's request for its version. */
+  readonly withoutCommands: string | undefined
+}
+
+export class SupportReports {
+  readonly #runtime: NodeRuntime
+  /** The names of this program's states without commands, as the tag stores them. */
+  readonly #withoutCommands: string
+  /** Leader only: the latest report of each peer. */
+  readonly #received = new Map<NodeId, Received>()
+  /** The configuration that was last compared with the reports; null if they have changed since. */
+  #compared: Configuration | null = null
+  /**
+   * The newest version that this node accepts, and what it follows from. It is cached because a state machine may read
+   * the status to compute its `wantedVersion`.
+   */
+  #own = { wantedVersion: 0, maxVersion: 0, version: 0 }
+  #hasTags = false
+  #nextReportAt = Number.NEGATIVE_INFINITY
+
+  constructor(runtime: NodeRuntime) {
+    const commands = runtime.options.stateMachine.disks?.ownCommands
+    this.#runtime = runtime
+    this.#withoutCommands = commands?.names(false).join() ?? ''
+    if (commands !== undefined) commands.membersWithout = (name) => this.#membersWithout(name)
+  }
+
+  get status(): StateVersionStatus {
+    const { version, newestVersion, partVersions, disks } = this.#runtime.options.stateMachine
+    const withoutCommands = disks?.ownCommands.names(true).flatMap((name) => this.#membersWithout(name)) ?? []
+    const heldBackBy = [...new Set([...this.#membersBehind(), ...withoutCommands])].sort()
+    return { inForce: version, newest: newestVersion, parts: partVersions, heldBackBy }
+  }
+
+  /** Records what a message says about its sender's program. Returns true for a `supportReport`, which it consumes. */
+  intercepts(from: NodeId, message: Message): boolean {
+    const isReport = message.type === 'supportReport'
+    if (!isReport && message.type !== 'stateVersionResponse') return false
+    const { state, clock } = this.#runtime
+    if (state.role !== 'leader' || message.term !== state.currentTerm || !state.progress.has(from)) return isReport
+    const withoutCommands = isReport ? message.withoutCommands : this.#current(from)?.withoutCommands
+    this.#received.set(from, { at: clock.now(), version: message.version, withoutCommands })
+    if (!isReport) return false
+    this.#compared = null
+    this.#runtime.wake()
+    return true
+  }
+
+  /** Called at the end of each turn, with the version that the state machine last requested. */
+  endTurn(wantedVersion: number): void {
+    const { state, configuration } = this.#runtime
+    this.#updateOwn(wantedVersion)
+    if (configuration === null) return
+    if (state.role === 'leader') {
+      if (configuration !== this.#compared) this.#compare(configuration)
+      return
+    }
+    if (this.#received.size > 0) this.#received.clear()
+    this.#compared = null
+    this.#requestTags([])
+    if (state.leaderId !== null && state.now >= this.#nextReportAt) this.#report(state.leaderId, configuration)
+  }
+
+  #report(leaderId: NodeId, configuration: Configuration): void {
+    const { state, options, settings } = this.#runtime
+    const [version, withoutCommands] = [this.#own.version, this.#withoutCommands]
+    this.#nextReportAt = state.now + settings.heartbeatIntervalMs
+    if (version <= stateVersionOf(configuration) && tagOf(configuration, options.id) === withoutCommands) return
+    this.#runtime.send(leaderId, { type: 'supportReport', term: state.currentTerm, version, withoutCommands })
+  }
+
+  /** Leader only: asks the core to record the reports that differ from the configuration. */
+  #compare(configuration: Configuration): void {
+    const { state, options } = this.#runtime
+    this.#compared = configuration
+    for (const id of this.#received.keys()) if (!state.progress.has(id)) this.#received.delete(id)
+    const tags = configuration.members.flatMap(({ id }) => {
+      const value = id === options.id ? this.#withoutCommands : this.#current(id)?.withoutCommands
+      return value === undefined || value === tagOf(configuration, id) ? [] : { id, key: NO_COMMANDS_TAG, value }
+    })
+    this.#requestTags(tags)
+  }
+
+  #requestTags(memberTags: readonly MemberTag[]): void {
+    const { settings, options } = this.#runtime
+    if (memberTags.length === 0 && !this.#hasTags) return
+    this.#hasTags = memberTags.length > 0
+    this.#runtime.push({ type: 'reconfigure', ...coreSettings(settings.values, options.stateMachine), memberTags })
+  }
+
+  /** Leader only: if some member accepts a newer version than the configured one, returns the members that don't. */
+  #membersBehind(): readonly NodeId[] {
+    const { state, configuration, options } = this.#runtime
+    if (state.role !== 'leader' || configuration === null) return []
+    const versionOf = (id: NodeId): number =>
+      id === options.id ? this.#own.version : (this.#current(id)?.version ?? 0)
+    const behind = configuration.members.filter(({ id }) => versionOf(id) <= stateVersionOf(configuration))
+    return behind.length === configuration.members.length ? [] : behind.map(({ id }) => id)
+  }
+
+  #membersWithout(name: string): readonly NodeId[] {
+    const { configuration, options } = this.#runtime
+    if (configuration === null) return []
+    return peersOf(configuration, options.id).filter((id) => tagOf(configuration, id).split(',').includes(name))
+  }
+
+  #updateOwn(wantedVersion: number): void {
+    const { options, settings } = this.#runtime
+    const { maxVersion } = settings
+    if (wantedVersion === this.#own.wantedVersion && maxVersion === this.#own.maxVersion) return
+    this.#own = { wantedVersion, maxVersion, version: options.stateMachine.versionUpTo(maxVersion) }
+  }
+
+  #current(id: NodeId): Received | undefined {
+    const { clock, settings } = this.#runtime
+    const received = this.#received.get(id)
+    const isFresh = received !== undefined && clock.now() - received.at < EXPIRY_TIMEOUTS * settings.electionTimeoutMs
+    return isFresh ? received : undefined
+  }
+}
+
+function tagOf(configuration: Configuration, id: NodeId): string {
+  return findMember(configuration, id)?.metadata?.[NO_COMMANDS_TAG] ?? ''
+}
