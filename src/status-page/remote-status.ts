@@ -8,6 +8,7 @@ const MAX_NUMBER = 2 ** 52
 /** Enough for two configurations of 64 members, plus some that have just left. */
 const MAX_MEMBERS = 256
 const MAX_CONNECTED = 4_096
+const MAX_PARTS = 4_096
 const isText: Check = (value) => typeof value === 'string'
 /** Accepts numbers up to 2^52. A larger ms value isn't a valid date, and indexes and terms stay below it. */
 const isNumber: Check = (value) => typeof value === 'number' && Math.abs(value) <= MAX_NUMBER
@@ -49,6 +50,13 @@ const isPeer = having({
   lostEntries: maybe(having({ firstIndex: isNumber, lastIndex: isNumber, isRepaired: isFlag })),
 })
 
+const isStateVersion = having({
+  inForce: isNumber,
+  newest: isNumber,
+  parts: listOf(having({ name: isText, inForce: isNumber, newest: isNumber }), MAX_PARTS),
+  heldBackBy: listOf(isText),
+})
+
 /** Older releases omit the fields marked `maybe`. */
 const isWhole = having({
   id: isText,
@@ -77,6 +85,7 @@ const isWhole = having({
   largeMessagesLostTo: (value) => value === undefined || listOf(isText)(value),
   connected: maybe(listOf(isText, MAX_CONNECTED)),
   standstill: maybe(having({ commitIndex: isNumber, toldBy: isText })),
+  stateVersion: maybe(isStateVersion),
   failure: maybe(isFields),
 })
 

@@ -16,6 +16,7 @@ import { ALL_SHAPES } from './shapes.js'
 import { snapshotsTable, statesTable } from './snapshots.js'
 import { STYLE } from './style.js'
 import { verdict, verdictOf } from './verdict.js'
+import { versionsTable } from './versions.js'
 
 const [SCRIPT_HASH, STYLE_HASH] = [SCRIPT, STYLE].map(hashOf)
 /** Distinguishes this page from that of another release. */
@@ -61,7 +62,7 @@ ${figures(overview, recorder, now)}
 ${membersTable(overview)}
 ${snapshotsTable(overview)}${holdersTables(overview, application)}
 ${queuesTable(queues, application, isCurrent)}${failuresTable(application)}${budgetsTable(application)}
-${logsTable(overview)}${statesTable(overview)}
+${logsTable(overview)}${statesTable(overview)}${versionsTable(overview)}
 ${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>

@@ -48,7 +48,7 @@ function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
   const follows = own?.leader?.id ?? (standing.isHeard ? leaderId : null)
   return [
     ['State', html`<span class="standing">${shape(standing.kind)}${standing.word}</span>${voteOf(view)}`],
-    ['Follows', standing.kind === 'leader' ? 'nobody' : html`<span class="name">${follows ?? UNKNOWN}</span>`],
+    ['Follows', standing.kind === 'leader' ? UNKNOWN : html`<span class="name">${follows ?? UNKNOWN}</span>`],
     ['Term', own !== null && isRunning(own) ? count(own.currentTerm) : UNKNOWN],
     ['Lag', lagOf(view)],
     ['Last heard', standing.kind === 'leader' || !peer ? UNKNOWN : heardOf(peer.lastContactMs)],

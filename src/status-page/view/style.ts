@@ -63,7 +63,7 @@ progress{display:block;width:100%;max-width:24rem;accent-color:var(--good)}.full
 .events .shape{margin-top:.25rem}
 .events span small,time small{display:inline;margin-left:.375rem}
 .facts{list-style:none;display:flex;flex-wrap:wrap;gap:.25rem 1.5rem}.facts small{display:inline;margin-right:.25rem}
-#metadata~table td{width:80%;grid-column:1/-1}time{white-space:nowrap}
+#metadata~table td{width:80%;grid-column:1/-1}#versions~table td{grid-column:1/-1}time{white-space:nowrap}
 @media(min-width:52.01rem){.failure th{width:16%}.failure td:first-of-type{width:16%}.failure td:nth-of-type(2){white-space:nowrap}}
 .stale main{opacity:.7;filter:grayscale(1)}.stale #live{color:var(--bad);font-weight:650}
 @media(max-width:52rem){.figures{grid-template-columns:1fr 1fr}

@@ -25,7 +25,7 @@ describe('status page content', () => {
       expect(words).toContain("The cluster is healthy 'a' leads in term 1, and all 3 members take part.")
       expect(words).toMatch(/Commit latency 2 ms/)
       expect(words).toMatch(/Voters that may fail 1 /)
-      expect(words).toMatch(/ a a:1 State Leader voter Follows nobody /)
+      expect(words).toMatch(/ a a:1 State Leader voter Follows – /)
       expect(words).toMatch(
         / b b:1 State Follower voter Follows a Term 1 Lag none Last heard \d+ ms ago Round trip 2 ms /,
       )
@@ -37,7 +37,7 @@ describe('status page content', () => {
     const cluster = await startCluster()
     const { words } = await renderPage(cluster.node('b'))
     expect(words).toContain("This is only what 'b' knows: the other members were not asked. Only the leader knows")
-    expect(words).toMatch(/ a a:1 State Leader voter Follows nobody /)
+    expect(words).toMatch(/ a a:1 State Leader voter Follows – /)
     expect(words).toMatch(/ c c:1 State Not asked voter /)
   })
 
@@ -128,7 +128,7 @@ describe('polling the other members', () => {
     ]
     const { words } = await renderPage(cluster.node('b'), { others: () => answers, timeoutMs: 1 })
     expect(words).toContain('The cluster is healthy')
-    expect(words).toMatch(/ a a:1 State Leader voter Follows nobody Term 1 /)
+    expect(words).toMatch(/ a a:1 State Leader voter Follows – Term 1 /)
     expect(words).toMatch(/ c c:1 State Follower voter Follows a Term – /)
   })
 
