@@ -48,9 +48,11 @@ export const NO_LIMITS: DataLimits = Object.freeze({
   heapBytes: Number.POSITIVE_INFINITY,
 })
 
-/** Serializes limits for a member's metadata. */
+/** Serializes limits for a member's metadata. Members read only the first two words; the rest is for the status page. */
 export function limitsText({ allBytes, heapBytes }: DataLimits): string {
-  return [allBytes, heapBytes].map((bytes) => (Number.isFinite(bytes) ? bytes : 'none')).join(' ')
+  const exact = (bytes: number): string => (Number.isFinite(bytes) ? String(bytes) : 'none')
+  const rounded = (bytes: number): string => (Number.isFinite(bytes) ? `${Math.ceil(bytes / MIB)} MiB` : 'no limit')
+  return `${exact(allBytes)} ${exact(heapBytes)} (${rounded(allBytes)} for all data, ${rounded(heapBytes)} on the heap)`
 }
 
 /**
