@@ -141,8 +141,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
         'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',
       )
     else {
-      this.validate?.(command, context)
       this.#checkMembers?.()
+      this.validate?.(command, context)
     }
     return command
   }

@@ -9,12 +9,11 @@ export class OwnCommands {
   membersWithout: (name: string) => readonly NodeId[] = () => []
   /** For each state that has declared it, whether it has commands in this program. */
   readonly #declared = new Map<string, boolean>()
-  #checked: Set<string> | null = null
 
   /** Records whether a state has commands in this program. Returns the check to run before one is proposed. */
   declare(name: string, hasCommands: boolean): () => void {
     this.#declared.set(name, hasCommands)
-    return () => this.check(name)
+    return () => this.#check(name)
   }
 
   /** Returns the sorted names of the states that have commands in this program, or of those that have none. */
@@ -23,8 +22,7 @@ export class OwnCommands {
   }
 
   /** @throws RaftError RAFT_VERSION, retryable, if a member couldn't apply a command of this state */
-  check(name: string): void {
-    this.#checked?.add(name)
+  #check(name: string): void {
     const members = this.membersWithout(name).map((id) => `'${id}'`)
     if (members.length === 0) return
     throw new RaftError(
@@ -33,15 +31,5 @@ export class OwnCommands {
         'deploy this program to all members, then try again',
       { retryable: true },
     )
-  }
-
-  /** Runs `work`, and adds the name of each state that it checks to `checked`. */
-  recording<T>(checked: Set<string>, work: () => T): T {
-    this.#checked = checked
-    try {
-      return work()
-    } finally {
-      this.#checked = null
-    }
   }
 }

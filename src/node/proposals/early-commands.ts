@@ -2,6 +2,7 @@
 // the version in force nor what the other members can apply. Encoding can't wait, because the caller may change a command
 // once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
 // the choice is made once the node is ready.
+import { isRaftError } from '../../errors.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { Proposal } from './proposal-call.js'
 
@@ -21,15 +22,15 @@ interface EarlyContext {
  */
 export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
   const wanted = state.versionUpTo(maxVersion)
-  const ownCommands = state.disks?.ownCommands
-  const checked = new Set<string>()
-  const attemptFor = (version: number): Attempt =>
-    attempt(() => ownCommands?.recording(checked, () => encode(version)) ?? encode(version))
-  const current = attemptFor(state.version)
-  const upgraded = state.hasBeforePropose && wanted > state.version ? attemptFor(wanted) : current
-  if (upgraded === current && checked.size === 0) return { commands: resultOf(current) }
+  const mayUpgrade = state.hasBeforePropose && wanted > state.version
+  if (!mayUpgrade && !state.disks?.ownCommands.names(true).length) return { commands: encode(state.version) }
+  const current = attempt(() => encode(state.version))
+  const upgraded = mayUpgrade ? attempt(() => encode(wanted)) : current
   const choose = (): Encoded => {
-    for (const name of checked) ownCommands?.check(name)
+    // Only now can the state machine tell whether some member lacks the commands. Any other outcome is ignored, because
+    // the caller may have changed them.
+    const now = attempt(() => encode(state.version))
+    if ('error' in now && isRaftError(now.error, 'RAFT_VERSION') && now.error.retryable) throw now.error
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
     const isUpgraded = state.version >= wanted && state.versionUpTo(maxVersion) === wanted
     return resultOf(isUpgraded ? upgraded : current)

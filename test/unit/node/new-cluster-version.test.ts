@@ -71,6 +71,12 @@ describe('the version of a new cluster', () => {
     expect((await applied).result).toBe('old by 1')
   })
 
+  it('a command that is proposed right after start() is refused if an older member lacks its part', async () => {
+    const newer = combine({ a: program(1), b: program(1) })
+    const [node] = await start<any>({ stateMachine: newer }, { stateMachine: combine({ a: program(1) }) })
+    await expect(node!.propose({ part: 'b', command: ['old'] }, CALL)).rejects.toThrow("knows the part 'b'")
+  })
+
   it('commands that are proposed before the node is ready keep their order, and ignore later changes by the caller', async () => {
     const [node] = await start({ stateMachine: program(2) }, { stateMachine: program(2) })
     const command = ['first']
