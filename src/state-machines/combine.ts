@@ -1,8 +1,9 @@
 // `combine` builds one state machine from several named ones, because a node has only one. It routes commands to the parts, and joins the
 // parts where needed: in snapshots, in digests and in the overall version.
-import { checkMethods, refuse, show } from '../option-checks.js'
+import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../option-checks.js'
+import { hasSparseVersions } from '../node/replicated/sparse-versions.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
-import type { Combined, StateMachineParts } from './part-types.js'
+import type { Combined, CombineOptions, StateMachineParts } from './part-types.js'
 
 const MAX_PARTS = 255
 const NAME_PATTERN = /^[A-Za-z0-9._-]{1,64}$/
@@ -20,7 +21,10 @@ const NAME_PATTERN = /^[A-Za-z0-9._-]{1,64}$/
  * const { result } = await orders.propose(3)
  * console.log(result, stateMachine.parts.stock.total) // 3 0
  */
-export function combine<Parts extends StateMachineParts>(parts: Parts): Combined<Parts> {
+export function combine<Parts extends StateMachineParts>(
+  parts: Parts,
+  options?: CombineOptions<Parts>,
+): Combined<Parts> {
   if (typeof parts !== 'object' || parts === null) refuse(`combine takes state machines by name, not ${show(parts)}`)
   const names = Object.keys(parts)
   if (names.length === 0 || names.length > MAX_PARTS) {
@@ -29,6 +33,11 @@ export function combine<Parts extends StateMachineParts>(parts: Parts): Combined
   for (const name of names) {
     if (!NAME_PATTERN.test(name)) refuse(`'${name}' can't name a part: use 1 to 64 of A-Z a-z 0-9 . _ -`)
     checkMethods(`the part '${name}'`, parts[name], ['apply', 'snapshot', 'restore'])
+    if (hasSparseVersions(parts[name]))
+      refuse(`the part '${name}' uses the option adopt: only the outermost combine can`)
   }
-  return new CombinedStateMachine(parts)
+  checkGivenKeys(options ?? {}, ['adopt'], 'option of combine')
+  const adopt = options?.adopt
+  if (adopt !== undefined && !names.includes(adopt)) refuse(`adopt is ${show(adopt)}: use ${oneOf(names)}`)
+  return new CombinedStateMachine(parts, adopt)
 }

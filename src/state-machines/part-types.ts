@@ -6,6 +6,16 @@ import type { Proposed } from '../node/options/call-options.js'
 /** State machines keyed by the part name used in commands. */
 export type StateMachineParts = Readonly<Record<string, AnyStateMachine>>
 
+/** Options of `combine`. */
+export interface CombineOptions<Parts extends StateMachineParts = StateMachineParts> {
+  /**
+   * The part that the cluster has so far run alone, without `combine`. It keeps that log, those snapshots and its folder,
+   * so you can deploy node by node. Keep the option permanently. The part's `version` must stay below 1,000.
+   * @defaultValue none: the log was always written with `combine`
+   */
+  readonly adopt?: (keyof Parts & string) | undefined
+}
+
 /** A command for one part. */
 export interface PartCommand<Part extends string = string, Command = unknown> {
   /** Name of the part that the command is for. */
@@ -47,7 +57,7 @@ export interface Combined<Parts extends StateMachineParts>
   readonly parts: Parts
   /**
    * Version of the combined state machine: 1 plus the sum of its parts' versions. It increases when a part's version is
-   * raised or a part is added.
+   * raised or a part is added. With `adopt`, it is the adopted part's version plus 1,000 times the sum of the others'.
    */
   readonly version: number
   /**

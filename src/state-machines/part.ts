@@ -2,7 +2,7 @@
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
-import type { SnapshotData, StateMachine } from '../interfaces/state-machine.js'
+import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/state-machine.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
 
@@ -26,9 +26,10 @@ export class Part {
    */
   damage: string | null = null
 
-  constructor(name: string, machine: AnyStateMachine) {
+  /** @param isAdopted - whether it once ran alone. Its state on disk then keeps the name and folder of that time */
+  constructor(name: string, machine: AnyStateMachine, isAdopted: boolean) {
     this.name = name
-    const found = findDisks(machine, name)
+    const found = findDisks(machine, isAdopted ? undefined : name)
     this.machine = found.machine
     this.diskStates = found.states
   }
@@ -69,8 +70,17 @@ export class Part {
    * @throws RaftError RAFT_VERSION if this program doesn't support it
    */
   raise(version: number, index: LogIndex): void {
-    if (version > this.newestVersion) throw this.tooOldError(version, `entry ${index}`)
-    this.#version = Math.max(this.#version, version)
+    this.follow(Math.max(this.#version, version), `entry ${index}`)
+  }
+
+  /**
+   * Activates `version`.
+   * @param where - what needs the version, for the error message
+   * @throws RaftError RAFT_VERSION if this program doesn't support it
+   */
+  follow(version: number, where: string): void {
+    if (version > this.newestVersion) throw this.tooOldError(version, where)
+    this.#version = version
   }
 
   /**
@@ -105,6 +115,15 @@ export class Part {
     return this
   }
 
+  /** Replaces the part's state. @throws any error from its state machine, prefixed with the part's name */
+  async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
+    try {
+      await this.machine.restore(chunks, meta)
+    } catch (error) {
+      throw this.failed(error)
+    }
+  }
+
   /** Records that the part was restored from a snapshot. */
   restored(version: number): void {
     this.#version = version
@@ -117,6 +136,12 @@ export class Part {
       `${where} needs version ${version} of the part '${this.name}', and this program knows versions up to ${this.newestVersion}: ` +
         'start this node with the newer program; its data is intact',
     )
+  }
+
+  /** Returns the error for a snapshot that lacks this part, although the part is in use. */
+  missingError(): RaftError {
+    const text = `the snapshot is older than the part '${this.name}', which holds state here: restore it into a new state machine`
+    return new RaftError('RAFT_VERSION', text)
   }
 
   /** Wraps an error in one whose message names the part (sub-state machine) that failed. */

@@ -50,7 +50,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       // and older programs that lack it could no longer start.
       if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
         const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
-        await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
+        await part.restore(reader.chunks(), metaFor(restore.meta, section.version))
         // Nothing can fail after the last part is restored, so it never needs to be rolled back.
         if (isLast) break
         replaced.push({ part, before })
@@ -78,11 +78,7 @@ function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Sect
   const names = new Set(sections.map(({ name }) => name))
   if (names.size < sections.length)
     throw new RaftError('RAFT_CORRUPTION', 'the snapshot has two parts with the same name')
-  for (const part of parts.values()) {
-    if (part.isNew || names.has(part.name)) continue
-    const text = `the snapshot is older than the part '${part.name}', which holds state here: restore it into a new state machine`
-    throw new RaftError('RAFT_VERSION', text)
-  }
+  for (const part of parts.values()) if (!part.isNew && !names.has(part.name)) throw part.missingError()
 }
 
 function unknownPart(name: string, parts: ReadonlyMap<string, Part>): RaftError {
@@ -91,14 +87,6 @@ function unknownPart(name: string, parts: ReadonlyMap<string, Part>): RaftError 
     `the snapshot has a part '${name}', and this program knows ${[...parts.keys()].join(', ')}: start this node with a program that has ` +
       'it; its data is intact',
   )
-}
-
-async function replace(part: Part, chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
-  try {
-    await part.machine.restore(chunks, meta)
-  } catch (error) {
-    throw part.failed(error)
-  }
 }
 
 /** Returns the snapshot metadata for one part, with that part's own version. */

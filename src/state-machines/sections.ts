@@ -53,7 +53,7 @@ export async function readTable(pieces: ChunkBuffer): Promise<readonly Section[]
   if (!magic.every((byte, at) => byte === MAGIC[at])) {
     throw new RaftError(
       'RAFT_CORRUPTION',
-      'the snapshot is of a state machine that was not combined: start the program that wrote it, or begin with an empty directory',
+      'the snapshot is of a state machine that was not combined: start the program that wrote it, or make that state machine a part and name it in the option `adopt` of combine',
     )
   }
   const format = head.uint8('format')

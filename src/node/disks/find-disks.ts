@@ -45,8 +45,8 @@ export function findDisks(machine: Machine, name?: string): Found {
 }
 
 /** Returns the `disk` of a combined state machine. @throws RaftError RAFT_INVALID_OPTION if the names can't be folders */
-export function diskOfParts(states: NamedDiskStates): StateDisk {
-  checkFolderNames([...states.keys()])
+export function diskOfParts(named: readonly (readonly [string, DiskState])[]): StateDisk {
+  checkFolderNames(named.map(([name]) => name))
   const unsupported = (): never => {
     const text =
       'the parts of a combined state machine commit separately: pass its `disk` on unchanged, or wrap the disk of a part'
@@ -54,7 +54,9 @@ export function diskOfParts(states: NamedDiskStates): StateDisk {
   }
   // The list of states is not enumerable, so that `{ ...disk }` doesn't copy it. Such a copy then fails to open,
   // instead of having its overridden methods silently ignored.
-  return Object.defineProperty({ open: unsupported, commit: unsupported, close() {} }, STATES, { value: states })
+  return Object.defineProperty({ open: unsupported, commit: unsupported, close() {} }, STATES, {
+    value: new Map(named),
+  })
 }
 
 /**
@@ -73,6 +75,9 @@ function isStateDisk(disk: unknown, owner: string): disk is StateDisk {
 function checkFolderNames(names: readonly string[]): void {
   const seen = new Map<string, string>()
   for (const name of names) {
+    // Only an adopted part, whose folder isn't named after it, can collide in this way.
+    if (names.filter((other) => `${other}/`.startsWith(`${name}/`)).length > 1)
+      refuse(`the adopted part keeps its state in the folder '${name}': give the other part of that name a new one`)
     if (/\.(\/|$)/.test(name))
       refuse(`'${name}' can't name a part with a disk, because it names a folder too: don't end it with a dot`)
     const [top = ''] = name.split('/')

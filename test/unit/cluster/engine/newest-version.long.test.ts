@@ -117,7 +117,7 @@ describe('a new cluster of three processes', () => {
     const { beforePropose } = CombinedStateMachine.prototype
     const spy = vi.spyOn(CombinedStateMachine.prototype, 'beforePropose')
     spy.mockImplementation(function (this: CombinedStateMachine<StateMachineParts>, given, context) {
-      const { part, command } = beforePropose.call(this, given, context)
+      const { part, command } = beforePropose.call(this, given, context) as typeof given
       return { part, command }
     })
     onTestFinished(() => spy.mockRestore())
