@@ -4,7 +4,9 @@ import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/state-machine.js'
 import type { ApplyContext } from '../interfaces/state-machine.js'
+import type { DiskState } from '../node/disks/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
+import { isThenable } from '../node/platform/promises.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -19,6 +21,8 @@ export class Part {
   readonly machine: StateMachine<unknown, unknown, SnapshotData>
   /** The states on disk in this sub-state machine. */
   readonly diskStates: NamedDiskStates
+  /** The states on disk in the other parts, which this part's `apply` may read. */
+  siblingStates: readonly DiskState[] = []
   /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
   /**
@@ -98,12 +102,30 @@ export class Part {
 
   /**
    * Applies a command to the part's state machine.
-   * @throws any error that the state machine's `apply` throws
+   * @throws any error that the state machine's `apply` throws, prefixed with the part's name
    */
   apply(command: unknown, { index, term, timestamp }: ApplyContext): unknown {
-    const { machine } = this.requireIntact()
-    this.#version = this.versionInForce
-    return machine.apply(command, { index, term, timestamp, version: this.#version })
+    for (const state of this.siblingStates) state.beginSibling(index)
+    try {
+      const { machine } = this.requireIntact()
+      this.#version = this.versionInForce
+      const result = machine.apply(command, { index, term, timestamp, version: this.#version })
+      return isThenable(result)
+        ? Promise.resolve(result).then(this.#onApplied, this.#onFailed)
+        : this.#onApplied(result)
+    } catch (error) {
+      return this.#onFailed(error)
+    }
+  }
+
+  readonly #onApplied = (result: unknown): unknown => {
+    for (const state of this.siblingStates) state.endSibling()
+    return result
+  }
+
+  readonly #onFailed = (error: unknown): never => {
+    this.#onApplied(undefined)
+    throw this.failed(error)
   }
 
   /**

@@ -17,12 +17,17 @@ import { isThenable } from '../platform/promises.js'
 import { snapshotChunks } from '../platform/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
-import type { NodeOpenContext, ProgressLog } from './open-context.js'
+import type { KeyReader, NodeOpenContext, ProgressLog } from './open-context.js'
 import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
+import { SiblingReads } from './sibling-reads.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
 type Chunks = AsyncIterable<Uint8Array>
+
+const UNRECORDED_READ =
+  "A replayed command read another part's state on disk at a later index, because the earlier program didn't record that read. " +
+  'If the value has changed since, this node now differs from the others: replace the member'
 
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
@@ -30,6 +35,7 @@ export interface DiskOwner {
   /** Whether a state on disk must be left out of a snapshot. The snapshot is identified by its abort signal. */
   omitsFrom(signal: AbortSignal, isUsed: boolean): boolean
   readonly logProgress?: ProgressLog
+  readonly logError?: ProgressLog
   readonly reserveBytes?: number | undefined
   readonly ownCommands?: OwnCommands
   /** Stops the node with a fatal error. */
@@ -43,8 +49,6 @@ export interface CommitPlan extends LogPosition {
 }
 
 export class DiskState implements Machine {
-  /** Total size of the session results in the receipts found at startup and written since, in bytes. */
-  resultBytes = 0
   readonly digest?: NonNullable<Machine['digest']>
   readonly #inner: Machine
   readonly #disk: StateDisk
@@ -63,6 +67,10 @@ export class DiskState implements Machine {
    * replay has passed its index.
    */
   #storedResults = new Map<LogIndex, KeptResult>()
+  /** Total size of the receipts' results and reads at startup, and of the results since, in bytes. */
+  #resultBytes = 0
+  #reads = new SiblingReads()
+  #hasLoggedRead = false
 
   constructor(inner: Machine, disk: StateDisk) {
     this.#inner = inner
@@ -76,6 +84,11 @@ export class DiskState implements Machine {
 
   get wantedVersion(): number | undefined {
     return this.#inner.wantedVersion
+  }
+
+  /** Total size of the session results and recorded reads in the receipts found at startup and written since, in bytes. */
+  get resultBytes(): number {
+    return this.#resultBytes + this.#reads.sizeBytes
   }
 
   /** The log index of the latest commit to disk, even if it is still in progress, or of a snapshot restored since. */
@@ -121,6 +134,7 @@ export class DiskState implements Machine {
     this.#owner = owner
     const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
     const logProgress: ProgressLog = (fields, message) => owner.logProgress?.({ state: name, ...fields }, message)
+    const recordReads = (): KeyReader => (key, fetch) => this.#read(key, fetch)
     const declareCommands = owner.ownCommands?.declare.bind(owner.ownCommands, name)
     const context: NodeOpenContext = {
       folder,
@@ -128,6 +142,7 @@ export class DiskState implements Machine {
       logProgress,
       reserveBytes: owner.reserveBytes,
       declareCommands,
+      recordReads,
     }
     let receipts: readonly Receipt[]
     try {
@@ -139,7 +154,10 @@ export class DiskState implements Machine {
     this.#committedIndex = this.#index
     this.#addressedAt = 0
     this.#storedResults = new Map(receipts.flatMap(({ results }) => results.map((each) => [each.index, each])))
-    this.resultBytes = [...this.#storedResults.values()].reduce((sum, { data }) => sum + data.length, 0)
+    const reads = receipts.flatMap(({ reads }) => reads ?? [])
+    this.#reads = new SiblingReads(reads)
+    const stored = [...[...this.#storedResults.values()].map(({ data }) => data), ...reads]
+    this.#resultBytes = stored.reduce((sum, { length }) => sum + length, 0)
     return receipts
   }
 
@@ -165,6 +183,16 @@ export class DiskState implements Machine {
     return this.#watched(() => this.#inner.apply(command, context))
   }
 
+  /** Called before another part of a combined state machine applies a command. */
+  beginSibling(index: LogIndex): void {
+    this.#reads.begin(index)
+  }
+
+  /** Called once the other part has applied its command, or failed to. */
+  endSibling(): void {
+    this.#reads.end()
+  }
+
   /**
    * Returns the result that a session should store for the command that was just applied. That is `result`, unless the
    * state already contained the command and skipped it; then it is the result that was saved before the restart.
@@ -175,7 +203,7 @@ export class DiskState implements Machine {
     const { rules } = this.#requireOwner()
     if (!rules.holdsCommand(result.index, this.#index)) {
       if (rules.keepsResultsInReceipts()) this.#results.push(result)
-      this.resultBytes += result.data.length
+      this.#resultBytes += result.data.length
       return result
     }
     const stored = this.#storedResults.get(result.index)
@@ -197,6 +225,7 @@ export class DiskState implements Machine {
       storeId,
       name: this.#name,
       results: this.#results,
+      reads: this.#reads.take(index),
     })
     this.#moveTo(index)
     try {
@@ -236,6 +265,29 @@ export class DiskState implements Machine {
     } finally {
       this.#owner = null
     }
+  }
+
+  #read(key: string, fetch: () => Uint8Array | undefined): Uint8Array | undefined {
+    const index = this.#reads.applyingIndex
+    if (index === null || this.#owner === null) return fetch()
+    if (this.#owner.rules.holdsCommand(index, this.#index)) {
+      const recalled = this.#reads.recall(key)
+      if (recalled !== null) return recalled.value
+      // Don't stop the node: the value may never have changed, and then the program works.
+      this.#logRead({ index, stateIndex: this.#index }, UNRECORDED_READ)
+      return fetch()
+    }
+    const value = fetch()
+    // A state that has received no command doesn't commit, so single reads would pile up.
+    if (this.isUsed) this.#reads.record(key, value)
+    else this.#reads.recordEmpty()
+    return value
+  }
+
+  #logRead(fields: object, message: string): void {
+    if (this.#hasLoggedRead) return
+    this.#hasLoggedRead = true
+    this.#owner?.logError?.({ state: this.#name, ...fields }, message)
   }
 
   #moveTo(index: LogIndex): void {

@@ -35,6 +35,7 @@ export class DiskStates implements DiskOwner {
   keepAfter: LogIndex = 0
   /** Set before `open` if there is a logger. */
   logProgress: ProgressLog = ignore
+  logError: ProgressLog = ignore
   /** The configured disk reserve. Set before `open`. */
   reserveBytes: number | undefined
   readonly #named: NamedDiskStates

@@ -4,7 +4,15 @@ import type { StateOpenContext } from '../../interfaces/state-disk.js'
 /** Writes a line to the node's log about work that delays the start, or that runs in the background. */
 export type ProgressLog = (fields: object, message: string) => void
 
+/** Returns the value of a key for the current caller. @param fetch - reads the key's current value */
+export type KeyReader = (key: string, fetch: () => Uint8Array | undefined) => Uint8Array | undefined
+
 export interface NodeOpenContext extends StateOpenContext {
+  /**
+   * Returns the function through which the state must pass each read that other parts can make. While such a part
+   * replays a command, the function returns the value of that time.
+   */
+  readonly recordReads?: () => KeyReader
   readonly logProgress?: ProgressLog
   /** The node's `limits.diskReserveBytes` at startup; undefined for the default. */
   readonly reserveBytes?: number | undefined

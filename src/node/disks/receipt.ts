@@ -1,6 +1,7 @@
 // The format of a receipt: the library's record of one commit of a state on disk. It says which entries the commit
 // covers and which log they came from. It also holds the results of the session commands among those entries, because
-// the commands aren't applied again after a restart, so their results can't be recomputed.
+// the commands aren't applied again after a restart, so their results can't be recomputed. The reads of
+// other parts are stored as a result of index 0, which no entry has, so that earlier releases ignore them.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { LogIndex, Term } from '../../core/types.js'
@@ -15,6 +16,7 @@ const FIXED_BYTES = 41
 /** Bytes that precede each result in a receipt: index (8), type (1), length (4). */
 const RESULT_BYTES = 13
 const CHECKSUM_BYTES = 4
+const READS_INDEX = 0
 const TYPES = ['none', 'value', 'unencodable'] as const
 
 /** The encoded result of a session's command. */
@@ -34,9 +36,13 @@ export interface Receipt {
   /** The state's name. It reveals two states whose folders were swapped, because all other fields may be equal. */
   readonly name: string
   readonly results: readonly KeptResult[]
+  /** What other parts have read from the state, as `SiblingReads` encodes it; absent if they have read nothing. */
+  readonly reads?: Uint8Array | undefined
 }
 
-export function encodeReceipt({ after, index, term, storeId, name, results }: Receipt): Uint8Array {
+export function encodeReceipt({ after, index, term, storeId, name, reads, ...receipt }: Receipt): Uint8Array {
+  const results: readonly KeptResult[] =
+    reads === undefined ? receipt.results : [...receipt.results, { index: READS_INDEX, type: 'value', data: reads }]
   const texts = [storeId, name].map((text) => new TextEncoder().encode(text))
   const headerBytes = texts.reduce((sum, { length }) => sum + length, FIXED_BYTES)
   const sizeBytes = results.reduce((sum, { data }) => sum + RESULT_BYTES + data.length, headerBytes)
@@ -81,5 +87,6 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
     data: reader.copy(reader.uint32('length'), 'data'),
   }))
   reader.end()
-  return { after, index, term, storeId, name, results }
+  const reads = results.at(-1)?.index === READS_INDEX ? { reads: results.pop()?.data } : {}
+  return { after, index, term, storeId, name, results, ...reads }
 }
