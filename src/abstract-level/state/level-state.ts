@@ -25,6 +25,7 @@ import {
 } from '../write-command.js'
 import { LevelDatabases } from './level-databases.js'
 import { LevelStore, type LevelStoreOptions } from './level-store.js'
+import { OutsideReads, recordingDisk } from './outside-reads.js'
 import { Transaction } from './transaction.js'
 import { TypedDatabase } from './typed-database.js'
 
@@ -80,11 +81,12 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
     this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
     storeOfState.set(this, this.#store)
+    const disk = recordingDisk(this.#store)
     this.disk = {
-      ...this.#store.disk,
+      ...disk,
       open: (context: NodeOpenContext) => {
         this.#checkMembers = context.declareCommands?.(this.execute !== undefined)
-        return this.#store.disk.open(context)
+        return disk.open(context)
       },
     }
     this.apply = (command, context) => this.#apply(command, context)
@@ -123,7 +125,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     name: string,
     encodings: DatabaseEncodings<K, V> = {},
   ): Pick<TransactionDatabase<K, V>, 'get'> {
-    const database = new TypedDatabase(new Transaction(this.#store), name, encodings)
+    const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings)
     return { get: (key) => database.get(key) }
   }
 

@@ -1,0 +1,35 @@
+// The reads of `LevelState.database`. They pass through the node, because the caller may be another part's `apply`,
+// which must see the values of its own index even when it is replayed after a restart.
+import type { StateDisk } from '../../interfaces/state-disk.js'
+import type { KeyReader, NodeOpenContext } from '../../node/disks/open-context.js'
+import { asBuffer } from '../encodings.js'
+import type { LevelStore } from './level-store.js'
+import { Transaction } from './transaction.js'
+
+const readers = new WeakMap<LevelStore, KeyReader | undefined>()
+
+/** Returns the store's `disk`, which also connects `OutsideReads` to the node that opens it. */
+export function recordingDisk(store: LevelStore): StateDisk {
+  return {
+    ...store.disk,
+    open(context: NodeOpenContext) {
+      readers.set(store, context.recordReads?.())
+      return store.disk.open(context)
+    },
+  }
+}
+
+export class OutsideReads extends Transaction {
+  readonly #store: LevelStore
+
+  constructor(store: LevelStore) {
+    super(store)
+    this.#store = store
+  }
+
+  override get(key: string): Buffer | undefined {
+    const read = readers.get(this.#store)
+    const value = read === undefined ? super.get(key) : read(key, () => super.get(key))
+    return value && asBuffer(value)
+  }
+}
