@@ -110,9 +110,9 @@ export class Part {
       const { machine } = this.requireIntact()
       this.#version = this.versionInForce
       const result = machine.apply(command, { index, term, timestamp, version: this.#version })
-      return isThenable(result)
-        ? Promise.resolve(result).then(this.#onApplied, this.#onFailed)
-        : this.#onApplied(result)
+      if (!isThenable(result)) return this.#onApplied(result)
+      for (const state of this.siblingStates) state.suspendSibling()
+      return Promise.resolve(result).then(this.#onApplied, this.#onFailed)
     } catch (error) {
       return this.#onFailed(error)
     }

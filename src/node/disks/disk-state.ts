@@ -21,6 +21,7 @@ import type { KeyReader, NodeOpenContext, ProgressLog } from './open-context.js'
 import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 import { SiblingReads } from './sibling-reads.js'
+import { watchAccess } from './watch-access.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
 type Chunks = AsyncIterable<Uint8Array>
@@ -28,6 +29,10 @@ type Chunks = AsyncIterable<Uint8Array>
 const UNRECORDED_READ =
   "A replayed command read another part's state on disk at a later index, because the earlier program didn't record that read. " +
   'If the value has changed since, this node now differs from the others: replace the member'
+
+const UNRECORDABLE_READ =
+  "Another part's apply uses this state, which has its own `disk`. After a restart it would see later values, and this node " +
+  'would silently differ from the others: put both into one state machine, put the value into the command, or use a LevelState'
 
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
@@ -71,6 +76,12 @@ export class DiskState implements Machine {
   #resultBytes = 0
   #reads = new SiblingReads()
   #hasLoggedRead = false
+  /** Whether the state machine passes the reads of other parts through `#read`. */
+  #recordsReads = false
+  /** Whether another part's `apply` is on the call stack. */
+  #isCalledBySibling = false
+  /** Ends the watch over a state machine that doesn't record reads; null if there is none. */
+  #unwatch: (() => void) | null = null
 
   constructor(inner: Machine, disk: StateDisk) {
     this.#inner = inner
@@ -134,7 +145,10 @@ export class DiskState implements Machine {
     this.#owner = owner
     const reportCorruption = (cause: unknown): void => owner.fail(damagedError(name, cause))
     const logProgress: ProgressLog = (fields, message) => owner.logProgress?.({ state: name, ...fields }, message)
-    const recordReads = (): KeyReader => (key, fetch) => this.#read(key, fetch)
+    const recordReads = (): KeyReader => {
+      this.#recordsReads = true
+      return (key, fetch) => this.#read(key, fetch)
+    }
     const declareCommands = owner.ownCommands?.declare.bind(owner.ownCommands, name)
     const context: NodeOpenContext = {
       folder,
@@ -186,11 +200,22 @@ export class DiskState implements Machine {
   /** Called before another part of a combined state machine applies a command. */
   beginSibling(index: LogIndex): void {
     this.#reads.begin(index)
+    if (this.#recordsReads || this.#owner === null) return
+    this.#isCalledBySibling = true
+    this.#unwatch ??= watchAccess(this.#inner, (member) => {
+      if (this.#isCalledBySibling) this.#logRead({ member }, UNRECORDABLE_READ)
+    })
+  }
+
+  /** Called when the other part's `apply` has returned a promise. Until it settles, any code may use this state. */
+  suspendSibling(): void {
+    this.#isCalledBySibling = false
   }
 
   /** Called once the other part has applied its command, or failed to. */
   endSibling(): void {
     this.#reads.end()
+    this.#isCalledBySibling = false
   }
 
   /**
@@ -260,6 +285,8 @@ export class DiskState implements Machine {
   /** Closes the disk if `owner` has opened it or tried to. Uncommitted changes are dropped. */
   async close(owner: DiskOwner): Promise<void> {
     if (this.#owner !== owner) return
+    this.#unwatch?.()
+    this.#unwatch = null
     try {
       await this.#disk.close()
     } finally {
