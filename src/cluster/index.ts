@@ -31,6 +31,7 @@ export type {
   Worker,
   WorkOptions,
 } from './queues/types.js'
+export type { ClusterPartOf, ClusterWith } from './state-types.js'
 export type {
   Change,
   CloseOptions,

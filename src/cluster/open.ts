@@ -10,6 +10,7 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { ignore } from '../node/platform/promises.js'
 import { versionKnowledge } from '../state-machines/combined-state-machine.js'
+import type { StateMachineParts } from '../state-machines/part-types.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
@@ -26,6 +27,7 @@ import { replay } from './startup/replay.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './startup/resolve-options.js'
 import { closeOnSignals } from './startup/signals.js'
 import { type ClusterCommand, ClusterState } from './state/cluster-state.js'
+import type { ClusterWith } from './state-types.js'
 import type { Cluster } from './types.js'
 import { StartupLogger } from './startup/startup-logger.js'
 
@@ -52,6 +54,11 @@ const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
  * console.log(settings.get('colour')) // green
  * await cluster.close()
  */
+export function openCluster<States extends StateMachineParts>(
+  options: ClusterOptions & { states: States },
+): Promise<string extends keyof States ? Cluster : ClusterWith<States>>
+/** Makes this process part of a cluster that has no `states`, or whose `states` have no known types. */
+export function openCluster(options: ClusterOptions): Promise<Cluster>
 export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   if (IN_JOB_THREAD in globalThis) {
     refuse(

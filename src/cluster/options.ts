@@ -88,7 +88,7 @@ export interface ClusterOptions {
    * @defaultValue false
    */
   signals?: boolean | (() => unknown) | undefined
-  /** Your own state machines, by name. Pass all of them from the very first start. @defaultValue none */
+  /** Your own state machines, by name. A rolling deployment can add one later. @defaultValue none */
   states?: Readonly<Record<string, AnyStateMachine>> | undefined
   /**
    * How long a process may miss its heartbeats before its locks, roles and jobs are released, in ms. Use the same value
