@@ -31,9 +31,12 @@ export class Cluster {
   #lastWriteAt = null
   #startCount = 0
 
-  /** @param settings - for `start` of node.mjs */
-  constructor({ directory, release, settings = {} }) {
-    this.processes = IDS.map((id) => new NodeProcess({ id, directory, program: PROGRAM, args: [release] }))
+  /**
+   * @param settings - for `start` of node.mjs
+   * @param program - runs instead of node.mjs, and answers the same calls
+   */
+  constructor({ directory, release, settings = {}, program = PROGRAM }) {
+    this.processes = IDS.map((id) => new NodeProcess({ id, directory, program, args: [release] }))
     this.#settings = settings
     const options = {
       ...CLIENT_TIMINGS,
