@@ -1,6 +1,6 @@
 // What a LevelStore needs from the disk. `level-databases.ts` implements it with LevelDB, and the simulator in memory.
 import type { AbstractIterator, AbstractIteratorOptions, AbstractLevel } from 'abstract-level'
-import type { ProgressLog } from '../../node/disks/open-context.js'
+import type { NodeOpenContext, ProgressLog } from '../../node/disks/open-context.js'
 
 /** The read methods of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
 export interface Reader extends Pick<AbstractLevel<unknown, string, Buffer>, 'getSync' | 'getMany' | 'snapshot'> {
@@ -66,4 +66,10 @@ export interface Databases {
   openScratch(): Promise<Database>
   /** Atomically and durably makes `database` the one that `openCurrent` finds. */
   makeCurrent(database: Database): Promise<void>
+}
+
+/** The argument of a LevelState's `disk.open`. */
+export interface LevelOpenContext extends NodeOpenContext {
+  /** Set by the simulator. Returns the databases to use instead of LevelDB, in which case `folder` isn't read. */
+  readonly simulatedDatabases?: () => Databases
 }

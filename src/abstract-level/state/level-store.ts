@@ -3,7 +3,7 @@
 // becomes the current one at the next commit.
 import type { LogIndex } from '../../core/types.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import type { NodeOpenContext, ProgressLog } from '../../node/disks/open-context.js'
+import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { readAhead } from '../../stores/files/read-ahead.js'
@@ -13,7 +13,7 @@ import { fromReadError, isShortage, notOpenError } from '../errors.js'
 import { ALL_KEYS, type Range } from '../keys.js'
 import { failRestore, loadSnapshot } from './bulk-load.js'
 import { ChangeLog, type Writes } from './change-log.js'
-import type { Database, Databases, Operation } from './database.js'
+import type { Database, Databases, LevelOpenContext, Operation } from './database.js'
 import { DELETED_RANGES_KEY, type Span } from './deleted-ranges.js'
 import { Generations } from './generations.js'
 import type { Direction } from './pinned-scan.js'
@@ -228,13 +228,9 @@ export class LevelStore {
     this.changes.reset(this.#summary)
   }
 
-  async #open({
-    folder,
-    reportCorruption,
-    reserveBytes,
-    logProgress: log = ignore,
-  }: NodeOpenContext): Promise<Uint8Array[]> {
-    const databases = this.#databasesIn(folder, reserveBytes)
+  async #open(context: LevelOpenContext): Promise<Uint8Array[]> {
+    const { reportCorruption, logProgress: log = ignore } = context
+    const databases = context.simulatedDatabases?.() ?? this.#databasesIn(context.folder, context.reserveBytes)
     const database = this.#hold(await databases.openCurrent(log), { databases, log })
     const { reader } = database.database
     const records = await retryOnExhaustion(

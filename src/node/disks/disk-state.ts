@@ -56,7 +56,7 @@ export interface CommitPlan extends LogPosition {
 export class DiskState implements Machine {
   readonly digest?: NonNullable<Machine['digest']>
   readonly #inner: Machine
-  readonly #disk: StateDisk
+  #disk: StateDisk
   #owner: DiskOwner | null = null
   /** The state's name; empty until a node first opens the state. */
   #name = ''
@@ -130,6 +130,11 @@ export class DiskState implements Machine {
    */
   isAt(index: LogIndex): boolean {
     return this.#index <= index && (!this.#isDirty || this.#addressedAt <= index)
+  }
+
+  /** Lets the simulator intercept the calls of the state's `disk`. Call it before `open`. */
+  wrapDisk(wrap: (disk: StateDisk) => StateDisk): void {
+    this.#disk = wrap(this.#disk)
   }
 
   /**
