@@ -1,5 +1,5 @@
 // The interface through which a simulated disk controls the states that a state machine keeps on it, and the function
-// that distinguishes a checkpoint from a full snapshot. Only `npm run sim` has such states.
+// that distinguishes a checkpoint from a full snapshot.
 import type { RaftError } from '../../errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -18,15 +18,15 @@ export interface SnapshotOrigin {
 
 export interface StatesOnDisk {
   /** Whether the node must fail to start until an operator has repaired its states. */
-  readonly isUnusable: boolean
+  readonly isUnusable?: boolean
   readonly isCommitting: boolean
-  /** The store for the marker that records a damaged state. */
-  readonly markers: Pick<LogMarkers, 'read' | 'write'>
+  /** The store for the marker that records a damaged state. @defaultValue the store of all other markers */
+  readonly markers?: Pick<LogMarkers, 'read' | 'write'> | undefined
   /** Reports the space of the volume that holds the states, the log and the snapshots. Omitted if it is unknown. */
   readonly space?: (() => Promise<VolumeSpace>) | undefined
   /** Whether a fault that was injected into the states on disk explains why the node failed. */
-  explains(error: RaftError): boolean
-  onSnapshot(step: 'begun' | 'stored' | 'aborted', origin: SnapshotOrigin): void
+  explains?(error: RaftError): boolean
+  onSnapshot?(step: 'begun' | 'stored' | 'aborted', origin: SnapshotOrigin): void
   crash(): void
   calm(): void
   /** Returns a copy of the states' durable contents, which `replaceBy` can restore. */

@@ -33,7 +33,7 @@ export class VirtualSnapshotStore implements SnapshotStore {
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {
     const { disk, gate, onMisuse } = this.#access
     const origin = { meta, isReceived: source !== undefined, hasChunks: false, omitted: [] }
-    if (!gate.isDead) disk.states?.onSnapshot('begun', origin)
+    if (!gate.isDead) disk.states?.onSnapshot?.('begun', origin)
     try {
       const sink = await disk.later(gate, () => disk.snapshots.medium.create(meta, source))
       return new VirtualSink(this.#access, sink, origin)
@@ -94,7 +94,7 @@ class VirtualSink implements SnapshotSink {
       if (medium !== disk.snapshots.medium) return stored
       ORIGINS.set(stored, this.#origin)
       disk.snapshots.committed(stored)
-      disk.states?.onSnapshot('stored', this.#origin)
+      disk.states?.onSnapshot?.('stored', this.#origin)
       return stored
     }
     return new VirtualStoredSnapshot(this.#access, await disk.snapshots.change(gate, act, true))
@@ -102,7 +102,7 @@ class VirtualSink implements SnapshotSink {
 
   abort(): Promise<void> {
     const { disk, gate } = this.#access
-    if (!gate.isDead) disk.states?.onSnapshot('aborted', this.#origin)
+    if (!gate.isDead) disk.states?.onSnapshot?.('aborted', this.#origin)
     return disk.later(gate, () => this.#inner.abort())
   }
 }

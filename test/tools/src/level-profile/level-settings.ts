@@ -1,15 +1,11 @@
 // The settings that a seed draws for a run of the `level` profile, and the coverage that the profile requires.
 import { COMMIT_BYTES, COMMIT_INTERVAL_MS } from '../../../../dist/node/rules/disk-rules.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { WriteKind } from '../../../../dist/testing/disk/virtual-databases.js'
 import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
 import type { NemesisKind } from '../swarm/nemesis-kinds.js'
 
-/**
- * The kinds of writes to a simulated LevelDB. The kind `switch` replaces the current database with a restored database.
- */
-const WRITE_KINDS = ['commit', 'restore', 'restoreCommit', 'switch'] as const
-
-export type WriteKind = (typeof WRITE_KINDS)[number]
+const WRITE_KINDS: readonly WriteKind[] = ['commit', 'restore', 'restoreCommit', 'switch']
 
 export interface LevelSettings
   extends Pick<LayerSettings, 'shape' | 'links' | 'disk' | 'nemesis' | 'durationMs' | 'maxEvents'> {
