@@ -2,6 +2,7 @@
 // result on every node. The wrapper does not change its behaviour.
 import { Sha256 } from '../../codec/sha256.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
+import type { StateDisk } from '../../interfaces/state-disk.js'
 import type {
   ApplyContext,
   SnapshotContext,
@@ -9,6 +10,7 @@ import type {
   SnapshotMeta,
   StateMachine,
 } from '../../interfaces/state-machine.js'
+import { diskOfParts, type NamedDiskStates } from '../../node/disks/find-disks.js'
 import { isThenable } from '../../node/platform/promises.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
@@ -19,7 +21,11 @@ interface CheckedStateMachineOptions<Command, Result> {
   readonly inner: StateMachine<Command, Result, SnapshotData>
   readonly invariants: Invariants
   readonly gate: ProcessGate
-  /** Called after each apply. */
+  /** The states on disk in `inner`, which `findDisks` has wrapped. @defaultValue none */
+  readonly states?: NamedDiskStates
+  /** Called before each apply. */
+  readonly onCommand?: ((command: Command, context: ApplyContext) => void) | undefined
+  /** Called after each apply, unless a state on disk is ahead of it. */
   readonly onApplied: (context: ApplyContext) => void
 }
 
@@ -27,24 +33,36 @@ interface CheckedStateMachineOptions<Command, Result> {
 export class CheckedStateMachine<Command, Result> implements StateMachine<Command, Result> {
   readonly #options: CheckedStateMachineOptions<Command, Result>
   readonly version: number | undefined
+  readonly disk?: StateDisk
   readonly digest?: NonNullable<StateMachine['digest']>
   readonly beforePropose?: NonNullable<StateMachine<Command, Result>['beforePropose']>
   /** The commands returned by `beforePropose`. Cleared by the code that compares them with the log. */
   readonly prepared: Command[] = []
+  /** The errors with which `beforePropose` has refused commands. */
+  readonly refusals: Set<unknown> = new Set()
   #lastApplied: LogIndex = 0
   /** The entry with several commands that is being applied; null if there is none. */
   #batch: { readonly size: number; readonly results: Result[] } | null = null
 
   constructor(options: CheckedStateMachineOptions<Command, Result>) {
     this.#options = options
-    const { inner } = options
+    const { inner, states } = options
     this.version = inner.version
+    if (states !== undefined && states.size > 0) this.disk = diskOfParts(states)
+    // The library's own state machines offer the node further members under symbols.
+    for (const key of Object.getOwnPropertySymbols(inner))
+      Object.defineProperty(this, key, { get: (): unknown => Reflect.get(inner, key) })
     if (inner.digest !== undefined) this.digest = (context) => inner.digest?.(context) ?? ''
     if (inner.beforePropose === undefined) return
     this.beforePropose = (command, context) => {
-      const prepared = inner.beforePropose?.(command, context)
-      this.prepared.push(prepared as Command)
-      return prepared
+      try {
+        const prepared = inner.beforePropose?.(command, context)
+        this.prepared.push(prepared as Command)
+        return prepared
+      } catch (error) {
+        this.refusals.add(error)
+        throw error
+      }
     }
   }
 
@@ -57,7 +75,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
   }
 
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
-    const { id, inner, invariants, gate } = this.#options
+    const { id, inner, invariants, gate, onCommand } = this.#options
+    onCommand?.(command, context)
     // A simulated process that crashed during this event keeps applying entries until the event ends. No client or peer
     // can see those applies, so they aren't checked.
     if (!gate.isDead) {
@@ -84,7 +103,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     const { id, inner, invariants, gate } = this.#options
     if (!gate.isDead) invariants.snapshots.checkRequest(id, this.#lastApplied, context)
     const onEnd = (digest: Uint8Array): void => {
-      if (!gate.isDead) invariants.snapshots.checkStateDigest(id, context.index, digest)
+      this.#checkDigest(context.index, digest)
     }
     const chunks = inner.snapshot(context)
     const watch = (given: SnapshotData): AsyncIterable<Uint8Array> => digested(snapshotChunks(given), onEnd)
@@ -92,11 +111,16 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
-    const { id, inner, invariants, gate } = this.#options
     const digest = new Sha256()
-    await inner.restore(hashed(chunks, digest), meta)
+    await this.#options.inner.restore(hashed(chunks, digest), meta)
     this.#lastApplied = meta.lastIncludedIndex
-    if (!gate.isDead) invariants.snapshots.checkStateDigest(id, meta.lastIncludedIndex, digest.digest())
+    this.#checkDigest(meta.lastIncludedIndex, digest.digest())
+  }
+
+  /** A checkpoint omits the states on disk, so their snapshots are compared only once stored, when their kind is known. */
+  #checkDigest(index: LogIndex, digest: Uint8Array): void {
+    const { id, invariants, gate } = this.#options
+    if (!gate.isDead && this.disk === undefined) invariants.snapshots.checkStateDigest(id, index, digest)
   }
 
   #settle(context: ApplyContext, result: Result): void {
@@ -106,8 +130,15 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     const batch = this.#batch
     if (batch !== null && batch.results.push(result) < batch.size) return
     this.#batch = null
-    invariants.applied(id, context.index, batch?.results ?? result)
-    onApplied(context)
+    // After a restart, a state on disk skips the commands that it holds, which then have no result.
+    const isReplay = this.#isHeldOnDisk(context.index)
+    if (!isReplay || result !== undefined) invariants.applied(id, context.index, batch?.results ?? result)
+    if (!isReplay) onApplied(context)
+  }
+
+  #isHeldOnDisk(index: LogIndex): boolean {
+    for (const state of this.#options.states?.values() ?? []) if (index <= state.index) return true
+    return false
   }
 }
 

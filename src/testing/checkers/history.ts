@@ -144,6 +144,11 @@ export class History {
     this.#knownIndex = Math.max(this.#knownIndex, index)
   }
 
+  /** Records a proposal that the state machine's `beforePropose` refused, which may throw any error. */
+  refused(record: CallRecord, error: unknown, nowMs: number): void {
+    if (this.#settle(record, 'rejected', nowMs)) record.errorCode = isRaftError(error) ? error.code : null
+  }
+
   failed(record: CallRecord, error: unknown, nowMs: number): void {
     if (!isRaftError(error)) {
       this.#settle(record, 'unknown', nowMs)

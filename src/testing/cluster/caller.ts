@@ -125,7 +125,7 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     record: CallRecord,
     end: (settle: () => void) => void,
   ): void {
-    const { node, prepared } = incarnation
+    const { node, prepared, refusals } = incarnation
     const { history, timeline, lend, encode } = this.#options
     prepared.length = 0
     const given = lend === undefined ? commands : commands.map((command) => lend.copy(command))
@@ -139,7 +139,7 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     if (lend !== undefined) for (const command of given) lend.scribble(command)
     placed.then(
       (results) => end(() => history.proposed(record, results, timeline.nowMs)),
-      (error: unknown) => end(() => history.failed(record, error, timeline.nowMs)),
+      (error: unknown) => end(() => history[refusals.has(error) ? 'refused' : 'failed'](record, error, timeline.nowMs)),
     )
   }
 

@@ -1,7 +1,8 @@
 // A simulated cluster: its processes, the network between them, the invariant checker, and the loop that runs one event
 // at a time. It makes no decisions of its own, and is driven by a workload, a nemesis or a fault plan.
 import type { Message } from '../../core/messages.js'
-import type { MemberSpec, NodeId, Role } from '../../core/types.js'
+import type { LogIndex, MemberSpec, NodeId, Role } from '../../core/types.js'
+import type { RaftError } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { Internals } from '../../node/runtime/internals.js'
@@ -46,6 +47,7 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly shape: ClusterShape
   readonly stateMachine: ProcessOptions<Command, Result, SM>['stateMachine']
   readonly invariant?: ((stateMachine: SM, context: ApplyContext) => void) | undefined
+  readonly onCommand?: ProcessOptions<Command, Result, SM>['onCommand']
   readonly codec?: Codec<Command> | undefined
   readonly internals?: Internals | undefined
   readonly wrappers?: ProcessWrappers | undefined
@@ -96,6 +98,9 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   readonly appendEntries: number
   readonly #createProcess: (id: NodeId, isListed: boolean) => SimulatedProcess<Command, Result, SM>
   #diskSpeed: DiskSpeed = HEALTHY_DISK
+  #maxVersion: number | undefined
+  /** The reason why the simulation can't run this state machine; null if there is none. */
+  #refusal: RaftError | null = null
 
   constructor(settings: ClusterSettings<Command, Result, SM>) {
     const { shape, random } = settings
@@ -110,6 +115,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     const world = this.#createWorld(shape)
     const bootstrap = bootstrapOf(shape)
     this.#listed = bootstrap
+    this.#maxVersion = shape.options.maxVersion
     const {
       stateMachine,
       invariant,
@@ -131,6 +137,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       ...machine,
       ...timings,
       mixesTimings,
+      onCommand: settings.onCommand,
       discoveryOf: settings.discoveryOf,
       maxClockDriftRatio: ofTwoNodes,
     }
@@ -196,9 +203,13 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     return this.coverage.sumOf('fault.')
   }
 
-  /** Runs events until `untilMs` is reached, `isDone` returns true, a violation is detected, or no events remain. */
+  /**
+   * Runs events until `untilMs` is reached, `isDone` returns true, a violation is detected, or no events remain.
+   * @throws RaftError RAFT_INVALID_OPTION if a state on disk has waited for real I/O
+   */
   run(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
     return runTurns(() => {
+      if (this.#refusal !== null) throw this.#refusal
       if (this.invariants.violation !== null || isDone()) return false
       this.invariants.eventNumber += 1
       return this.timeline.step(untilMs)
@@ -207,6 +218,23 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
 
   startAll(): void {
     for (const process of this.processes) process.start()
+  }
+
+  /** Releases the real resources of the states on disk. Call it once the run is over. */
+  async release(): Promise<void> {
+    await Promise.all(this.processes.map(({ states }) => states.release()))
+  }
+
+  /** Returns the state machine version that is in force at a committed index. */
+  versionAt(index: LogIndex): number {
+    return this.invariants.committed.configurationAt(index)?.configuration.stateVersion ?? 1
+  }
+
+  /** Raises the `maxVersion` of all nodes, including those that start later. A no-op if it is as high already. */
+  upgrade(maxVersion: number): void {
+    if (this.#maxVersion === undefined || maxVersion <= this.#maxVersion) return
+    this.#maxVersion = maxVersion
+    for (const process of this.processes) process.reconfigure(maxVersion)
   }
 
   /** Whether any committed configuration has included all nodes of the bootstrap list. */
@@ -299,6 +327,10 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       history,
       trace,
       coverage,
+      refuse: (error) => {
+        this.#refusal ??= error
+      },
+      maxVersion: () => this.#maxVersion,
       onRole: (id, role) => this.#onRole(id, role),
       onStep: (id, event, state) => {
         this.onStep?.(id, event, state)

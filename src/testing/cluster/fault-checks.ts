@@ -65,6 +65,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   slowLine: { node: checkNode, kbitPerSecond: (name, value) => checkCount(name, value, 1), forMs: checkMs },
   address: { node: checkNode, is: checkAddressFault, forMs: checkMs },
   stranger: { node: checkTarget },
+  upgrade: { maxVersion: optional((name, value) => checkCount(name, value, 1)) },
 }
 
 /** @param name - option name, for the error message. @throws RaftError RAFT_INVALID_OPTION */

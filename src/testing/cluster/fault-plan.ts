@@ -62,6 +62,11 @@ export type FaultKind =
   | { readonly type: 'transfer'; readonly node: NodeId | 'leader'; readonly to?: NodeId }
   /** Asks a node to take a snapshot. */
   | { readonly type: 'snapshot'; readonly node: NodeId | 'leader' }
+  /**
+   * Raises the `maxVersion` that `cluster.options` gave the nodes, by default to Infinity. The new state machine version
+   * takes effect once the leader has heard from every member.
+   */
+  | { readonly type: 'upgrade'; readonly maxVersion?: number }
   /** Adds a node as a member. A node that doesn't exist yet is started, without a bootstrap list. */
   | ({ readonly type: 'add'; readonly node: NodeId; readonly suffrage?: 'voter' | 'learner' } & Asked)
   /** Promotes a learner, demotes a voter, or removes a member. The process of a removed member keeps running. */
@@ -145,6 +150,7 @@ const TYPES: Readonly<Record<FaultKind['type'], true>> = {
   slowLine: true,
   address: true,
   stranger: true,
+  upgrade: true,
 }
 
 /** Every fault type. */
@@ -167,6 +173,8 @@ export type ClusterOptions = {
   readonly heartbeatIntervalMs?: number | undefined
   /** How long a write may take before a leader transfers leadership, in ms. */
   readonly storageStallMs?: number | undefined
+  /** The highest state machine version that the cluster uses until an `upgrade` fault. */
+  readonly maxVersion?: number | undefined
   /** Limits on queues, buffers and messages. */
   readonly limits?: import('../../node/options/limits.js').Limits | undefined
   /** When snapshots are taken, and how much of the log is kept after compaction. */

@@ -12,6 +12,8 @@ export interface Incarnation<Command, Result, SM> {
   readonly stateMachine: SM
   /** The commands as rewritten by the state machine's `beforePropose`, if it has one. */
   readonly prepared: Command[]
+  /** The errors with which `beforePropose` has refused commands. */
+  readonly refusals: Set<unknown>
   readonly gate: ProcessGate
   readonly transport: VirtualTransport
   readonly clock: VirtualClock

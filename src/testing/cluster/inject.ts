@@ -32,6 +32,7 @@ interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>>
   process(id: NodeId | 'leader'): SimulatedProcess<Command, Result, SM> | null
   /** Starts a new node that is not in the bootstrap list. Does nothing if a node with this id already exists. */
   join(id: NodeId): void
+  upgrade(maxVersion: number): void
 }
 
 export class Injector<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -63,6 +64,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
         return network.setAddressFault(fault.node, fault.is, fault.forMs)
       case 'link':
         return network.setLinks({ ...HEALTHY_LINKS, ...fault, keepsOrder: false })
+      case 'upgrade':
+        return this.#cluster.upgrade(fault.maxVersion ?? Number.POSITIVE_INFINITY)
       case 'add':
       case 'promote':
       case 'demote':

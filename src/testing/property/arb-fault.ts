@@ -75,6 +75,7 @@ export function recoveryOf(fault: FaultKind, otherNode: NodeId): readonly FaultK
     case 'stranger':
     case 'transfer':
     case 'snapshot':
+    case 'upgrade':
     case 'add':
     case 'promote':
     case 'demote':
@@ -109,6 +110,7 @@ function atNode(
 
 const MAKERS: Readonly<Record<FaultType, Maker>> = {
   heal: (fc) => fc.constant({ type: 'heal' }),
+  upgrade: (fc) => fc.constant({ type: 'upgrade' }),
   crash: atNode('crash'),
   stop: atNode('stop'),
   restart: (fc, { nodes }) => fc.constantFrom(...nodes).map((node) => ({ type: 'restart', node })),

@@ -4,7 +4,8 @@
 import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
-import { findFault, type MachineUnderTest } from '../states/find-fault.js'
+import { findFault, findMutatedResult, type MachineUnderTest } from '../states/find-fault.js'
+import { OpenedMachines } from './opened-machines.js'
 import { type SnapshotScenarioResult, runSnapshotScenario } from './snapshot-scenario.js'
 import { print } from '../states/difference.js'
 
@@ -35,7 +36,9 @@ export async function reapplyLog(
     }
   }
   try {
-    const found = await findFault({ ...tried, create, takesSnapshots: takesSnapshots(cluster.options.snapshot) })
+    const machines = new OpenedMachines(create)
+    const opened = { ...tried, create: machines.create, takesSnapshots: takesSnapshots(cluster.options.snapshot) }
+    const found = await findFault(opened).finally(() => machines.release())
     if (found.fault !== null || found.isUntried) return { ...UNTESTED, ...found }
     const rehearsal = await runSnapshotScenario({ ...cluster, tried: { ...tried, create } })
     const isWhole = rehearsal.fault !== null || (rehearsal.restarts > 0 && rehearsal.installs > 0)
@@ -49,6 +52,17 @@ export async function reapplyLog(
     if (failure === null) throw error
     const warning = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`
     return { ...UNTESTED, warnings: [warning] }
+  }
+}
+
+/** Describes a result that later commands mutate, or returns null if there is none. */
+export async function reapplyForResults({ create, log }: MachineUnderTest): Promise<string | null> {
+  const machines = new OpenedMachines(create)
+  try {
+    const machine = await machines.create()
+    return await findMutatedResult({ create: () => machine, log })
+  } finally {
+    await machines.release()
   }
 }
 

@@ -31,7 +31,10 @@ export interface WorkloadStep<Command, Query = never> {
 
 /** Options of `simulate`. */
 export interface SimulationOptions<SM extends AnyStateMachine, Query = never, Answer = never> {
-  /** Creates a new state machine for each node and each restart. */
+  /**
+   * Creates a new state machine for each node and each restart. It may be or contain a `LevelState`, or have a `disk`
+   * that keeps everything in its `folder` and does its I/O synchronously.
+   */
   stateMachine: () => SM
   /** Codec for the commands. @defaultValue msgpackCodec */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
@@ -45,7 +48,10 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
   cluster?: ClusterShape | undefined
   /** Seed for all random choices, 0 to 2^64 - 1. The same seed gives the same `traceHash`. */
   seed: number | bigint
-  /** Called on each node after each apply. Throw to report a violation. */
+  /**
+   * Called on each node after each apply, except while a restarted node replays commands that a state on disk already
+   * holds. Throw to report a violation.
+   */
   invariant?: ((stateMachine: NoInfer<SM>, context: ApplyContext) => void) | undefined
   /**
    * Returns a value that must be equal on all state machines that applied the same commands, even after a restore.
@@ -108,6 +114,9 @@ export interface SimulationReport<SM extends AnyStateMachine, Query = never, Ans
   readonly warnings?: readonly string[]
   /** @deprecated Use `warnings`. */
   readonly doubts: readonly string[]
-  /** The state machines of the nodes that are up at the end, all applied up to the same index. */
+  /**
+   * The state machines of the nodes that are up at the end, all applied up to the same index. A `LevelState` can still be
+   * read, but a custom `disk` is closed.
+   */
   readonly stateMachines: ReadonlyMap<NodeId, SM>
 }

@@ -26,8 +26,7 @@ import type { TraceWriter } from '../trace/trace-writer.js'
 import { CommandRecorder } from '../states/command-recorder.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { SnapshotScenarioResult } from './snapshot-scenario.js'
-import { findMutatedResult } from '../states/find-fault.js'
-import { reapplyLog, namedQueriesOf } from './reapply.js'
+import { namedQueriesOf, reapplyForResults, reapplyLog } from './reapply.js'
 import { isPromise } from '../../values.js'
 import type { SnapshotData } from '../../interfaces/state-machine.js'
 import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
@@ -96,8 +95,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const invariant = this.#guardedInvariant()
     const codec: Codec<CommandOf<SM>> = options.codec ?? (msgpackCodec as Codec<CommandOf<SM>>)
     this.#log = new CommandRecorder(codec)
-    const wrappers = { stateMachine: this.#log.watch.bind(this.#log) }
-    this.cluster = new Cluster({ shape, stateMachine, invariant, codec, wrappers, random: this.#random, traceWriter })
+    const onCommand = this.#log.record.bind(this.#log)
+    this.cluster = new Cluster({ shape, stateMachine, invariant, codec, onCommand, random: this.#random, traceWriter })
     const { timeline, trace, coverage, history, invariants } = this.cluster
     const encode = (command: CommandOf<SM>): Uint8Array => codec.encode(command)
     this.#caller = new Caller({
@@ -132,6 +131,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       const reason = textOf(error)
       const violation = `an exception reached the simulator: ${reason}`
       exception = { violation, check: 'exception', cause: error }
+    } finally {
+      await this.cluster.release()
     }
     const { violation, violatedCheck: check } = invariants
     const seen = exception ?? (violation === null || check === null ? null : { violation, check })
@@ -157,7 +158,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const random = this.#random.fork('rehearsal')
     const again = await reapplyLog(tried, { codec: codec as Codec<unknown>, options: cluster.options, random })
     this.reapplied = again
-    const fault = again.fault ?? (found?.check === 'same-results' ? await findMutatedResult(tried) : null)
+    const fault = again.fault ?? (found?.check === 'same-results' ? await reapplyForResults(tried) : null)
     if (fault === null) return found
     return found === null
       ? { violation: fault, check: 'same-states' }
@@ -247,11 +248,16 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
    */
   async #expectSameSnapshots(): Promise<void> {
     const { processes, invariants } = this.cluster
+    // A node calls `snapshot` only once its states on disk are committed.
+    const isCommitted = (): boolean => processes.every(({ isUp, states }) => !isUp || states.isCommitted)
+    await this.#runUntil(this.cluster.nowMs + CALL_TIMEOUT_MS, isCommitted)
     const firsts = new Map<LogIndex, { readonly id: string; readonly bytes: Uint8Array }>()
-    for (const { id, isUp, current } of processes) {
+    for (const { id, isUp, current, states } of processes) {
       const state = current?.observer.state ?? null
-      if (!isUp || current === null || state === null || !isMember(this.cluster, id)) continue
-      const context = { index: state.lastApplied, term: state.currentTerm, signal: new AbortController().signal }
+      if (!isUp || current === null || state === null || !states.isCommitted || !isMember(this.cluster, id)) continue
+      const { lastApplied: index } = state
+      const term = invariants.committed.at(index)?.entry.term ?? 0
+      const context = { index, term, version: this.cluster.versionAt(index), signal: new AbortController().signal }
       const bytes = await this.#snapshotOf(id, async () =>
         readAll(snapshotChunks((await current.stateMachine.snapshot(context)) as SnapshotData)),
       )

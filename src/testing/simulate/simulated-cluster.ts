@@ -67,6 +67,9 @@ export function skipRestoreTest(cluster: object): void {
   ALREADY_FAILED.add(cluster)
 }
 
+/** The simulation behind each SimulatedCluster. It is kept outside the class, so that it isn't part of the public API. */
+export const simulationOf: WeakMap<object, Cluster<unknown, unknown, AnyStateMachine>> = new WeakMap()
+
 /** A node that is running: not down, paused or failed. */
 export interface LiveNode<Command, Result, SM> {
   /** The node's id. */
@@ -125,10 +128,11 @@ export class SimulatedCluster<
       shape,
       stateMachine,
       codec,
-      wrappers: { stateMachine: this.#log.watch.bind(this.#log) },
+      onCommand: (command, context) => this.#log.record(command, context),
       random: new SimulationRandom(this.#seed),
       traceWriter: this.#trace.writer,
     })
+    simulationOf.set(this, this.#cluster as Cluster<unknown, unknown, AnyStateMachine>)
     this.#cluster.startAll()
   }
 
@@ -259,7 +263,7 @@ export class SimulatedCluster<
     try {
       if (this.#cluster.invariants.violation === null) for (const ending of this.#endings) await ending()
     } finally {
-      await this.#serialized(() => this.#stop())
+      await this.#serialized(() => this.#stop()).finally(() => this.#cluster.release())
     }
     if (this.#failure === null) this.#check()
     if (this.#failure === null && !ALREADY_FAILED.has(this)) await this.#reapply()

@@ -14,13 +14,12 @@ import {
   refuse,
   show,
 } from '../../option-checks.js'
-import { findDisks } from '../../node/disks/find-disks.js'
 import type { SimulationOptions } from './report.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { resolveSeed } from '../base/seed.js'
 
 const CLUSTER_KEYS = ['stateMachine', 'seed', 'cluster', 'codec', 'digest']
-const NODE_KEYS = ['electionTimeoutMs', 'heartbeatIntervalMs', 'storageStallMs', 'limits', 'snapshot']
+const NODE_KEYS = ['electionTimeoutMs', 'heartbeatIntervalMs', 'storageStallMs', 'limits', 'snapshot', 'maxVersion']
 const SIMULATION_KEYS = [
   ...CLUSTER_KEYS,
   ...['workload', 'query', 'faults', 'invariant', 'model', 'liveness', 'maxEvents', 'shrink', 'signal'],
@@ -61,10 +60,7 @@ export function checkClusterOptions(options: {
   checkShared(options)
 }
 
-/**
- * Wraps a state machine factory. The wrapper throws RAFT_INVALID_OPTION unless each call returns a new state machine
- * that keeps no state on disk.
- */
+/** Wraps a state machine factory. The wrapper throws RAFT_INVALID_OPTION unless each call returns a new state machine. */
 export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): () => SM {
   const made = new WeakSet<object>()
   return () => {
@@ -73,7 +69,6 @@ export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): (
     if (made.has(stateMachine)) {
       refuse('stateMachine() returned the same object twice: create a new one for each node and each restart')
     }
-    refuseDisks(stateMachine)
     made.add(stateMachine)
     return stateMachine
   }
@@ -121,17 +116,4 @@ function checkAction(name: string, value: unknown, hasQuery: boolean): void {
     refuse(`${name}.consistency is ${show(consistency)}: use 'linearizable', 'lease' or 'local'`)
   }
   if (!hasQuery) refuse(`${name} is a read, but there is no option query to answer it: give query(stateMachine, query)`)
-}
-
-/**
- * Refuses a state machine that keeps its state on disk: its real I/O would run outside virtual time, and a simulated
- * crash could not interrupt it.
- */
-function refuseDisks(stateMachine: AnyStateMachine): void {
-  const names = [...findDisks(stateMachine).states.keys()]
-  if (names.length === 0) return
-  refuse(
-    `what stateMachine() returned has a \`disk\` (${names.map(show).join(', ')}), and a simulation can't schedule, crash or wipe a real one: ` +
-      'simulate the same commands on a state in memory, without `disk`, and test the one on disk with testStateMachine',
-  )
 }

@@ -37,12 +37,13 @@ interface SnapshotScenarioOptions {
 
 type Node = SimulatedProcess<unknown, unknown, AnyStateMachine>
 
-export function runSnapshotScenario(options: SnapshotScenarioOptions): Promise<SnapshotScenarioResult> {
-  return new SnapshotScenario(options).run()
+export async function runSnapshotScenario(options: SnapshotScenarioOptions): Promise<SnapshotScenarioResult> {
+  const scenario = new SnapshotScenario(options)
+  return await scenario.run().finally(() => scenario.cluster.release())
 }
 
 class SnapshotScenario {
-  readonly #cluster: Cluster<unknown, unknown, AnyStateMachine>
+  readonly cluster: Cluster<unknown, unknown, AnyStateMachine>
   readonly #tried: MachineUnderTest
   readonly #replicas = new WeakMap<AnyStateMachine, Replica>()
   readonly #electionTimeoutMs: number
@@ -52,35 +53,52 @@ class SnapshotScenario {
     this.#tried = tried
     this.#electionTimeoutMs = options.electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     const snapshot = { ...options.snapshot, trailingEntries: 0 }
-    const shape = { voters: 1, learners: 1, options: { ...options, snapshot } }
-    this.#cluster = new Cluster({ shape, codec, random, stateMachine: () => this.#create() })
+    const maxVersion = tried.log[0]?.context.version ?? 1
+    const shape = { voters: 1, learners: 2, options: { ...options, snapshot, maxVersion } }
+    this.cluster = new Cluster({ shape, codec, random, stateMachine: () => this.#create() })
   }
 
+  /** The voter keeps running as the original, because a custom `disk` can't be read after a crash. */
   async run(): Promise<SnapshotScenarioResult> {
-    const cluster = this.#cluster
-    const [voter, learner] = cluster.processes
-    if (voter === undefined || learner === undefined) return this.#ended()
+    const { cluster } = this
+    const [voter, restarting, lagging] = cluster.processes as readonly [Node, Node, Node]
     cluster.startAll()
     await cluster.untilBootstrapped()
-    learner.crash()
-    const commands = this.#tried.log.slice(0, MAX_COMMANDS).map(({ decode }) => decode())
-    await this.#settled(commands.map((command) => voter.current?.node.propose(command)))
-    await this.#settled([voter.current?.node.takeSnapshot()])
+    await this.#proposeAll(voter, lagging)
+    await this.#until(() => this.#hasAll(restarting))
+    await this.#settled([voter, restarting].map(({ current }) => current?.node.takeSnapshot()))
+    restarting.crash()
+    restarting.start()
     // Wait until the leader compacts its log, which it delays while it has recently heard from the crashed learner.
     await cluster.run(cluster.nowMs + ABSENCE_TIMEOUTS * this.#electionTimeoutMs)
-    const original = this.#replicaOf(voter)
-    learner.start()
-    await this.#until(() => this.#hasAll(learner))
-    voter.crash()
-    voter.start()
-    await this.#until(() => this.#hasAll(voter))
-    const ended = this.#ended()
+    lagging.start()
+    await this.#until(() => cluster.processes.every((node) => this.#hasAll(node) && node.states.isCommitted))
+    const [original, ended] = [this.#replicaOf(voter), this.#ended()]
     if (original === null || ended.fault !== null) return ended
-    const [restarted, installed] = [this.#restoredOf(voter), this.#restoredOf(learner)]
+    // A state on disk restarts from its last commit, without a call of `restore`.
+    const restarted = restarting.disk.snapshots.latestIndex > 0 ? this.#replicaOf(restarting) : null
+    const installed = this.#restoredOf(lagging)
     const fault =
       (await this.#compare(original, restarted, 'after a node restarted from its snapshot')) ??
       (await this.#compare(original, installed, 'after a node got a snapshot from another one'))
     return { fault, warnings: [], restarts: Number(restarted !== null), installs: Number(installed !== null) }
+  }
+
+  /**
+   * Proposes each command under the state machine version that the main run applied it with. `lagging` misses only the
+   * commands of the last version, because an upgrade needs every member.
+   */
+  async #proposeAll(voter: Node, lagging: Node): Promise<void> {
+    const { cluster } = this
+    const log = this.#tried.log.slice(0, MAX_COMMANDS)
+    const versions = [...new Set(log.map(({ context }) => context.version ?? 1))]
+    for (const version of versions) {
+      cluster.upgrade(version)
+      await this.#until(() => cluster.versionAt(cluster.invariants.committed.lastIndex) >= version)
+      if (version === versions.at(-1)) lagging.crash()
+      const commands = log.filter(({ context }) => (context.version ?? 1) === version)
+      await this.#settled(commands.map(({ decode }) => voter.current?.node.propose(decode())))
+    }
   }
 
   async #compare(original: Replica, replica: Replica | null, when: string): Promise<string | null> {
@@ -93,7 +111,7 @@ class SnapshotScenario {
    * that embed their creation time may differ even if `restore` is correct.
    */
   #ended(): SnapshotScenarioResult {
-    const { violation, violatedCheck } = this.#cluster.invariants
+    const { violation, violatedCheck } = this.cluster.invariants
     const fault = violation === null || violatedCheck === 'same-states' ? null : `with snapshots, ${violation}`
     return { fault, warnings: [], restarts: 0, installs: 0 }
   }
@@ -107,6 +125,7 @@ class SnapshotScenario {
     const { stateMachine } = replica
     const bare: AnyStateMachine = {
       version: stateMachine.version,
+      disk: stateMachine.disk,
       apply: (command, context) => replica.applyIn(context, command),
       snapshot: (context) => stateMachine.snapshot(context) as unknown,
       restore: (chunks, meta) => {
@@ -129,12 +148,12 @@ class SnapshotScenario {
   }
 
   #hasAll({ isUp, current }: Node): boolean {
-    const { lastIndex } = this.#cluster.invariants.committed
+    const { lastIndex } = this.cluster.invariants.committed
     return isUp && (current?.observer.state?.lastApplied ?? 0) >= lastIndex
   }
 
   #until(isDone: () => boolean): Promise<void> {
-    return this.#cluster.run(this.#cluster.nowMs + STEP_MS, isDone)
+    return this.cluster.run(this.cluster.nowMs + STEP_MS, isDone)
   }
 
   async #settled(promises: readonly (Promise<unknown> | undefined)[]): Promise<void> {

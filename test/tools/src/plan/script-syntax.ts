@@ -24,6 +24,7 @@ const FAULT_FIELDS: {
   stop: { node: 'node' },
   transfer: { node: 'node', to: ['node'] },
   snapshot: { node: 'node' },
+  upgrade: { maxVersion: ['number'] },
   add: { node: 'node', suffrage: ['suffrage'], ...ASKED },
   promote: { node: 'node', ...ASKED },
   demote: { node: 'node', ...ASKED },

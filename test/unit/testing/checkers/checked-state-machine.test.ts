@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
 import { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { CheckedStateMachine } from '../../../../src/testing/checkers/checked-state-machine.js'
-import { CommandRecorder } from '../../../../src/testing/states/command-recorder.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
 
@@ -22,12 +21,11 @@ function applyOne(isDead: boolean): string | null {
 }
 
 describe('CheckedStateMachine', () => {
-  it("the simulator's wrappers for checking and recording pass on a state machine's addsData", () => {
+  it("the simulator's wrapper passes on a state machine's addsData", () => {
     const timeline = new Timeline()
     const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
-    const recorder = new CommandRecorder({ encode: () => new Uint8Array(0), decode: () => '' })
-    const recorded = recorder.watch({ ...inner, apply: String, addsData: (command) => command === 'put' })
-    const machine = new CheckedStateMachine({ id: 'a', inner: recorded, invariants, gate, onApplied: () => {} })
+    const adding = { ...inner, addsData: (command: string) => command === 'put' }
+    const machine = new CheckedStateMachine({ id: 'a', inner: adding, invariants, gate, onApplied: () => {} })
     expect([machine.addsData('put'), machine.addsData('delete')]).toEqual([true, false])
   })
 

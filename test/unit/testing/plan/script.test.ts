@@ -38,6 +38,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], object>> = {
   slowDisk: { node, writeMs: range },
   failWrite: { node: fc.constant('leader') },
   narrowPort: { node, maxBytes: fc.integer({ min: 1, max: 9_000 }) },
+  upgrade: { maxVersion: fc.option(fc.integer({ min: 1, max: 9 }), { nil: undefined }) },
   hangDisk: { node },
   fullDisk: { node },
   rotDisk: { node },

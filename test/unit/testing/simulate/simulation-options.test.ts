@@ -1,6 +1,5 @@
 // `simulate` and SimulatedCluster reject invalid options before anything runs, naming the option and its value.
 import { describe, expect, it } from 'vitest'
-import { combine } from '../../../../src/state-machines/combine.js'
 import { SimulatedCluster, simulate } from '../../../../src/testing/index.js'
 
 class Sum {
@@ -27,10 +26,6 @@ function withFault(fault: object): object {
   return { faults: { faults: [{ atMs: 100, ...fault }] } }
 }
 
-function onDisk(): Sum {
-  return Object.assign(new Sum(), { disk: { open: () => [], commit() {}, close() {} } })
-}
-
 const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
   [{ seed: -1 }, /^seed is -1: use/],
   [{ seed: '5' }, /^seed is '5': use/],
@@ -39,8 +34,8 @@ const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
   [{ stateMachine: () => null }, /^what stateMachine\(\) returned is null/],
   [{ stateMachine: async () => new Sum() }, /^what stateMachine\(\) returned has no method 'apply'/],
   [{ stateMachine: () => shared }, /^stateMachine\(\) returned the same object twice/],
-  [{ stateMachine: onDisk }, /^what stateMachine\(\) returned has a `disk` \('main'\).*with testStateMachine/],
-  [{ stateMachine: () => combine({ sum: new Sum(), orders: onDisk() }) }, /has a `disk` \('orders'\)/],
+  [{ cluster: { voters: 3, options: { maxVersion: 0 } } }, /^maxVersion is 0/],
+  [withFault({ type: 'upgrade', maxVersion: 0 }), /^faults.faults\[0\].maxVersion is 0/],
   [{ workloads: [] }, /^unknown option of simulate 'workloads': use stateMachine, seed/],
   [{ query: 'sum' }, /^query is 'sum'/],
   [{ invariant: 'sum' }, /^invariant is 'sum'/],
