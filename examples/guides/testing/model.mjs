@@ -4,7 +4,12 @@ import fc from 'fast-check'
 import { raftCommands, SimulatedCluster } from 'helios-raft/testing'
 import { createStock } from './stock.mjs'
 
+/** @returns {Record<string, number>} */
+const createModel = () => ({})
+
 const commands = raftCommands({
+  stateMachine: createStock, // with `model`, this gives the callbacks their types
+  model: createModel,
   command: fc.record({ item: fc.constantFrom('bolts', 'nuts'), by: fc.integer({ min: -3, max: 5 }) }),
   apply(model, { item, by }) {
     const before = model[item] ?? 0
@@ -22,7 +27,7 @@ const commands = raftCommands({
 const property = fc.asyncProperty(fc.commands(commands), fc.nat(), async (drawn, seed) => {
   const cluster = new SimulatedCluster({ stateMachine: createStock, seed })
   try {
-    await fc.asyncModelRun(() => ({ model: {}, real: cluster }), drawn)
+    await fc.asyncModelRun(() => ({ model: createModel(), real: cluster }), drawn)
   } finally {
     await cluster[Symbol.asyncDispose]()
   }

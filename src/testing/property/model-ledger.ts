@@ -18,16 +18,26 @@ const MAX_CANDIDATES = 1_000
 const MAX_SHOWN = 3
 
 interface LedgerOptions<Command, Result, Model> {
-  readonly apply: (model: Model, command: Command) => Result
+  readonly apply: (model: Model, command: Command, context: { readonly version: number }) => Result
   readonly clone: (model: Model) => Model
   readonly print: (value: unknown) => string
 }
+
+/** A command with an unknown outcome. */
+interface OpenCommand<Command> {
+  readonly command: Command
+  /** Returns the state machine versions that it may have been applied with so far. */
+  readonly versions: () => readonly number[]
+}
+
+/** Returns what contradicts a possible state of the model, which it may change, or null. */
+type Test<Model> = (model: Model) => Error | string | null
 
 /** One possible state of the model. */
 interface Candidate<Command, Model> {
   readonly model: Model
   /** Commands with an unknown outcome that have not been applied to this possible state, keyed by sequence number. */
-  readonly open: ReadonlyMap<number, Command>
+  readonly open: ReadonlyMap<number, OpenCommand<Command>>
 }
 
 /**
@@ -61,20 +71,25 @@ export class ModelLedger<Command, Result, Model extends object> {
 
   /**
    * Applies an acknowledged command to every possible model state, and keeps the states that produce `result`.
+   * @param versions - the state machine versions that the command may have been applied with
    * @throws Error if none does
    */
-  acknowledged(command: Command, result: Result): void {
+  acknowledged(command: Command, result: Result, versions: readonly number[] = [1]): void {
     const { apply, print } = this.#options
-    this.#narrow(`propose(${print(command)}) returned ${print(result)}`, (model) => {
-      const expected = apply(model, command)
-      return isDeepStrictEqual(expected, result) ? null : `the model gives ${print(expected)}`
+    const tests = versions.map((version): Test<Model> => {
+      return (model) => {
+        const expected = apply(model, command, { version })
+        return isDeepStrictEqual(expected, result) ? null : `the model gives ${print(expected)}`
+      }
     })
+    const inVersion = versions.some((version) => version > 1) ? ` in version ${versions.join(' or ')}` : ''
+    this.#narrow(`propose(${print(command)}) returned ${print(result)}${inVersion}`, tests)
   }
 
   /** Records a command with an unknown outcome, which may be applied at any time from now on. */
-  unknown(command: Command): void {
-    const number = this.#unknownCount++
-    this.#candidates = this.#candidates.map(({ model, open }) => ({ model, open: new Map(open).set(number, command) }))
+  unknown(command: Command, versions: () => readonly number[] = () => [1]): void {
+    const [number, added] = [this.#unknownCount++, { command, versions }]
+    this.#candidates = this.#candidates.map(({ model, open }) => ({ model, open: new Map(open).set(number, added) }))
   }
 
   /**
@@ -83,27 +98,31 @@ export class ModelLedger<Command, Result, Model extends object> {
    * @throws the error of `check` if it rejects all of them
    */
   observed(what: string, check: (model: Model) => void): void {
-    this.#narrow(what, (model) => {
+    const test: Test<Model> = (model) => {
       try {
         check(model)
         return null
       } catch (error) {
         return isError(error) ? error : String(error)
       }
-    })
+    }
+    this.#narrow(what, [test])
   }
 
   /**
-   * Keeps only the possible model states for which `problemOf` returns null. Each state is tested as it is, and also
+   * Keeps only the possible model states that pass one of the `tests`. Each state is tested as it is, and also
    * with commands of unknown outcome applied to it.
    */
-  #narrow(what: string, problemOf: (model: Model) => Error | string | null): void {
+  #narrow(what: string, tests: readonly Test<Model>[]): void {
     const kept: Candidate<Command, Model>[] = []
     const problems: (Error | string)[] = []
     for (const candidate of this.#candidates) {
-      // The spread clones all variants up front, because `problemOf` may mutate the original candidate's model.
-      for (const possible of [candidate, ...this.#withOpenApplied(candidate)]) {
-        const problem = problemOf(possible.model)
+      // Clone all variants up front, because a test may mutate the original candidate's model.
+      const trials = [candidate, ...this.#withOpenApplied(candidate)].flatMap(({ model, open }) =>
+        tests.map((test, at) => ({ test, possible: { model: at === 0 ? model : this.#options.clone(model), open } })),
+      )
+      for (const { test, possible } of trials) {
+        const problem = test(possible.model)
         if (problem !== null) problems.push(problem)
         else if (!kept.some((other) => isDeepStrictEqual(other, possible))) kept.push(possible)
         if (kept.length > MAX_CANDIDATES) throw tooMany()
@@ -114,12 +133,14 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 
   *#withOpenApplied({ model, open }: Candidate<Command, Model>): Generator<Candidate<Command, Model>> {
-    for (const [number, command] of open) {
-      const copy = this.#options.clone(model)
-      this.#options.apply(copy, command)
-      const applied = { model: copy, open: new Map([...open].filter(([other]) => other !== number)) }
-      yield* this.#withOpenApplied(applied)
-      yield applied
+    for (const [number, { command, versions }] of open) {
+      for (const version of versions()) {
+        const copy = this.#options.clone(model)
+        this.#options.apply(copy, command, { version })
+        const applied = { model: copy, open: new Map([...open].filter(([other]) => other !== number)) }
+        yield* this.#withOpenApplied(applied)
+        yield applied
+      }
     }
   }
 
@@ -143,7 +164,8 @@ export function cloneModel<Model extends object>(model: Model): Model {
     if (!isPlainObject(copy)) return copy
     return Object.setPrototypeOf(copy, Object.getPrototypeOf(model) as object) as Model
   } catch (error) {
-    const message = 'the model of raftCommands is not plain data, and a command has an unknown outcome: give `clone`'
+    const message =
+      'the model of raftCommands is not plain data, and a command has an unknown outcome or version: give `clone`'
     throw new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
   }
 }

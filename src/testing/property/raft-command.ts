@@ -4,9 +4,10 @@ import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
-import { skipRestoreTest, type LiveNode, type SimulatedCluster } from '../simulate/simulated-cluster.js'
+import { simulationOf, skipRestoreTest, type LiveNode, type SimulatedCluster } from '../simulate/simulated-cluster.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { ModelLedger } from './model-ledger.js'
+import { possibleVersions } from './possible-versions.js'
 
 /** Deadline of each proposal and read, in simulated ms. */
 const CALL_TIMEOUT_MS = 3_000
@@ -92,13 +93,18 @@ export class ProposeCommand<Command, Result, Model extends object> extends RaftC
   protected async carryOut(ledger: ModelLedger<Command, Result, Model>, cluster: Real<Command, Result>): Promise<void> {
     const at = await serving(cluster, this.#on)
     if (at === null) return
+    const simulation = simulationOf.get(cluster)
+    const refusals = simulation?.process(at.id)?.current?.refusals
+    const versions = simulation === undefined ? () => [1] : possibleVersions(simulation, at.id, this.#command)
     const proposed = cluster.settle(at.node.propose(this.#command, { timeoutMs: CALL_TIMEOUT_MS }))
     const outcome = await proposed.catch((error: unknown) => {
+      // `beforePropose` may refuse a command with any error.
+      if (refusals?.has(error) === true) return 'rejected'
       if (!isRaftError(error)) throw error
-      return error
+      return error.outcome
     })
-    if (!isRaftError(outcome)) ledger.acknowledged(this.#command, outcome.result)
-    else if (outcome.outcome === 'unknown') ledger.unknown(this.#command)
+    if (outcome === 'unknown') ledger.unknown(this.#command, versions)
+    else if (outcome !== 'rejected') ledger.acknowledged(this.#command, outcome.result, versions())
     // If several model states are still possible, compare them with the nodes' states to rule out the wrong ones.
     if (ledger.candidateCount > 1) compareCaughtUp(this.world, ledger, cluster)
   }

@@ -1,7 +1,7 @@
 // Commands for `fc.commands` and `fc.asyncModelRun`: client calls and faults, checked against a user-supplied model.
 import { checkFunction, checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
-import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
+import type { AnyStateMachine, CommandOf, ResultOf } from '../../interfaces/state-machine-types.js'
 import type { Fault } from '../cluster/fault-plan.js'
 import type { SimulatedCluster } from '../simulate/simulated-cluster.js'
 import { arbFaultKind } from './arb-fault.js'
@@ -19,13 +19,20 @@ import {
 } from './raft-command.js'
 
 /** Options of `raftCommands`. */
-export interface RaftCommandsOptions<Command, Result, Model extends object> {
+export interface RaftCommandsOptions<Command, Result, Model extends object, SM = AnyStateMachine<Command, Result>> {
+  /** The cluster's state machine factory. It is never called: it only gives the callbacks their types. */
+  stateMachine?: (() => SM) | undefined
+  /** Creates the model of a run. It is never called: it only gives the callbacks their types. */
+  model?: (() => Model) | undefined
   /** Generates the commands. */
   command: Arbitrary<Command>
-  /** Applies a command to the model as the state machine would, and returns the result. Must not change `command`. */
-  apply(model: Model, command: Command): Result
+  /**
+   * Applies a command to the model as the state machine would, and returns the result. Must not change `command`. Not
+   * called for a command that `beforePropose` or `validate` refuses. With `combine`, `version` is that of the command's part.
+   */
+  apply(model: Model, command: Command, context: { readonly version: number }): Result
   /** Throws unless the state machine agrees with the model. Must not modify either. */
-  check(model: Model, actual: AnyStateMachine<Command, Result>): void
+  check(model: Model, actual: SM): void
   /**
    * The fault types to inject; an empty list disables faults.
    * @defaultValue crash, restart, partition, heal, pause, link
@@ -39,6 +46,8 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
    */
   clone?: ((model: Model) => Model) | undefined
 }
+
+const KEYS = ['command', 'apply', 'check', 'faults', 'nodes', 'clone', 'stateMachine', 'model']
 
 const DEFAULT_FAULTS: readonly Fault['type'][] = ['crash', 'restart', 'partition', 'heal', 'pause', 'link']
 
@@ -56,12 +65,19 @@ const LONGEST_ADVANCE_MS = 2_000
  *
  * @throws RaftError RAFT_INVALID_OPTION if an option is invalid, or fast-check is not installed
  */
+export function raftCommands<SM extends AnyStateMachine, Model extends object>(
+  options: RaftCommandsOptions<CommandOf<NoInfer<SM>>, ResultOf<NoInfer<SM>>, Model, SM> & { stateMachine: () => SM },
+): Arbitrary<AsyncCommand<Model, SimulatedCluster<CommandOf<SM>, ResultOf<SM>>>>[]
+/** Without `stateMachine`, the types follow from `command` and `apply`. */
+export function raftCommands<Command, Result, Model extends object>(
+  options: RaftCommandsOptions<Command, Result, Model>,
+): Arbitrary<AsyncCommand<Model, SimulatedCluster<Command, Result>>>[]
 export function raftCommands<Command, Result, Model extends object>(
   options: RaftCommandsOptions<Command, Result, Model>,
 ): Arbitrary<AsyncCommand<Model, SimulatedCluster<Command, Result>>>[] {
   const fc = fastCheckFor('raftCommands')
   checkObject('the argument of raftCommands', options, 'an object with command, apply, check')
-  checkGivenKeys(options, ['command', 'apply', 'check', 'faults', 'nodes', 'clone'], 'option of raftCommands')
+  checkGivenKeys(options, KEYS, 'option of raftCommands')
   checkArbitrary('command', options.command)
   checkFunction('apply', options.apply, '(model, command) => result')
   checkFunction('check', options.check, '(model, stateMachine) => void, which throws')
@@ -90,7 +106,7 @@ function worldOf<Command, Result, Model extends object>(
 ): CommandWorld<Command, Result, Model> {
   const ledgers = new WeakMap<Model, ModelLedger<Command, Result, Model>>()
   const { clone = cloneModel } = options
-  const apply = (model: Model, command: Command): Result => options.apply(model, command)
+  const apply: typeof options.apply = (model, command, context) => options.apply(model, command, context)
   return {
     print,
     check: (model, actual) => options.check(model, actual),
