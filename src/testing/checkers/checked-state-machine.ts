@@ -48,7 +48,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     this.#options = options
     const { inner, states } = options
     this.version = inner.version
-    if (states !== undefined && states.size > 0) this.disk = diskOfParts(states)
+    if (states !== undefined && states.size > 0) this.disk = diskOfParts([...states])
     // The library's own state machines offer the node further members under symbols.
     for (const key of Object.getOwnPropertySymbols(inner))
       Object.defineProperty(this, key, { get: (): unknown => Reflect.get(inner, key) })
