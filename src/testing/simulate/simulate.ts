@@ -65,6 +65,7 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
   }
   throw await explainFailure<SM, Query, Answer>({
     first,
+    dueSteps: simulation.dueSteps,
     seed,
     options: checked,
     calledBy: simulate,
@@ -83,6 +84,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #log: CommandRecorder<CommandOf<SM>>
   /** The result of reapplying the committed commands after the run, to test determinism and `restore`. */
   reapplied: SnapshotScenarioResult = { fault: null, warnings: [], restarts: 0, installs: 0 }
+  /** Number of workload steps whose time has come. */
+  dueSteps = 0
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
   /** The error raised when a user callback is invalid. */
   #wrongOption: RaftError | null = null
@@ -289,6 +292,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   #perform({ client, on, action }: WorkloadStep<CommandOf<SM>, Query>, random: SimulationRandom): void {
+    this.dueSteps += 1
     const running = this.cluster.processes.filter((process) => process.isUp)
     if (running.length === 0) return
     const process = on === 'any' ? random.pick(running) : this.cluster.process(on)

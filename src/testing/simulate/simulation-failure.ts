@@ -17,7 +17,10 @@ const MAX_SHRINK_RUNS = 100
  * within a test runner's five-second timeout, even on a busy machine, or the failure is never shown. The limit is lower
  * for diverging state machines, whose error message is already specific.
  */
-const MAX_SHRINK_EVENTS = { ofStates: 3_000, ofOthers: 15_000 }
+const MAX_SHRINK_EVENTS = { ofStates: 8_000, ofOthers: 15_000 }
+
+/** The lengths of the excerpts of a workload that are tried first, in steps. */
+const EXCERPT_LENGTHS = [2, 8, 32]
 
 /** The violation found in one run. */
 export interface RunViolation {
@@ -33,6 +36,8 @@ interface RunOutcome {
 
 interface FailedRun<SM extends AnyStateMachine, Query, Answer> {
   readonly first: RunViolation
+  /** Number of workload steps whose time had come when the run ended. */
+  readonly dueSteps: number
   readonly seed: bigint
   readonly options: SimulationOptions<SM, Query, Answer>
   /** The function that the user called. */
@@ -67,11 +72,12 @@ function withoutValues({ violation, check }: RunViolation): string {
 }
 
 /**
- * Reproduces the failure with fewer faults and steps: removes large chunks first, then single items, until nothing more
- * can be removed.
+ * Reproduces the failure with fewer faults and steps. Short excerpts of the workload come first, because a few runs of
+ * a long one would use up the events. Then it removes large chunks and single items, until nothing more can be removed.
  */
 async function shrink<SM extends AnyStateMachine, Query, Answer>({
   first,
+  dueSteps,
   options,
   run,
 }: FailedRun<SM, Query, Answer>): Promise<SimulationOptions<SM, Query, Answer>> {
@@ -88,6 +94,7 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
     small = like
     return true
   }
+  for (const workload of excerptsOf(options.workload ?? [], dueSteps)) if (await fails({ ...options, workload })) break
   const sizeOf = ({ faults, workload }: typeof small): number => (faults?.faults.length ?? 0) + (workload?.length ?? 0)
   for (let divisor = 1, before = -1; runs < MAX_SHRINK_RUNS && before !== sizeOf(small); divisor *= 4) {
     if (divisor >= sizeOf(small)) before = sizeOf(small)
@@ -97,6 +104,14 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
     await shrinkPass({ items: workload, divisor, failsWith: (kept) => fails({ ...small, workload: kept }) })
   }
   return small
+}
+
+/** Returns the first steps and the last steps before the failure, shortest excerpts first. */
+function excerptsOf<Step extends { readonly atMs: number }>(workload: readonly Step[], dueSteps: number): Step[][] {
+  const due = workload.toSorted((one, other) => one.atMs - other.atMs).slice(0, dueSteps)
+  const lengths = EXCERPT_LENGTHS.filter((length) => 2 * length <= due.length)
+  const excerpts = lengths.flatMap((length) => [due.slice(0, length), due.slice(-length)])
+  return due.length < workload.length ? [...excerpts, due] : excerpts
 }
 
 /** Formats the data options as a `simulate` call. The user supplies the function options. */
