@@ -20,10 +20,11 @@ import type { Action, SimulationOptions, SimulationReport, WorkloadStep } from '
 import type { AnyStateMachine, CommandOf, ResultOf } from '../../interfaces/state-machine-types.js'
 import type { Operation } from '../linearizability/operation.js'
 import { resolveSeed } from '../base/seed.js'
-import { checkSimulationOptions } from './simulation-options.js'
+import { checkSimulationOptions, watched } from './simulation-options.js'
 import { explainFailure, type RunViolation } from './simulation-failure.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { CommandRecorder } from '../states/command-recorder.js'
+import { LevelStateWatch } from '../states/level-state-watch.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { SnapshotScenarioResult } from './snapshot-scenario.js'
 import { namedQueriesOf, reapplyForResults, reapplyLog } from './reapply.js'
@@ -82,6 +83,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #seed: bigint
   readonly #random: SimulationRandom
   readonly #log: CommandRecorder<CommandOf<SM>>
+  readonly #watch = new LevelStateWatch()
   /** The result of reapplying the committed commands after the run, to test determinism and `restore`. */
   reapplied: SnapshotScenarioResult = { fault: null, warnings: [], restarts: 0, installs: 0 }
   /** Number of workload steps whose time has come. */
@@ -91,10 +93,10 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   #wrongOption: RaftError | null = null
 
   constructor(options: SimulationOptions<SM, Query, Answer>, seed: bigint, traceWriter: TraceWriter | null = null) {
-    this.#options = options
+    this.#options = { ...options, stateMachine: watched(options.stateMachine, this.#watch) }
     this.#seed = seed
     this.#random = new SimulationRandom(seed)
-    const { stateMachine, cluster: shape = DEFAULTS.cluster } = options
+    const { stateMachine, cluster: shape = DEFAULTS.cluster } = this.#options
     const invariant = this.#guardedInvariant()
     const codec: Codec<CommandOf<SM>> = options.codec ?? (msgpackCodec as Codec<CommandOf<SM>>)
     this.#log = new CommandRecorder(codec)
@@ -138,8 +140,12 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       await this.cluster.release()
     }
     const { violation, violatedCheck: check } = invariants
-    const seen = exception ?? (violation === null || check === null ? null : { violation, check })
+    // A missing `await` comes first, because it explains whatever else went wrong.
+    const { missingAwait } = this.#watch
+    const unawaited = missingAwait === null ? null : { violation: missingAwait, check: 'user-invariant' as const }
+    const seen = unawaited ?? exception ?? (violation === null || check === null ? null : { violation, check })
     const found = reapplies && (seen === null || isDivergenceCheck(seen.check)) ? await this.#reapply(seen) : seen
+    this.#watch.end()
     trace.writer?.end(this.cluster.nowMs, { violation: found?.violation ?? null, traceHash: trace.hash })
     return found
   }

@@ -18,10 +18,11 @@ import { isMember } from '../cluster/quorum-view.js'
 import { checkFaultKind } from '../cluster/fault-checks.js'
 import { refuse, show } from '../../option-checks.js'
 import { SimulationFailure } from './failure.js'
-import { checkClusterOptions, guardStateMachine } from './simulation-options.js'
+import { checkClusterOptions, guardStateMachine, watched } from './simulation-options.js'
 import { resolveSeed } from '../base/seed.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { CommandRecorder } from '../states/command-recorder.js'
+import { LevelStateWatch } from '../states/level-state-watch.js'
 import { warnOnce } from '../states/warn-once.js'
 import { reapplyLog } from './reapply.js'
 import type { Incarnation } from '../cluster/incarnation.js'
@@ -104,6 +105,7 @@ export class SimulatedCluster<
   readonly #trace: TraceBuffer
   readonly #options: SimulatedClusterOptions<Command, Result, SM>
   readonly #log: CommandRecorder<Command>
+  readonly #watch = new LevelStateWatch()
   readonly #endings: (() => Promise<void>)[] = []
   /** The most recent call that advances time. These calls are serialized. */
   #queue: Promise<unknown> = Promise.resolve()
@@ -118,7 +120,7 @@ export class SimulatedCluster<
    */
   constructor(options: SimulatedClusterOptions<Command, Result, SM>) {
     checkClusterOptions(options)
-    const stateMachine = guardStateMachine(options.stateMachine)
+    const stateMachine = watched(guardStateMachine(options.stateMachine), this.#watch)
     const { cluster: shape = { voters: 3, options: {} }, codec = msgpackCodec as Codec<Command> } = options
     this.#options = { ...options, codec, cluster: shape, stateMachine }
     this.#log = new CommandRecorder(codec)
@@ -255,7 +257,7 @@ export class SimulatedCluster<
    * machine differs
    */
   [Symbol.asyncDispose](): Promise<void> {
-    this.#disposal ??= this.#dispose()
+    this.#disposal ??= this.#dispose().finally(() => this.#watch.end())
     return this.#disposal
   }
 
@@ -311,6 +313,7 @@ export class SimulatedCluster<
 
   #check(): void {
     const { invariants, trace: records } = this.#cluster
+    if (this.#watch.missingAwait !== null) invariants.fail('user-invariant', this.#watch.missingAwait)
     const { violation } = invariants
     if (violation === null) return
     if (this.#failure !== null) throw this.#failure

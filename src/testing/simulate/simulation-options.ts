@@ -16,6 +16,7 @@ import {
 } from '../../option-checks.js'
 import type { SimulationOptions } from './report.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
+import type { LevelStateWatch } from '../states/level-state-watch.js'
 import { resolveSeed } from '../base/seed.js'
 
 const CLUSTER_KEYS = ['stateMachine', 'seed', 'cluster', 'codec', 'digest']
@@ -70,6 +71,15 @@ export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): (
       refuse('stateMachine() returned the same object twice: create a new one for each node and each restart')
     }
     made.add(stateMachine)
+    return stateMachine
+  }
+}
+
+/** Wraps a state machine factory, so that `watch` notices a missing `await` in each LevelState that it makes. */
+export function watched<SM extends AnyStateMachine>(make: () => SM, watch: LevelStateWatch): () => SM {
+  return () => {
+    const stateMachine = make()
+    watch.add(stateMachine)
     return stateMachine
   }
 }

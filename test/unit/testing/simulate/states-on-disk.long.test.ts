@@ -99,6 +99,33 @@ describe('simulate with a LevelState', () => {
     expect(script.match(/"propose"/g)?.length).toBeLessThan(4)
   })
 
+  it('simulate and SimulatedCluster name a missing await in execute', async () => {
+    class Hasty extends LevelState<Deposit, void> {
+      protected override execute({ account }: Deposit, transaction: LevelTransaction): void {
+        const accounts = transaction.database('accounts')
+        void accounts.entries({}).then(({ length }) => accounts.put(account, String(length)))
+      }
+    }
+    const message = /database 'accounts'.*an `await` is missing/
+    expect((await failureOf(() => new Hasty(), { workload: workload.slice(0, 1) })).violation).toMatch(message)
+    const simulated = new SimulatedCluster({ stateMachine: () => new Hasty(), seed: 1 })
+    await simulated.advance(3_000)
+    await expect(simulated.settle(simulated.leader!.propose(depositAt(0)))).rejects.toThrow(message)
+    await simulated[Symbol.asyncDispose]()
+  })
+
+  it('simulate shrinks a long workload to the step that breaks an invariant late in the run', async () => {
+    const { script } = await failureOf(() => new Bank(0), {
+      workload: Array.from({ length: 400 }, (_, at) => {
+        const command = { account: at === 380 ? 'eve' : 'ann', cents: 1 }
+        return { atMs: 5 * at, client: 0, on: 'any', action: { type: 'propose', command } }
+      }),
+      invariant: (bank: Bank) => expect(bank.balance('eve')).toBe(0),
+      shrink: true,
+    })
+    expect(script.match(/account: "\w+"/g)).toEqual(['account: "eve"'])
+  })
+
   it('simulate reports a LevelState that stores the wall clock', async () => {
     class Stamped extends LevelState<Deposit, void> {
       protected override execute({ account }: Deposit, transaction: LevelTransaction): void {
