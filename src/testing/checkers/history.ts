@@ -213,12 +213,13 @@ export class History {
   #checkCounts(): void {
     const counts = countCommands(this.#invariants.committed)
     const bounds = new Map<string, { least: number; most: number }>()
-    for (const { commands, outcome, isOnce } of this.#records) {
+    for (const { commands, indexes, outcome, isOnce } of this.#records) {
       if (isOnce === true) continue
       for (const command of commands) {
         const key = keyOf(command)
         const bound = bounds.get(key) ?? { least: 0, most: 0 }
-        bound.least += outcome === 'ok' ? 1 : 0
+        // If `beforePropose` prepared a command for two versions, only one of the results is logged.
+        bound.least += outcome === 'ok' && commands.length === indexes.length ? 1 : 0
         bound.most += outcome === 'rejected' ? 0 : 1
         bounds.set(key, bound)
       }
