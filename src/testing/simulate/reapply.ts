@@ -3,8 +3,11 @@
 // state would pass.
 import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
+import { findDisks } from '../../node/disks/find-disks.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import { findFault, findMutatedResult, type MachineUnderTest } from '../states/find-fault.js'
+import { isLevelState } from '../states/level-state-watch.js'
+import { withoutOwnState } from '../states/own-state.js'
 import { OpenedMachines } from './opened-machines.js'
 import { type SnapshotScenarioResult, runSnapshotScenario } from './snapshot-scenario.js'
 import { print } from '../states/difference.js'
@@ -29,7 +32,9 @@ export async function reapplyLog(
   let failure: string | null = null
   const create = (): AnyStateMachine => {
     try {
-      return tried.create()
+      const machine = tried.create()
+      if (findDisks(machine).machine !== machine && !isLevelState(machine)) withoutOwnState.add(machine)
+      return machine
     } catch (error) {
       failure = textOf(error)
       throw error

@@ -25,8 +25,12 @@ const CONTEXT_NAMES = ['index', 'term', 'timestamp', 'version']
 /** Prototypes of the classes known to have no private fields. */
 const OPEN_CLASSES = new WeakSet<object>()
 
+/** State machines with a custom `disk`. Their fields hold paths, handles and write buffers, which differ between nodes. */
+export const withoutOwnState: WeakSet<object> = new WeakSet()
+
 /** Returns the state machine's fields by name, excluding functions. */
 export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
+  if (withoutOwnState.has(machine)) return new Map()
   return new Map([...allFieldsOf(machine)].filter(([name]) => !NOT_STATE.test(name)))
 }
 

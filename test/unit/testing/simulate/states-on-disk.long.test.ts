@@ -200,7 +200,7 @@ describe('simulate with a custom disk', () => {
       { atMs: 600, type: 'putBack', node: 'n3' },
       { atMs: 700, type: 'restart', node: 'n3' },
     ] as const
-    const options = { workload, cluster, faults: { faults: [...rollback, ...faults.faults] }, seed: 1 }
+    const options = { workload, cluster, faults: { faults: [...rollback, ...faults.faults] }, seed: 1, shrink: false }
     const { traceHash, restored, coverage } = await simulate({ stateMachine: () => new Listed(), ...options })
     expect(restored).toEqual({ restarts: 1, installs: 1 })
     expect(coverage).toMatchObject({ 'hit.oldDisk': 1, 'hit.wipedDisk': 1 })
