@@ -46,7 +46,12 @@ export async function reapplyLog(
     const found = await findFault(opened).finally(() => machines.release())
     if (found.fault !== null || found.isUntried) return { ...UNTESTED, ...found }
     const rehearsal = await runSnapshotScenario({ ...cluster, tried: { ...tried, create } })
-    const isWhole = rehearsal.fault !== null || (rehearsal.restarts > 0 && rehearsal.installs > 0)
+    if (rehearsal.fault !== null) {
+      // A result that later commands mutate differs between the scenario's nodes, and deserves its own message.
+      const fault = (await reapplyForResults({ ...tried, create })) ?? rehearsal.fault
+      return { ...rehearsal, fault, warnings: found.warnings }
+    }
+    const isWhole = rehearsal.restarts > 0 && rehearsal.installs > 0
     const missing = isWhole
       ? []
       : [
