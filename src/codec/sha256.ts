@@ -1,6 +1,6 @@
 // SHA-256 (FIPS 180-4) for modules that also run in a browser. Used to detect corruption, not to protect secrets. Uses
 // Node's much faster implementation where available. The fallback is plain JavaScript, because the browser's API is
-// asynchronous.
+// asynchronous, and answers at moments that the simulator can't control.
 
 /** The first 32 bits of the fractional parts of the cube roots of the first 64 primes. */
 const ROUND_CONSTANTS: Uint32Array = fractions(64, 1 / 3)

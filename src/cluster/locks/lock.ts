@@ -1,5 +1,8 @@
 // The application's handle on a lock. It runs a task while holding the lock or returns the held lock, and reports why
 // an acquisition failed.
+//
+// A task that requests its own lock isn't refused, because that deadlocks only if it awaits the call.
+// `AsyncLocalStorage` couldn't tell whether it does, and hooks every promise on Node 20 and 22.
 import { isRaftError, RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
@@ -160,6 +163,7 @@ class ClusterLock implements Lock {
         ? `: this process, '${holder.id}', ${heldFor}. ${SELF_DEADLOCK_HINT}`
         : `: '${holder.id}' ${heldFor}`
     }
+    // A subcode, because programs already test for RAFT_TIMEOUT.
     return new RaftError('RAFT_TIMEOUT', text, { subcode: 'RAFT_BUSY' })
   }
 }

@@ -79,7 +79,7 @@ async function restore(
   try {
     for await (const chunk of withoutSessions(reader.chunks())) await sink.write(chunk)
     // Writing the identity first is safe: its boot count of 0 marks the stores as never started, so it has no effect
-    // until the snapshot is committed.
+    // until the snapshot is committed. The other order could leave what looks like a directory that lost its log.
     await logStore.write({ identity, hardState: { currentTerm: meta.lastIncludedTerm, votedFor: null } })
     await sink.commit()
   } catch (error) {

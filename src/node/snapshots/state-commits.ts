@@ -1,6 +1,9 @@
 // Decides when the states on disk commit. A commit begins only between two applies, so a disk always holds exactly the
 // entries up to one index. Applying continues during a commit, up to a limit. No proposal waits for a commit,
 // because the log makes the proposal durable. A failed commit or a damaged state stops the node.
+//
+// Commits are never queued, so that none carries a stale index. A snapshot that is due waits for the running commit,
+// and then starts its own.
 import { termAt } from '../../core/log-trail.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'

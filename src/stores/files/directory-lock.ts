@@ -5,7 +5,8 @@
 // There is at most one owner, because of any two processes, the later one to create its file sees the other's. It
 // proceeds only if its own machine knows that the other process has exited, or after SILENCE_MS without a change to
 // that file. By then the other process has stopped writing, which it does FRESH_MS after its last renewal began. The
-// file system needs no lock support, only close-to-open consistency, which NFS and SMB provide.
+// file system needs no lock support, only close-to-open consistency, which NFS and SMB provide. Nothing simpler
+// works everywhere: clones share machine ids, and every atomic file operation is missing on some shared file system.
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'

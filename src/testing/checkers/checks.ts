@@ -1,5 +1,5 @@
 // Short, stable names for all checks in a simulation. Each violation has a description and the name of the check that
-// detected it. The table of seeded bugs relies on these names.
+// detected it. The table of seeded bugs relies on these names, and so does shrinking, which must not slip to another bug.
 
 export type Check =
   // Safety properties from figure 3 of the Raft paper, and related rules, checked after each event

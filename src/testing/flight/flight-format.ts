@@ -1,5 +1,6 @@
 // The format of a recording (docs/reference/on-disk-format.md): frames with a length and a CRC. The first frame of
-// each segment identifies the writer. Segments are self-contained and never refer to earlier ones.
+// each segment identifies the writer. Segments are self-contained and never refer to earlier ones, so old ones
+// can be dropped.
 import { crc32 } from '../../codec/crc32.js'
 import type { CoreEvent, CoreOptions, CoreView, NodeId } from '../../core/index.js'
 import type { CoreStart } from '../../node/runtime/internals.js'
