@@ -81,6 +81,8 @@ describe('simulate with a LevelState', () => {
     const { history } = await simulate({
       stateMachine: () => new Bank(),
       workload: workloadOf((at) => ({ account: 'ann', cents: at })).slice(0, 2),
+      // The liveness check crashes nodes right after the last call, which could leave its outcome unknown.
+      liveness: false,
       seed: 1,
     })
     expect(history.map(({ outcome }) => outcome)).toEqual(['rejected', 'ok'])
