@@ -28,7 +28,7 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],
   'docs/reference/api/abstract-level.md': [name],
-  'docs/reference/api/helios-raft.md': [amount],
+  'docs/reference/api/helios-raft.md': [amount, record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) })],
   'docs/reference/api/raft-node.md': [amount],
   'docs/tutorial/first-cluster.md': [stock],
   'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
