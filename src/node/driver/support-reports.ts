@@ -34,6 +34,7 @@ export class SupportReports {
    * the status to compute its `wantedVersion`.
    */
   #own = { wantedVersion: 0, maxVersion: 0, version: 0 }
+  #isListingParts = false
   #hasTags = false
   #nextReportAt = Number.NEGATIVE_INFINITY
 
@@ -45,10 +46,10 @@ export class SupportReports {
   }
 
   get status(): StateVersionStatus {
-    const { version, newestVersion, partVersions, disks } = this.#runtime.options.stateMachine
+    const { version, newestVersion, disks } = this.#runtime.options.stateMachine
     const withoutCommands = disks?.ownCommands.names(true).flatMap((name) => this.#membersWithout(name)) ?? []
     const heldBackBy = [...new Set([...this.#membersBehind(), ...withoutCommands])].sort()
-    return { inForce: version, newest: newestVersion, parts: partVersions, heldBackBy }
+    return { inForce: version, newest: newestVersion, parts: this.#partVersions(), heldBackBy }
   }
 
   /** Records what a message says about its sender's program. Returns true for a `supportReport`, which it consumes. */
@@ -78,6 +79,17 @@ export class SupportReports {
     this.#compared = null
     this.#requestTags([])
     if (state.leaderId !== null && state.now >= this.#nextReportAt) this.#report(state.leaderId, configuration)
+  }
+
+  /** Listing the parts reads their `wantedVersion`, which may read the status. That inner status lists none. */
+  #partVersions(): StateVersionStatus['parts'] {
+    if (this.#isListingParts) return []
+    this.#isListingParts = true
+    try {
+      return this.#runtime.options.stateMachine.partVersions
+    } finally {
+      this.#isListingParts = false
+    }
   }
 
   #report(leaderId: NodeId, configuration: Configuration): void {

@@ -95,6 +95,16 @@ describe('the version of a new cluster', () => {
     },
   )
 
+  it("a part of combine may read the node's status to compute its wantedVersion", async () => {
+    let nodes: RaftNode<any, string>[] = []
+    const part = Object.defineProperty({ ...program(2) }, 'wantedVersion', {
+      get: () => (nodes[0]?.status().role === 'leader' ? 2 : 1),
+    })
+    nodes = await start<any>({ stateMachine: combine({ part }) })
+    await nodes[0]!.ready(CALL)
+    expect(nodes[0]!.status().stateVersion?.parts).toMatchObject([{ name: 'part', newest: 2 }])
+  })
+
   it.each([1, 3])(
     'a state of openCluster applies the first command of %i new processes by its version 2',
     async (count) => {
