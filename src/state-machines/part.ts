@@ -6,6 +6,7 @@ import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/sta
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import type { DiskState } from '../node/disks/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
+import { callHook } from '../node/platform/hook-memo.js'
 import { isThenable } from '../node/platform/promises.js'
 
 /** The version of a state machine that declares none. */
@@ -92,8 +93,11 @@ export class Part {
    * @throws the error with which the part rejects it. A refusal that waits for a version also names the part
    */
   beforePropose(command: unknown, version: number): unknown {
+    const { machine } = this
+    const run = (context: { readonly version: number }): unknown =>
+      machine.beforePropose === undefined ? command : machine.beforePropose(command, context)
     try {
-      return this.machine.beforePropose === undefined ? command : this.machine.beforePropose(command, { version })
+      return callHook({ owner: this, command, context: { version }, run })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_VERSION') || !error.retryable) throw error
       throw new RaftError(error.code, `part '${this.name}': ${error.message}`, { cause: error, retryable: true })

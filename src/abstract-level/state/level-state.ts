@@ -3,6 +3,7 @@ import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext } from '../../node/disks/open-context.js'
+import { callHook } from '../../node/platform/hook-memo.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
@@ -31,6 +32,10 @@ import { TypedDatabase } from './typed-database.js'
 
 const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
+
+const ASYNC_VALIDATE =
+  'the `validate` of a LevelState returned a promise, which is not awaited, so it keeps no command out of the log: ' +
+  'remove `async`, and do what needs an `await` before you propose'
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
 export const storeOfState: WeakMap<object, LevelStore> = new WeakMap()
@@ -64,6 +69,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   readonly #store: LevelStore
   /** Throws while a member's program has no `execute`. Unset once a command was applied, which such a member can't pass. */
   #checkMembers: (() => void) | undefined
+  #hasWarnedOfAsync = false
 
   /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: LevelStateOptions = {}) {
@@ -104,7 +110,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   protected execute?(command: Command, transaction: LevelTransaction, context: ApplyContext): Result | Promise<Result>
 
   /**
-   * Checks one of your own commands on the node that proposes it. Throw to keep it out of the log.
+   * Checks one of your own commands on the node that proposes it. Throw to keep it out of the log. It must be
+   * synchronous.
    * @defaultValue none: every command is accepted
    */
   protected validate?(command: Command, context: { readonly version: number }): void
@@ -144,7 +151,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       )
     else {
       this.#checkMembers?.()
-      this.validate?.(command, context)
+      callHook({ owner: this, command, context, run: (each) => this.#validate(command, each) })
     }
     return command
   }
@@ -168,6 +175,16 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** Replaces all keys and values. The node calls this to restore a snapshot. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#store.restore(chunks)
+  }
+
+  /**
+   * Warns of an async `validate` instead of refusing its commands, because a program whose commands are all valid works.
+   * Its rejection stays unhandled: handling it would hide that an invalid command is on its way into the log.
+   */
+  #validate(command: Command, context: { readonly version: number }): void {
+    if (!isThenable(this.validate?.(command, context)) || this.#hasWarnedOfAsync) return
+    this.#hasWarnedOfAsync = true
+    process.emitWarning(ASYNC_VALIDATE, 'HeliosRaftWarning')
   }
 
   #apply(command: Command, context: ApplyContext): Result | Promise<Result> {

@@ -3,6 +3,7 @@
 // once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
 // the choice is made once the node is ready.
 import { isRaftError } from '../../errors.js'
+import { HookMemo } from '../platform/hook-memo.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { Proposal } from './proposal-call.js'
 
@@ -24,12 +25,14 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
   const wanted = state.versionUpTo(maxVersion)
   const mayUpgrade = state.hasBeforePropose && wanted > state.version
   if (!mayUpgrade && !state.disks?.ownCommands.names(true).length) return { commands: encode(state.version) }
-  const current = attempt(() => encode(state.version))
-  const upgraded = mayUpgrade ? attempt(() => encode(wanted)) : current
+  const memo = new HookMemo()
+  const encodeFor = (version: number): Attempt => attempt(() => memo.pass(() => encode(version)))
+  const current = encodeFor(state.version)
+  const upgraded = mayUpgrade ? encodeFor(wanted) : current
   const choose = (): Encoded => {
     // Only now can the state machine tell whether some member lacks the commands. Any other outcome is ignored, because
     // the caller may have changed them.
-    const now = attempt(() => encode(state.version))
+    const now = encodeFor(state.version)
     if ('error' in now && isRaftError(now.error, 'RAFT_VERSION') && now.error.retryable) throw now.error
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
     const isUpgraded = state.version >= wanted && state.versionUpTo(maxVersion) === wanted

@@ -182,6 +182,15 @@ describe('a command of a LevelState', () => {
     expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
   })
+
+  it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse any', () => {
+    class Hasty extends Scripted {
+      protected override async validate(): Promise<void> {}
+    }
+    const [state, warnings, command] = [new Hasty(), recordWarnings(), () => 1]
+    expect([1, 2].map(() => state.beforePropose(command, { version: 1 }))).toEqual([command, command])
+    expect(warnings).toEqual([expect.stringContaining('`validate` of a LevelState returned a promise')])
+  })
 })
 
 describe('a LevelState', () => {

@@ -86,6 +86,47 @@ describe('the version of a new cluster', () => {
     expect(applied.map(({ result }) => result)).toEqual(['first by 2', 'second by 2', 'third by 2'])
   })
 
+  it('a command for a part that an older member lacks is refused even if the caller empties its array', async () => {
+    const newer = combine({ a: program(1), b: program(1) })
+    const [node] = await start<any>({ stateMachine: newer }, { stateMachine: combine({ a: program(1) }) })
+    const commands = [{ part: 'b', command: ['old'] }]
+    const call = node!.proposeMany(commands, CALL)
+    commands.length = 0
+    await expect(call).rejects.toThrow("knows the part 'b'")
+  })
+
+  it.each([
+    ['a lone state machine of version 2', false],
+    ['a nested part of combine', true],
+  ])(
+    'the beforePropose of %s runs once for each command that is proposed right after start()',
+    async (_name, isPart) => {
+      let lastId = 0
+      const machine = createStateMachine({
+        initialState: {},
+        version: 2,
+        beforePropose: (command: { ids: number[] }) => ({ ids: [...command.ids, (lastId += 1)] }),
+        apply: (_state, { ids }: { ids: number[] }) => ids.join(),
+      })
+      const [node] = await start<any>({ stateMachine: isPart ? combine({ a: combine({ b: machine }) }) : machine })
+      const command = isPart ? { part: 'a', command: { part: 'b', command: { ids: [0] } } } : { ids: [0] }
+      const applied = await node!.proposeMany([command, command], CALL)
+      expect(applied.map(({ result }) => result)).toEqual(['0,1', '0,2'])
+      expect(lastId).toBe(2)
+    },
+  )
+
+  it('the beforePropose of a part of version 1 changes an early command once, even if it reads the version', async () => {
+    const cents = createStateMachine({
+      initialState: {},
+      beforePropose: (command: { amount: number }, { version }) =>
+        Object.assign(command, { amount: command.amount * 100 * version }),
+      apply: (_state, { amount }: { amount: number }) => `${amount}`,
+    })
+    const [node] = await start({ stateMachine: combine({ cents }) })
+    expect((await node!.propose({ part: 'cents', command: { amount: 5 } }, CALL)).result).toBe('500')
+  })
+
   it.each(['start()', 'ready()'])(
     "a part of combine applies a new cluster's first command by its version 2 after %s",
     async (when) => {

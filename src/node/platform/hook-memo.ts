@@ -1,0 +1,95 @@
+// Keeps the application's `beforePropose` and `validate` from running twice for one command. A node that isn't ready yet
+// encodes a command several times, but such a hook may count, draw an id, or change the command.
+
+interface Context {
+  readonly version: number
+}
+
+/** One call of a hook. */
+interface HookCall<Result> {
+  /** The object that the hook belongs to. */
+  readonly owner: object
+  readonly command: unknown
+  readonly context: Context
+  readonly run: (context: Context) => Result
+}
+
+interface Outcome {
+  /** The version that the hook has read; null if it hasn't, so that the outcome holds for every version. */
+  readonly version: number | null
+  readonly replay: () => unknown
+}
+
+/** The outcomes for one hook and command. One pass may contain the same command several times. */
+interface Occurrences {
+  pass: number
+  position: number
+  readonly outcomes: Outcome[][]
+}
+
+/** The memo whose pass is running. It isn't part of the context, which an application's wrapper may replace. */
+let active: HookMemo | null = null
+
+/** Runs a hook, unless an earlier pass of the active memo already has its outcome. */
+export function callHook<Result>(call: HookCall<Result>): Result {
+  return active === null ? call.run(call.context) : active.call(call)
+}
+
+export class HookMemo {
+  readonly #known = new Map<object, Map<unknown, Occurrences>>()
+  #pass = 0
+  #callCount = 0
+
+  /** Runs one synchronous pass over the commands. */
+  pass<Result>(work: () => Result): Result {
+    const outer = active
+    active = this
+    this.#pass += 1
+    try {
+      return work()
+    } finally {
+      active = outer
+    }
+  }
+
+  /** Returns or throws what the hook does. Only innermost hooks are memoized, so the library's own checks always run. */
+  call<Result>({ owner, command, context, run }: HookCall<Result>): Result {
+    this.#callCount += 1
+    const outcomes = this.#outcomesOf(owner, command)
+    const known = outcomes.find(({ version }) => version === null || version === context.version)
+    if (known !== undefined) return known.replay() as Result
+    const callCount = this.#callCount
+    let version: number | null = null
+    const replay = settle(() =>
+      run({
+        get version(): number {
+          version = context.version
+          return version
+        },
+      }),
+    )
+    if (this.#callCount === callCount) outcomes.push({ version, replay })
+    return replay()
+  }
+
+  #outcomesOf(owner: object, command: unknown): Outcome[] {
+    const byCommand = this.#known.get(owner) ?? new Map<unknown, Occurrences>()
+    const found = byCommand.get(command) ?? { pass: 0, position: 0, outcomes: [] }
+    this.#known.set(owner, byCommand.set(command, found))
+    found.position = found.pass === this.#pass ? found.position + 1 : 0
+    found.pass = this.#pass
+    return (found.outcomes[found.position] ??= [])
+  }
+}
+
+/** Runs `work` now, and returns a function that returns its result or throws its error. */
+function settle<Result>(work: () => Result): () => Result {
+  try {
+    const result = work()
+    return () => result
+  } catch (error) {
+    return () => {
+      throw error
+    }
+  }
+}
