@@ -22,10 +22,11 @@ const PROBE_OPTIONS = {
   maxStalenessMs: Number.POSITIVE_INFINITY,
   timeoutMs: Number.POSITIVE_INFINITY,
   signal: undefined,
+  isOfNode: true,
 } as const
 
 export class Readiness {
-  /** Whether this node has been ready at some time since its start. */
+  /** Whether this node has applied all that was committed at some time since its start, even if it is behind again. */
   wasReady = false
   readonly #runtime: CallsRuntime
   readonly #reads: Reads
@@ -35,6 +36,8 @@ export class Readiness {
   /** The leader and term for which the last probe read was started. */
   #probed: Leadership | null = null
   #probe: ReadCall | undefined
+  /** Never cancelled, because early proposals wait for it, also on a node that stays far behind. */
+  #firstProbe: ReadCall | undefined
   /** The leader and term for which a probe read last succeeded, proving that this node had caught up. */
   #proven: Leadership | null = null
 
@@ -52,16 +55,17 @@ export class Readiness {
     // This runs on every turn, so it must be cheap when nothing has changed.
     if (this.#isCurrent(this.#probed)) return
     const leadership = this.#leadership()
-    this.#probe?.reject(undefined)
+    if (this.#probe !== this.#firstProbe) this.#probe?.reject(undefined)
     this.#probe = undefined
     this.#probed = leadership
     this.#proven = null
     if (leadership === null) return
     try {
       this.#probe = this.#reads.read(() => {
-        this.#proven = leadership
+        if (this.#probed === leadership) this.#proven = leadership
         this.wasReady = true
       }, PROBE_OPTIONS)
+      this.#firstProbe ??= this.#probe
       this.#probe.promise.catch(() => undefined)
     } catch {
       // Too many reads are pending. Retry on the next turn.

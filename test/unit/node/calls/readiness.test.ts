@@ -1,7 +1,7 @@
 // When a follower that was ready stops being ready, and when it is ready again.
 import { afterEach, describe, expect, test } from 'vitest'
 import { FAR_BEHIND_TIMEOUTS } from '../../../../src/node/calls/readiness.js'
-import { bytes, TestCluster } from '../../../support/test-cluster.js'
+import { Adder, bytes, TestCluster } from '../../../support/test-cluster.js'
 
 const FAR_BEHIND_MS = FAR_BEHIND_TIMEOUTS * 150
 
@@ -36,6 +36,31 @@ describe('Readiness', () => {
     expect(follower.status()).toMatchObject({ ready: false, leader: { id: leader.id } })
     network.heal()
     await cluster.settled(follower.ready())
+  })
+
+  test('a follower that stays far behind from its start still gets the result of a command that waits for it to catch up', async () => {
+    cluster = new TestCluster()
+    const { network, clock } = cluster
+    const stateMachine = Object.assign(new Adder(), { version: 2, beforePropose: (command: Uint8Array) => command })
+    const follower = cluster.make('c', { stateMachine })
+    network.isLost = ({ from, to, message }) => {
+      if (to !== 'c' || message.type !== 'appendEntries') return false
+      clock.schedule(clock.now() + FAR_BEHIND_MS + 500, () => network.inject(from, to, message))
+      return true
+    }
+    for (const id of ['a', 'b']) await cluster.node(id).start()
+    await cluster.settled(cluster.node('a').propose(bytes(0)))
+    await follower.start()
+    let result: unknown
+    follower.propose(bytes(7), { timeoutMs: 60_000 }).then(
+      (proposed) => (result = proposed.result),
+      (error) => (result = error),
+    )
+    for (let step = 0; step < 150 && result === undefined; step += 1) {
+      cluster.leader.propose(bytes(0)).catch(() => undefined)
+      await clock.run(100)
+    }
+    expect(result).toBe(7)
   })
 
   test('a follower stays ready under steady writes, although it always lacks the newest entries', async () => {
