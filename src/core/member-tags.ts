@@ -7,17 +7,24 @@ import type { Configuration, Member, MemberTag } from './types.js'
 
 /** Returns `current` with the wanted tags, or `current` itself if it has them all. Skips a tag that doesn't fit. */
 export function withMemberTags({ options }: Core, current: Configuration): Configuration {
-  const { memberTags, entryBytes = Number.POSITIVE_INFINITY } = options
+  const { memberTags, entryBytes } = options
   if (memberTags === undefined) return current
   let next = current
-  for (const tag of memberTags) {
-    const held = next.members.find(({ id }) => id === tag.id)
-    if (held === undefined || (held.metadata?.[tag.key] ?? '') === tag.value) continue
-    const tagged = { ...next, members: next.members.map((each) => (each === held ? withTag(held, tag) : each)) }
-    const fits = configurationProblem(tagged) === null && largestConfigurationBytes(tagged) <= entryBytes
-    if (fits || tag.value === '') next = tagged
-  }
+  for (const tag of memberTags) next = withMemberTag(next, tag, entryBytes) ?? next
   return next
+}
+
+/** Returns `current` with the tag, or `current` itself if nothing changes; null if the tag doesn't fit. */
+export function withMemberTag(
+  current: Configuration,
+  tag: MemberTag,
+  entryBytes: number = Number.POSITIVE_INFINITY,
+): Configuration | null {
+  const held = current.members.find(({ id }) => id === tag.id)
+  if (held === undefined || (held.metadata?.[tag.key] ?? '') === tag.value) return current
+  const tagged = { ...current, members: current.members.map((each) => (each === held ? withTag(held, tag) : each)) }
+  const fits = configurationProblem(tagged) === null && largestConfigurationBytes(tagged) <= entryBytes
+  return fits || tag.value === '' ? tagged : null
 }
 
 function withTag({ metadata = {}, ...member }: Member, { key, value }: MemberTag): Member {

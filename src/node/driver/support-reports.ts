@@ -3,6 +3,7 @@
 // explain who holds an upgrade back; the core asks for itself before it raises the version. A report is repeated until the
 // configuration agrees with it, so a lost or outdated one is corrected.
 import { findMember, peersOf } from '../../core/configuration.js'
+import { withMemberTag } from '../../core/member-tags.js'
 import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
@@ -13,6 +14,10 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** A report expires after this many election timeouts. */
 const EXPIRY_TIMEOUTS = 2
+
+const NO_SPACE_FOR_TAG =
+  `A member's metadata has no space for ${NO_COMMANDS_TAG}, so a LevelState's first \`execute\` could stop that member: ` +
+  'shorten the metadata, or raise limits.commandBytes'
 
 interface Received {
   readonly at: number
@@ -102,13 +107,18 @@ export class SupportReports {
 
   /** Leader only: asks the core to record the reports that differ from the configuration. */
   #compare(configuration: Configuration): void {
-    const { state, options } = this.#runtime
+    const { state, options, settings } = this.#runtime
     this.#compared = configuration
     for (const id of this.#received.keys()) if (!state.progress.has(id)) this.#received.delete(id)
     const tags = configuration.members.flatMap(({ id }) => {
       const value = id === options.id ? this.#withoutCommands : this.#current(id)?.withoutCommands
       return value === undefined || value === tagOf(configuration, id) ? [] : { id, key: NO_COMMANDS_TAG, value }
     })
+    const { entryBytes } = coreSettings(settings.values, options.stateMachine)
+    for (const tag of tags) {
+      if (withMemberTag(configuration, tag, entryBytes) !== null) continue
+      this.#runtime.report('warn', NO_SPACE_FOR_TAG, { member: tag.id }, `tag ${tag.id}`)
+    }
     this.#requestTags(tags)
   }
 

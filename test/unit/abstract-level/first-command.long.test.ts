@@ -1,8 +1,8 @@
 // A rolling deployment of a LevelState's first `execute` stops no process.
 import { join } from 'node:path'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState } from '../../../src/abstract-level/index.js'
-import type { ApplyContext, RaftStatus } from '../../../src/index.js'
+import type { ApplyContext, Logger, RaftStatus } from '../../../src/index.js'
 import { combine, MemoryNetwork, RaftNode } from '../../../src/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -25,6 +25,8 @@ async function startCluster(State: typeof LevelState<any, any>, isCombined = fal
   const directory = tempDirectory()
   const nodes = new Map<string, RaftNode<any, unknown>>()
   const node = (id: string) => nodes.get(id)!
+  const warnings: string[] = []
+  const logger: Logger = { debug() {}, info() {}, warn: (_, text) => void warnings.push(text), error() {} }
   const run = async (id: string, Program: typeof LevelState<any, any>) => {
     await nodes.get(id)?.stop()
     // The second part never gets an `execute`, which must not hold back the first one's commands.
@@ -34,6 +36,7 @@ async function startCluster(State: typeof LevelState<any, any>, isCombined = fal
       id,
       bootstrap,
       stateMachine,
+      logger,
       transport: network.transport(id),
       ...walStorage({ directory: join(directory, id) }),
     })
@@ -46,7 +49,7 @@ async function startCluster(State: typeof LevelState<any, any>, isCombined = fal
   const propose = (id: string) => node(id).propose(isCombined ? { part: 'data', command: 'take' } : 'take', CALL)
   const heldBackBy = (id: string, members: string) =>
     node(id).waitFor(({ ready, stateVersion }) => ready && stateVersion?.heldBackBy.join() === members, CALL)
-  return { node, run, propose, heldBackBy }
+  return { node, run, propose, heldBackBy, warnings }
 }
 
 describe("a LevelState's first execute", () => {
@@ -79,6 +82,25 @@ describe("a LevelState's first execute", () => {
     await run('c', LevelState)
     await heldBackBy('b', 'c')
     await expect(propose('b')).rejects.toThrow("on 'c' yet")
+  })
+
+  it("the leader warns if a member's metadata has no space for the tag that protects it", async () => {
+    const { node, run, warnings } = await startCluster(WithCommands)
+    await node('b').updateMember('c', { metadata: { note: 'x'.repeat(1_020) } }, CALL)
+    await run('c', LevelState)
+    await vi.waitFor(() => expect(warnings).toContainEqual(expect.stringContaining('helios.noCommands')), 20_000)
+  })
+
+  it('a validate runs once for a command that is proposed before its node is ready', async () => {
+    let count = 0
+    class Counting extends WithCommands {
+      protected override validate(): void {
+        count += 1
+      }
+    }
+    const { propose } = await startCluster(Counting, true)
+    await propose('b')
+    expect(count).toBe(1)
   })
 
   it("a new member's command that is proposed before it knows the other members is refused if they have no execute", async () => {
