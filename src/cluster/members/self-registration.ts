@@ -188,11 +188,15 @@ export class SelfRegistration {
   async #warnOfQuorumLoss(): Promise<void> {
     const { engine, presence } = this.#monitor
     const { node, logger } = engine
+    const unregistered = this.#monitor.view().seen.flatMap(({ id }) => (presence.isAlive(id) ? [] : id))
     const seen = await this.#countVoters()
+    // A process that has just started registers only once it has caught up, which may happen during the wait.
+    const isRunning = ({ id, isResponsive }: MemberHealth): boolean =>
+      !presence.hasClosed(id) && (isResponsive || (unregistered.includes(id) && presence.isAlive(id)))
     const warningNow = (): string | null =>
       quorumLossWarning(
         node.id,
-        seen.map((one) => (presence.hasClosed(one.id) ? { ...one, isResponsive: false } : one)),
+        seen.map((one) => ({ ...one, isResponsive: isRunning(one) })),
       )
     const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS }
     await this.#monitor.until(() => warningNow() === null, wait).catch(() => {})

@@ -68,6 +68,15 @@ describe('close', () => {
     expect(sim.warnings).toContainEqual(expect.stringMatching(`^${closed}: After this 1 of 3 .* '${killed}' is down`))
   })
 
+  it('cluster.close() logs no warning about a voter that has just restarted and is still registering', async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    const [restarted = '', closed = ''] = sim.followers
+    await sim.close(restarted)
+    await sim.open(restarted)
+    await sim.close(closed)
+    expect(sim.warnings).toEqual([])
+  })
+
   it('close rejects unknown options, and rejects leave after the cluster was already closed', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const cluster = sim.of('c')
