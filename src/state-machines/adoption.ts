@@ -1,36 +1,42 @@
 // Lets a combined state machine take over from a state machine that ran alone, which becomes its adopted part.
 //
 // The cluster's state machine version decides the formats, because it changes at the same index on every node, and only
-// once every member supports the new one. It is the adopted part's version plus `VERSION_STEP` times the sum of the
-// other parts' versions. So below `VERSION_STEP` it means what it always did, and the commands, snapshots and digests
-// are exactly those of the lone state machine.
+// once every member supports the new one. Up to the version at which the part was adopted, it means what it always did,
+// and the commands, snapshots and digests are exactly those of the lone state machine. Above that, commands activate the
+// parts' versions, as they do without adoption. So `maxVersion` may hold the cluster at any number.
 //
-// The adopted part's commands never get an envelope, because one that was encoded before the version rose may enter the
-// log afterwards.
+// The adopted part's commands need no envelope, because one that was encoded before the version rose may enter the log
+// afterwards.
 import { RaftError } from '../errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
 import { isThenable } from '../node/platform/promises.js'
-import { refuse } from '../option-checks.js'
+import { refuse, show } from '../option-checks.js'
 import type { PartCommand } from './part-types.js'
 import type { Part } from './part.js'
 import { beginSnapshot, type PartSnapshot } from './take-snapshot.js'
 
-/** What each version of another part adds to the combined version. The adopted part's version stays below it. */
-const VERSION_STEP = 1000
-
-/** The form in the log of a command for any part but the adopted one. */
+/** The form in the log of a command that is for another part than the adopted one, or activates versions. */
 interface Envelope extends Omit<PartCommand, 'part'> {
   readonly $part: string
 }
 
 export class Adoption {
   readonly part: Part
+  /** The last version that means the lone state machine. */
+  readonly version: number
   readonly #others: readonly Part[]
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(part: Part, parts: readonly Part[]) {
-    if (part.newestVersion >= VERSION_STEP)
-      refuse(`the adopted part '${part.name}' has version ${part.newestVersion}: it must be below ${VERSION_STEP}`)
+  /** @param version - the option `adoptedVersion`. @throws RaftError RAFT_INVALID_OPTION */
+  constructor(part: Part, parts: readonly Part[], version: number | undefined) {
+    const { name, newestVersion } = part
+    // The part's own version is no default, because raising it would then change the meaning of the log.
+    this.version = version ?? 1
+    const isValid = Number.isInteger(this.version) && this.version >= 1 && this.version <= newestVersion
+    if (!isValid || (version === undefined && newestVersion > 1))
+      refuse(
+        `adoptedVersion is ${show(version)}, and the part '${name}' has version ${newestVersion}: ` +
+          'give the version that it had in your first release with adopt, and never change that number',
+      )
     this.part = part
     this.#others = parts.filter((each) => each !== part)
     part.restored(part.versionInForce)
@@ -38,48 +44,54 @@ export class Adoption {
 
   /** Returns the combined version, given each part's. */
   sumOf(field: 'newestVersion' | 'wantedVersion' | 'versionInForce'): number {
-    return this.#others.reduce((sum, part) => sum + VERSION_STEP * part[field], this.part[field])
+    return this.#others.reduce((sum, part) => sum + part[field], Math.max(this.version, this.part[field]))
   }
 
-  /**
-   * Returns the highest combined version up to `maxVersion` that this program can apply. Not every number is one: 7
-   * would be read as version 7 of the adopted part.
-   */
-  versionUpTo(maxVersion: number): number {
-    const wanted = this.sumOf('wantedVersion')
-    return wanted <= maxVersion ? wanted : Math.min(this.part.wantedVersion, maxVersion)
+  /** The combined version to ask for. It stays low while the part still holds back a version of the lone state machine. */
+  get wantedVersion(): number {
+    const { wantedVersion } = this.part
+    return wantedVersion < this.version ? wantedVersion : this.sumOf('wantedVersion')
   }
 
-  /** Returns the adopted part's share of a combined version. */
+  /** Returns the adopted part's version under a combined version, unless a command activates a newer one. */
   ownVersionIn(version: number): number {
-    return version % VERSION_STEP
+    return version <= this.version ? version : Math.max(this.version, this.part.version)
   }
 
   /**
-   * Gives the adopted part its share of the combined version in `context`.
+   * Gives the adopted part its version under the combined version in `context`.
    * @returns whether some members may still run the lone state machine
-   * @throws RaftError RAFT_VERSION if this program doesn't support that version; RAFT_INVALID_OPTION
+   * @throws RaftError RAFT_INVALID_OPTION
    */
-  follow(context: { readonly version?: number | undefined } | undefined, where: string): boolean {
+  follow(context: { readonly version?: number | undefined } | undefined): boolean {
     // No default, because a guess would select the wrong format.
     const version = context?.version ?? refuse('a wrapper around `combine` with `adopt` must pass every context on')
-    this.part.follow(this.ownVersionIn(version), where)
-    return version < VERSION_STEP
+    this.part.follow(this.ownVersionIn(version))
+    return version <= this.version
   }
 
   /** Returns the form of a command in the log. @throws RaftError RAFT_VERSION */
   encode({ part, ...rest }: PartCommand, version: number): unknown {
-    if (part === this.part.name && !isEnvelope(rest.command)) return rest.command
-    if (version >= VERSION_STEP) return { $part: part, ...rest } satisfies Envelope
+    const isAlone = version <= this.version
+    if (part === this.part.name && !isEnvelope(rest.command) && (isAlone || rest.versions === undefined))
+      return rest.command
+    if (!isAlone) return { $part: part, ...rest } satisfies Envelope
     const text = `a command with the field $part can't be proposed until every member runs this program and the version has risen`
     throw new RaftError('RAFT_VERSION', `${text}: rename the field, or try again then`, { retryable: true })
   }
 
-  /** Returns the part and the command of a log entry. @throws as `follow` does */
+  /** Returns the part and the command of a log entry. @throws RaftError RAFT_VERSION, RAFT_INVALID_OPTION */
   decode(stored: unknown, context: ApplyContext): PartCommand {
-    const isAlone = this.follow(context, `entry ${context.index}`)
-    if (isAlone || !isEnvelope(stored)) return { part: this.part.name, command: stored }
-    return { part: stored.$part, command: stored.command, versions: stored.versions }
+    const { name } = this.part
+    const isAlone = this.follow(context)
+    if (!isEnvelope(stored)) return { part: name, command: stored }
+    if (!isAlone) return { part: stored.$part, command: stored.command, versions: stored.versions }
+    if (typeof stored.versions?.[name] !== 'number') return { part: name, command: stored }
+    throw new RaftError(
+      'RAFT_VERSION',
+      `entry ${context.index} was written by combine with an adoptedVersion below ${this.version}: ` +
+        'start this node with the number of your first release with adopt; its data is intact',
+    )
   }
 
   /** Takes a snapshot in the format of the lone state machine. */

@@ -1,7 +1,6 @@
 // `combine` builds one state machine from several named ones, because a node has only one. It routes commands to the parts, and joins the
 // parts where needed: in snapshots, in digests and in the overall version.
 import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../option-checks.js'
-import { hasSparseVersions } from '../node/replicated/sparse-versions.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
 import type { Combined, CombineOptions, StateMachineParts } from './part-types.js'
 
@@ -33,11 +32,12 @@ export function combine<Parts extends StateMachineParts>(
   for (const name of names) {
     if (!NAME_PATTERN.test(name)) refuse(`'${name}' can't name a part: use 1 to 64 of A-Z a-z 0-9 . _ -`)
     checkMethods(`the part '${name}'`, parts[name], ['apply', 'snapshot', 'restore'])
-    if (hasSparseVersions(parts[name]))
+    if (CombinedStateMachine.adopts(parts[name] as object))
       refuse(`the part '${name}' uses the option adopt: only the outermost combine can`)
   }
-  checkGivenKeys(options ?? {}, ['adopt'], 'option of combine')
+  checkGivenKeys(options ?? {}, ['adopt', 'adoptedVersion'], 'option of combine')
   const adopt = options?.adopt
   if (adopt !== undefined && !names.includes(adopt)) refuse(`adopt is ${show(adopt)}: use ${oneOf(names)}`)
-  return new CombinedStateMachine(parts, adopt)
+  if (adopt === undefined && options?.adoptedVersion !== undefined) refuse('adoptedVersion needs the option adopt')
+  return new CombinedStateMachine(parts, options ?? {})
 }

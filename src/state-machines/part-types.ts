@@ -10,10 +10,16 @@ export type StateMachineParts = Readonly<Record<string, AnyStateMachine>>
 export interface CombineOptions<Parts extends StateMachineParts = StateMachineParts> {
   /**
    * The part that the cluster has so far run alone, without `combine`. It keeps that log, those snapshots and its folder,
-   * so you can deploy node by node. Keep the option permanently. The part's `version` must stay below 1,000.
+   * so you can deploy node by node. Keep the option permanently.
    * @defaultValue none: the log was always written with `combine`
    */
   readonly adopt?: (keyof Parts & string) | undefined
+  /**
+   * The adopted part's `version` in your first release with `adopt`. Never change it: it marks where the lone state
+   * machine's log ends. Required once that part's `version` is above 1.
+   * @defaultValue 1
+   */
+  readonly adoptedVersion?: number | undefined
 }
 
 /** A command for one part. */
@@ -57,7 +63,7 @@ export interface Combined<Parts extends StateMachineParts>
   readonly parts: Parts
   /**
    * Version of the combined state machine: 1 plus the sum of its parts' versions. It increases when a part's version is
-   * raised or a part is added. With `adopt`, it is the adopted part's version plus 1,000 times the sum of the others'.
+   * raised or a part is added. With `adopt`, it is the sum alone.
    */
   readonly version: number
   /**

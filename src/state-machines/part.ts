@@ -75,16 +75,12 @@ export class Part {
    * @throws RaftError RAFT_VERSION if this program doesn't support it
    */
   raise(version: number, index: LogIndex): void {
-    this.follow(Math.max(this.#version, version), `entry ${index}`)
+    if (version > this.newestVersion) throw this.tooOldError(version, `entry ${index}`)
+    this.#version = Math.max(this.#version, version)
   }
 
-  /**
-   * Activates `version`.
-   * @param where - what needs the version, for the error message
-   * @throws RaftError RAFT_VERSION if this program doesn't support it
-   */
-  follow(version: number, where: string): void {
-    if (version > this.newestVersion) throw this.tooOldError(version, where)
+  /** Sets the version of an adopted part, which follows the cluster's version for as long as it ran alone. */
+  follow(version: number): void {
     this.#version = version
   }
 

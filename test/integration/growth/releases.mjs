@@ -16,7 +16,7 @@ const RELEASES = {
     const memory = countsInMemory(library, { version: 2 })
     return {
       ...alone(memory),
-      stateMachine: library.combine({ memory, notes: notesOf(library) }, { adopt: 'memory' }),
+      stateMachine: library.combine({ memory, notes: notesOf(library) }, { adopt: 'memory', adoptedVersion: 2 }),
       visit: async (page, { first }) => (await first.propose({ part: 'memory', command: page })).result,
     }
   },
@@ -81,7 +81,7 @@ function onDisk(library) {
     }
   })()
   return {
-    stateMachine: library.combine({ memory, notes: notesOf(library), disk }, { adopt: 'memory' }),
+    stateMachine: library.combine({ memory, notes: notesOf(library), disk }, { adopt: 'memory', adoptedVersion: 2 }),
     memory,
     countOf,
     visit: async (command, { first, second }) =>

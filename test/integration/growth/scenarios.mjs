@@ -21,11 +21,11 @@ export async function serviceLife({ directory, loneLibrary = ROOT }) {
     await deploy(cluster, { from: plain, to: changedRule, version: 2 }, async () => {
       early.bonus = (await b.ask('summary')).bonus
     })
-    await deploy(cluster, { from: changedRule, to: secondPart, version: 1002 }, async () => {
+    await deploy(cluster, { from: changedRule, to: secondPart, version: 3 }, async () => {
       early.note = await codeOf(b.ask('note', { text: 'early' }))
     })
     await a.ask('note', { text: 'before the move' })
-    await deploy(cluster, { from: secondPart, to: onDisk, version: 2002 }, async () => {
+    await deploy(cluster, { from: secondPart, to: onDisk, version: 4 }, async () => {
       early.move = await codeOf(b.ask('move'))
     })
     await a.ask('move')
@@ -48,7 +48,7 @@ export async function recipe({ directory, filled }) {
   try {
     await cluster.bootstrap()
     await a.ask('fill', { count: filled })
-    await deploy(cluster, { from, to, version: 1001 })
+    await deploy(cluster, { from, to, version: 2 })
     const interruption = await a.ask('move', { maxCommands: filled / 500 }).catch(({ message }) => message)
     await a.kill()
     await cluster.start(a)

@@ -22,7 +22,7 @@ it('an adopted LevelState keeps its folder and data, and can run alone again unt
     onTestFinished(() => node.stop())
     await node.start()
     await node.waitFor(
-      ({ configuration }) => (configuration.stateVersion ?? 1) === (maxVersion ?? (part ? 1001 : 1)),
+      ({ configuration }) => (configuration.stateVersion ?? 1) === (maxVersion ?? (part ? 2 : 1)),
       PATIENT,
     )
     await node.ready(PATIENT)

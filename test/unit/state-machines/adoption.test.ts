@@ -24,7 +24,19 @@ function journal(version: number) {
   })
 }
 
-const grown = (version: number) => combine({ main: journal(version), other: journal(1) }, { adopt: 'main' })
+const grown = (version: number, adoptedVersion = 2) =>
+  combine({ main: journal(version), other: journal(1) }, { adopt: 'main', adoptedVersion })
+
+/** Passes on only what the interface declares. */
+function wrapped(inner: StateMachine<any, any, any>): StateMachine<any, any, any> {
+  return {
+    version: inner.version,
+    beforePropose: (command, context) => inner.beforePropose?.(command, context),
+    apply: (command, context) => inner.apply(command, context),
+    snapshot: (context) => inner.snapshot(context),
+    restore: (chunks, meta) => inner.restore(chunks, meta),
+  }
+}
 
 /** Three nodes that can each be restarted with another state machine. They keep no log before a snapshot. */
 class Deployment {
@@ -124,12 +136,12 @@ describe('combine with adopt', () => {
     await nodes.reach(2)
     await nodes.propose('a', LOOKS_COMBINED)
     await nodes.startAll(() => grown(2))
-    await nodes.reach(1002)
+    await nodes.reach(3)
     await nodes.propose('a', { part: 'other', command: 'new' })
     await nodes.propose('a', { part: 'main', command: LOOKS_ENVELOPED })
     await nodes.propose('a', { part: 'main', command: LOOKS_COMBINED })
     const replayed = await nodes.startAll(() => grown(5))
-    await nodes.reach(1005)
+    await nodes.reach(6)
     await nodes.propose('a', { part: 'main', command: 'last' })
     await nodes.compact()
     const restored = await nodes.startAll(() => grown(5))
@@ -150,15 +162,15 @@ describe('combine with adopt', () => {
   it('a command that was proposed before the version rose, and is applied after it, reaches the adopted part', () => {
     const machine = grown(2)
     const stored = machine.beforePropose?.({ part: 'main', command: LOOKS_COMBINED }, { version: 2 })
-    void machine.apply(stored as never, { index: 9, term: 1, timestamp: 0, version: 1002 })
+    void machine.apply(stored as never, { index: 9, term: 1, timestamp: 0, version: 3 })
     expect(machine.parts.main.state.entries).toEqual([[2, LOOKS_COMBINED]])
   })
 
-  it.each([2, 7, 1001])('with maxVersion %i, an adopting cluster can still roll back', async (maxVersion) => {
+  it('with the adopted version as maxVersion, an adopting cluster can still roll back', async () => {
     const nodes = new Deployment()
     await nodes.startAll(() => journal(2))
     await nodes.reach(2)
-    await nodes.startAll(() => grown(2), { maxVersion })
+    await nodes.startAll(() => grown(2), { maxVersion: 2 })
     await nodes.cluster.clock.run(2_000)
     await nodes.propose('a', { part: 'main', command: 'held' })
     await nodes.compact()
@@ -166,18 +178,47 @@ describe('combine with adopt', () => {
 
     await nodes.start('a', grown(2))
     for (const id of IDS) nodes.node(id).reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
-    await nodes.reach(1002)
+    await nodes.reach(3)
   })
 
-  it('an adopted part that is older than the lone state machine was stops the node with RAFT_VERSION', async () => {
+  it.each([3, 4, 5, 7])(
+    'a wrapped adopting cluster runs under maxVersion %i, and a later program replays it by the same rules',
+    async (maxVersion) => {
+      const nodes = new Deployment()
+      const program = (version: number) =>
+        combine({ main: journal(version), other: journal(3) }, { adopt: 'main', adoptedVersion: 2 })
+      await nodes.startAll(() => journal(2))
+      await nodes.startAll(() => wrapped(program(2)), { maxVersion })
+      await nodes.reach(Math.min(maxVersion, 5))
+      await nodes.propose('a', { part: 'main', command: 'held' })
+      const later = await nodes.startAll(() => program(9))
+      await nodes.reach(12)
+      await nodes.propose('a', { part: 'main', command: 'lifted' })
+      for (const { parts } of later) {
+        expect(parts.main.state.entries).toEqual([
+          [2, 'held'],
+          [9, 'lifted'],
+        ])
+      }
+    },
+  )
+
+  it("the maxVersion of a member with a newer adopted part doesn't activate that version on the others", async () => {
     const nodes = new Deployment()
-    await nodes.startAll(() => journal(3))
+    await nodes.startAll(() => journal(2))
+    await nodes.start('a', grown(3), { maxVersion: 3 })
+    const older = await nodes.start('b', grown(2))
+    await nodes.start('c', grown(2))
     await nodes.reach(3)
-    await nodes.propose('a', 'third')
-    await nodes.compact()
-    await expect(nodes.start('a', grown(2))).rejects.toThrow("needs version 3 of the part 'main'")
+    await nodes.propose('a', { part: 'main', command: 'mixed' })
+    await nodes.catchUp()
+    expect(older.parts.main.state.entries).toEqual([[2, 'mixed']])
+  })
+
+  it('an adoptedVersion that was raised with the version of the part stops the replay with RAFT_VERSION', () => {
+    const stored = grown(2).beforePropose?.({ part: 'main', command: 'first' }, { version: 3 })
     const context = { index: 9, term: 1, timestamp: 0, version: 3 }
-    expect(() => grown(2).apply('third' as never, context)).toThrow("entry 9 needs version 3 of the part 'main'")
+    expect(() => grown(3, 3).apply(stored as never, context)).toThrow('an adoptedVersion below 3')
   })
 
   it("an adopted state on disk keeps its name and receipts, and a session's retry gets the lone program's result", async () => {
@@ -206,7 +247,7 @@ describe('combine with adopt', () => {
     expect(await add(2, 100)).toBe(111)
 
     await nodes.startAll(adopting)
-    await nodes.reach(1001)
+    await nodes.reach(2)
     expect(await add(2, { part: 'counter', command: 100 })).toBe(111)
     expect(await add(3, { part: 'other', command: 5 })).toBe(5)
     await nodes.compact()
@@ -229,7 +270,7 @@ describe('combine with adopt', () => {
     await nodes.propose('a', 'lone')
     expect(await restored()).toEqual([1, 0])
     await nodes.startAll(() => grown(2))
-    await nodes.reach(1002)
+    await nodes.reach(3)
     await nodes.propose('a', { part: 'other', command: 'new' })
     expect(await restored()).toEqual([1, 1])
   })
@@ -238,11 +279,12 @@ describe('combine with adopt', () => {
     const onDisk = () => new DiskCounter(new Medium())
     expect(() => combine({ main: journal(1) }, { adopt: 'mian' as never })).toThrow("adopt is 'mian': use main")
     expect(() => combine({ main: journal(1) }, { adopts: 'main' } as never)).toThrow("option of combine 'adopts'")
-    expect(grown(999).version).toBe(1999)
-    expect(() => grown(1000)).toThrow('must be below 1000')
-    expect(() => combine({ inner: grown(1) })).toThrow('only the outermost combine')
+    expect(() => combine({ main: journal(2) }, { adopt: 'main' })).toThrow('adoptedVersion is undefined')
+    for (const version of [0, 1.5, 3]) expect(() => grown(2, version)).toThrow(`adoptedVersion is ${version}`)
+    expect(() => combine({ main: journal(1) }, { adoptedVersion: 1 })).toThrow('needs the option adopt')
+    expect(() => combine({ inner: grown(2) })).toThrow('only the outermost combine')
     expect(() => combine({ old: onDisk(), main: onDisk() }, { adopt: 'old' })).toThrow("the folder 'main'")
-    expect(() => grown(1).snapshot(undefined as never)).toThrow('must pass every context on')
+    expect(() => grown(2).snapshot(undefined as never)).toThrow('must pass every context on')
   })
 
   it('without adopt, the refusal of a lone log or snapshot names that option', async () => {
