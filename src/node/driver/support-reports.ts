@@ -1,13 +1,13 @@
-// Tells the leader what each member's program supports, wherever that differs from the configuration: a newer version, or
-// other states without commands of their own. The leader records the latter in the configuration. Reported versions only
-// explain who holds an upgrade back; the core asks for itself before it raises the version. A report is repeated until the
-// configuration agrees with it, so a lost or outdated one is corrected.
-import { findMember, peersOf } from '../../core/configuration.js'
+// Tells the leader what each member's program supports, wherever that differs from the configuration: a newer version,
+// its states without commands of their own, or its parts. The leader records the last two in the configuration. Reported
+// versions only explain who holds an upgrade back; the core asks for itself before it raises the version. A report is
+// repeated until the configuration agrees with it, so a lost or outdated one is corrected.
+import { findMember, MAX_METADATA_LENGTH, peersOf } from '../../core/configuration.js'
 import { withMemberTag } from '../../core/member-tags.js'
-import type { Message } from '../../core/messages.js'
+import type { Message, SupportReport } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
-import { NO_COMMANDS_TAG } from '../options/member-tags.js'
+import { NO_COMMANDS_TAG, PARTS_TAG } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { StateVersionStatus } from '../reporting/version-status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -16,20 +16,28 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const EXPIRY_TIMEOUTS = 2
 
 const NO_SPACE_FOR_TAG =
-  `A member's metadata has no space for ${NO_COMMANDS_TAG}, so a LevelState's first \`execute\` could stop that member: ` +
+  `A member's metadata has no space for ${NO_COMMANDS_TAG} or ${PARTS_TAG}, so a command that its program lacks could stop it: ` +
   'shorten the metadata, or raise limits.commandBytes'
+
+/** The metadata key of each list in a report. */
+const KEYS = { withoutCommands: NO_COMMANDS_TAG, parts: PARTS_TAG } as const
+const LISTS = ['withoutCommands', 'parts'] as const
+
+type Lists = Pick<SupportReport, (typeof LISTS)[number]>
 
 interface Received {
   readonly at: number
   readonly version: number
   /** Undefined if the member has only answered the core's request for its version. */
-  readonly withoutCommands: string | undefined
+  readonly lists: Lists | undefined
 }
 
 export class SupportReports {
   readonly #runtime: NodeRuntime
   /** The names of this program's states without commands, as the tag stores them. */
   readonly #withoutCommands: string
+  /** The names of this program's parts, once some member needs them. */
+  #parts = ''
   /** Leader only: the latest report of each peer. */
   readonly #received = new Map<NodeId, Received>()
   /** The configuration that was last compared with the reports; null if they have changed since. */
@@ -48,6 +56,8 @@ export class SupportReports {
     this.#runtime = runtime
     this.#withoutCommands = commands?.names(false).join() ?? ''
     if (commands !== undefined) commands.membersWithout = (name) => this.#membersWithout(name)
+    const { memberParts } = runtime.options.stateMachine
+    if (memberParts !== undefined) memberParts.ofPeers = () => this.#partsOfPeers()
   }
 
   get status(): StateVersionStatus {
@@ -63,8 +73,8 @@ export class SupportReports {
     if (!isReport && message.type !== 'stateVersionResponse') return false
     const { state, clock } = this.#runtime
     if (state.role !== 'leader' || message.term !== state.currentTerm || !state.progress.has(from)) return isReport
-    const withoutCommands = isReport ? message.withoutCommands : this.#current(from)?.withoutCommands
-    this.#received.set(from, { at: clock.now(), version: message.version, withoutCommands })
+    const lists = isReport ? message : this.#current(from)?.lists
+    this.#received.set(from, { at: clock.now(), version: message.version, lists })
     if (!isReport) return false
     this.#compared = null
     this.#runtime.wake()
@@ -76,6 +86,7 @@ export class SupportReports {
     const { state, configuration } = this.#runtime
     this.#updateOwn(wantedVersion)
     if (configuration === null) return
+    if (this.#parts === '') this.#listPartsIfNeeded(configuration)
     if (state.role === 'leader') {
       if (configuration !== this.#compared) this.#compare(configuration)
       return
@@ -97,12 +108,31 @@ export class SupportReports {
     }
   }
 
+  get #lists(): Lists {
+    return { withoutCommands: this.#withoutCommands, parts: this.#parts }
+  }
+
+  /** One member's list asks for those of the others, because an older program can't tell that they are needed. */
+  #listPartsIfNeeded(configuration: Configuration): void {
+    const { state, options } = this.#runtime
+    const { memberParts } = options.stateMachine
+    if (memberParts === undefined) return
+    const isAsked = configuration.members.some(({ metadata }) => metadata?.[PARTS_TAG] !== undefined)
+    // During the replay after a restart, parts seem unused that aren't.
+    const hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
+    if (!isAsked && !(hasReplayed && memberParts.isNeeded(stateVersionOf(configuration)))) return
+    const parts = memberParts.own.join()
+    if (parts.length > MAX_METADATA_LENGTH) return
+    this.#parts = parts
+    this.#compared = null
+  }
+
   #report(leaderId: NodeId, configuration: Configuration): void {
     const { state, options, settings } = this.#runtime
-    const [version, withoutCommands] = [this.#own.version, this.#withoutCommands]
+    const [version, lists] = [this.#own.version, this.#lists]
     this.#nextReportAt = state.now + settings.heartbeatIntervalMs
-    if (version <= stateVersionOf(configuration) && tagOf(configuration, options.id) === withoutCommands) return
-    this.#runtime.send(leaderId, { type: 'supportReport', term: state.currentTerm, version, withoutCommands })
+    if (version <= stateVersionOf(configuration) && changedTags(configuration, options.id, lists).length === 0) return
+    this.#runtime.send(leaderId, { type: 'supportReport', term: state.currentTerm, version, ...lists })
   }
 
   /** Leader only: asks the core to record the reports that differ from the configuration. */
@@ -111,13 +141,13 @@ export class SupportReports {
     this.#compared = configuration
     for (const id of this.#received.keys()) if (!state.progress.has(id)) this.#received.delete(id)
     const tags = configuration.members.flatMap(({ id }) => {
-      const value = id === options.id ? this.#withoutCommands : this.#current(id)?.withoutCommands
-      return value === undefined || value === tagOf(configuration, id) ? [] : { id, key: NO_COMMANDS_TAG, value }
+      const lists = id === options.id ? this.#lists : this.#current(id)?.lists
+      return lists === undefined ? [] : changedTags(configuration, id, lists)
     })
     const { entryBytes } = coreSettings(settings.values, options.stateMachine)
     for (const tag of tags) {
       if (withMemberTag(configuration, tag, entryBytes) !== null) continue
-      this.#runtime.report('warn', NO_SPACE_FOR_TAG, { member: tag.id }, `tag ${tag.id}`)
+      this.#runtime.report('warn', NO_SPACE_FOR_TAG, { member: tag.id, tag: tag.key }, `tag ${tag.id}`)
     }
     this.#requestTags(tags)
   }
@@ -142,7 +172,13 @@ export class SupportReports {
   #membersWithout(name: string): readonly NodeId[] {
     const { configuration, options } = this.#runtime
     if (configuration === null) return []
-    return peersOf(configuration, options.id).filter((id) => tagOf(configuration, id).split(',').includes(name))
+    return peersOf(configuration, options.id).filter((id) => listOf(configuration, id, NO_COMMANDS_TAG).includes(name))
+  }
+
+  #partsOfPeers(): readonly (readonly string[])[] {
+    const { configuration, options } = this.#runtime
+    if (configuration === null) return [[]]
+    return peersOf(configuration, options.id).map((id) => listOf(configuration, id, PARTS_TAG))
   }
 
   #updateOwn(wantedVersion: number): void {
@@ -160,6 +196,11 @@ export class SupportReports {
   }
 }
 
-function tagOf(configuration: Configuration, id: NodeId): string {
-  return findMember(configuration, id)?.metadata?.[NO_COMMANDS_TAG] ?? ''
+function changedTags(configuration: Configuration, id: NodeId, lists: Lists): readonly MemberTag[] {
+  const tags = LISTS.map((list) => ({ id, key: KEYS[list], value: lists[list] }))
+  return tags.filter(({ key, value }) => value !== listOf(configuration, id, key).join())
+}
+
+function listOf(configuration: Configuration, id: NodeId, key: string): readonly string[] {
+  return findMember(configuration, id)?.metadata?.[key]?.split(',') ?? []
 }

@@ -34,6 +34,8 @@ export interface MemberTags {
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
 /** The metadata key under which the leader lists a member's states that have no commands of their own. */
 export const NO_COMMANDS_TAG = 'helios.noCommands'
+/** The metadata key under which the leader lists the parts of a member's combined state machine. */
+export const PARTS_TAG = 'helios.parts'
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**
  * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases parse it as "one voter wanted". If they
@@ -75,7 +77,7 @@ export function withTags(tags: MemberTags, metadata: Member['metadata'] = {}): R
 
 /** Returns only the application's own metadata. */
 export function withoutTags(member: Member): Readonly<Record<string, string>> {
-  const tags = [NO_COMMANDS_TAG, ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
+  const tags = [NO_COMMANDS_TAG, PARTS_TAG, ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
   return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !tags.includes(name)))
 }
 

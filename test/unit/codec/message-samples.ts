@@ -219,7 +219,13 @@ export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
     isFull: fc.boolean(),
     spareBytes: integer,
   }),
-  fc.record({ type: fc.constant('supportReport'), term: integer, version: integer, withoutCommands: fc.string() }),
+  fc.record({
+    type: fc.constant('supportReport'),
+    term: integer,
+    version: integer,
+    withoutCommands: fc.string(),
+    parts: fc.string(),
+  }),
   fc.record({ type: fc.constant('unansweredForward'), term: integer, sizeBytes: integer }),
   fc.record({
     type: fc.constant('channelBatch'),

@@ -16,10 +16,11 @@ function makeCluster(ids = ['a', 'b', 'c']) {
   const bootstrap = ids.map((id) => ({ id, address: id }))
   const network = new MemoryNetwork()
   const stores = new Map(bootstrap.map(({ id }) => [id, memoryStorage()]))
-  return async <Parts extends StateMachineParts>(id: string, parts: Parts) => {
+  return async <Parts extends StateMachineParts>(id: string, parts: Parts, maxVersion?: number) => {
     const machine = combine(parts)
     const storage = stores.get(id) ?? memoryStorage()
-    const node = new RaftNode({ id, bootstrap, stateMachine: machine, transport: network.transport(id), ...storage })
+    const transport = network.transport(id)
+    const node = new RaftNode({ id, bootstrap, stateMachine: machine, maxVersion, transport, ...storage })
     onTestFinished(() => node.stop())
     await node.start()
     return { node, machine, parts, ready: () => node.ready(patience) }
@@ -33,7 +34,56 @@ async function upgraded(node: RaftNode, version: number): Promise<void> {
   await node.read(() => null, patience)
 }
 
+/** Waits until `node` is ready, and its configuration has these lists of the members' parts. */
+async function listed(node: RaftNode, ...lists: string[]): Promise<void> {
+  const expected = lists.join(' ')
+  await node.waitFor(
+    ({ configuration }) =>
+      configuration.members.map(({ metadata }) => metadata?.['helios.parts']).join(' ') === expected,
+    patience,
+  )
+  await node.ready(patience)
+}
+
 describe('a combined state machine in a cluster', () => {
+  it('a cluster that maxVersion holds at version 1 refuses the commands of a new part until every member has it', async () => {
+    const make = makeCluster()
+    const older = (id: string) => make(id, { total: new Total() }, 1)
+    const newer = (id: string) => make(id, { total: new Total(), added: new Total() }, 1)
+    const [a, b, c] = [await older('a'), await older('b'), await older('c')]
+    await listed(a.node, 'total', 'total', 'total')
+    await a.node.stop()
+    const { node, machine } = await newer('a')
+    await listed(node, 'total,added', 'total', 'total')
+    const { total, added } = machine.through(node)
+    await expect(added.propose({ add: 1 })).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+    expect((await total.propose({ add: 1 }, patience)).result).toBe(1)
+
+    for (const each of [b, c]) await each.node.stop()
+    for (const id of ['b', 'c']) await newer(id)
+    await listed(node, 'total,added', 'total,added', 'total,added')
+    expect((await added.propose({ add: 2 }, patience)).result).toBe(2)
+  })
+
+  it('in a new cluster of different programs, the newer member can use the common parts first, and no other', async () => {
+    const make = makeCluster()
+    const common = () => ({ x: new Total(), y: new Total() })
+    await make('a', common())
+    const { node, machine } = await make('b', { added: new Total(), ...common() })
+    await make('c', common())
+    await listed(node, 'x,y', 'added,x,y', 'x,y')
+    const { added, x, y } = machine.through(node)
+    await expect(added.propose({ add: 1 })).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+    for (const part of [x, y]) expect((await part.propose({ add: 1 }, patience)).result).toBe(1)
+  })
+
+  it('a new cluster that maxVersion holds below the sum of its parts applies their commands by version 1', async () => {
+    const { node, machine, parts } = await makeCluster(['a'])('a', { total: new Total(2) }, 2)
+    await node.ready(patience)
+    await machine.through(node).total.propose({ add: 1 }, patience)
+    expect(parts.total.versions).toEqual([1])
+  })
+
   it('with combine(), one sub-state-machine switches to its new version at the same log index on all nodes once every member supports that version', async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
@@ -77,6 +127,7 @@ describe('a combined state machine in a cluster', () => {
     await expect(early).rejects.toMatchObject({ code: 'RAFT_VERSION', outcome: 'rejected', retryable: true })
     await expect(early).rejects.toThrow("not every member knows the part 'words' yet")
     expect((await total.propose({ add: 1 })).result).toBe(2)
+    expect(newA.node.status().configuration.members.filter(({ metadata }) => metadata !== undefined)).toEqual([])
     // The older program can restore the newer one's snapshot.
     await newA.node.takeSnapshot()
     await newA.node.stop()

@@ -79,7 +79,7 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   digestRequest: { type: 'digestRequest', term: 7, index: 9, outvotedAt: 3 },
   digestResponse: { type: 'digestResponse', term: 7, index: 9, digest: 'd1' },
   spaceReport: { type: 'spaceReport', term: 7, isAnnouncement: true, isFull: false, spareBytes: 5_000 },
-  supportReport: { type: 'supportReport', term: 7, version: 2, withoutCommands: 'a' },
+  supportReport: { type: 'supportReport', term: 7, version: 2, withoutCommands: 'a', parts: 'a,b' },
   unansweredForward: { type: 'unansweredForward', term: 7, sizeBytes: 5_000 },
   traceContext: { type: 'traceContext', term: 7, boot: 3, number: 17, position: 1, parent: '00-1-2-01' },
   channelBatch: {

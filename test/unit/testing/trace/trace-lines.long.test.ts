@@ -34,7 +34,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
   spaceReport: ['type', 'term', 'isAnnouncement', 'isFull', 'spareBytes'],
-  supportReport: ['type', 'term', 'version', 'withoutCommands'],
+  supportReport: ['type', 'term', 'version', 'withoutCommands', 'parts'],
   unansweredForward: ['type', 'term', 'sizeBytes'],
   traceContext: ['type', 'term', 'boot', 'number', 'position', 'parent'],
   channelBatch: ['type', 'term', 'boot', 'link', 'sentBytes', 'wantsReceipt', 'name', 'confirmed', 'first', 'items'],
