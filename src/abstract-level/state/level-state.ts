@@ -88,14 +88,19 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
     storeOfState.set(this, this.#store)
     const disk = recordingDisk(this.#store)
+    let reportApply: (() => void) | undefined
     this.disk = {
       ...disk,
       open: (context: NodeOpenContext) => {
         this.#checkMembers = context.declareCommands?.(this.execute !== undefined)
+        reportApply = context.reportApply
         return disk.open(context)
       },
     }
-    this.apply = (command, context) => this.#apply(command, context)
+    this.apply = (command, context) => {
+      reportApply?.()
+      return this.#apply(command, context)
+    }
     // Lock the property, so that a subclass that declares its own `apply` field throws instead of silently replacing
     // this function.
     Object.defineProperty(this, 'apply', { configurable: false })

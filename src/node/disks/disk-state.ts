@@ -34,6 +34,10 @@ const UNRECORDABLE_READ =
   "Another part's apply uses this state, which has its own `disk`. After a restart it would see later values, and this node " +
   'would silently differ from the others: put both into one state machine, put the value into the command, or use a LevelState'
 
+const FOREIGN_WRITE =
+  "One part's apply changed another part's state. A restart skips the commands that a state on disk already holds, so that change " +
+  'would be lost or repeated, and this node would silently differ from the others: propose a command to each part, or merge them'
+
 /** What a state needs from the node that has opened it. */
 export interface DiskOwner {
   readonly rules: DiskRules
@@ -75,7 +79,7 @@ export class DiskState implements Machine {
   /** Total size of the receipts' results and reads at startup, and of the results since, in bytes. */
   #resultBytes = 0
   #reads = new SiblingReads()
-  #hasLoggedRead = false
+  readonly #loggedErrors = new Set<string>()
   /** Whether the state machine passes the reads of other parts through `#read`. */
   #recordsReads = false
   /** Whether another part's `apply` is on the call stack. */
@@ -162,6 +166,9 @@ export class DiskState implements Machine {
       reserveBytes: owner.reserveBytes,
       declareCommands,
       recordReads,
+      reportApply: () => {
+        if (this.#reads.applyingIndex !== null) this.logForeignWrite({ index: this.#reads.applyingIndex })
+      },
     }
     let receipts: readonly Receipt[]
     try {
@@ -208,8 +215,13 @@ export class DiskState implements Machine {
     if (this.#recordsReads || this.#owner === null) return
     this.#isCalledBySibling = true
     this.#unwatch ??= watchAccess(this.#inner, (member) => {
-      if (this.#isCalledBySibling) this.#logRead({ member }, UNRECORDABLE_READ)
+      if (this.#isCalledBySibling) this.#logOnce({ member }, UNRECORDABLE_READ)
     })
+  }
+
+  /** Reports that this state's `apply` changed another part, or the reverse. The node continues. */
+  logForeignWrite(fields: object): void {
+    this.#logOnce(fields, FOREIGN_WRITE)
   }
 
   /** Called when the other part's `apply` has returned a promise. Until it settles, any code may use this state. */
@@ -306,7 +318,7 @@ export class DiskState implements Machine {
       const recalled = this.#reads.recall(key)
       if (recalled !== null) return recalled.value
       // Don't stop the node: the value may never have changed, and then the program works.
-      this.#logRead({ index, stateIndex: this.#index }, UNRECORDED_READ)
+      this.#logOnce({ index, stateIndex: this.#index }, UNRECORDED_READ)
       return fetch()
     }
     const value = fetch()
@@ -316,9 +328,9 @@ export class DiskState implements Machine {
     return value
   }
 
-  #logRead(fields: object, message: string): void {
-    if (this.#hasLoggedRead) return
-    this.#hasLoggedRead = true
+  #logOnce(fields: object, message: string): void {
+    if (this.#loggedErrors.has(message)) return
+    this.#loggedErrors.add(message)
     this.#owner?.logError?.({ state: this.#name, ...fields }, message)
   }
 

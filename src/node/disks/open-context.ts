@@ -18,4 +18,6 @@ export interface NodeOpenContext extends StateOpenContext {
   readonly reserveBytes?: number | undefined
   /** Declares whether the state has commands of its own. Returns a check that throws while a member lacks them. */
   readonly declareCommands?: ((hasCommands: boolean) => () => void) | undefined
+  /** Called by a state at the start of each `apply`, so that the node notices a call from another part. */
+  readonly reportApply?: () => void
 }
