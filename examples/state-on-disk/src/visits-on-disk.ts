@@ -5,6 +5,8 @@ import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 
 /** How many pages one command moves. This bounds the work of each log entry. */
 const BATCH_PAGES = 500
+/** Long names end a batch earlier, because a command must fit `limits.commandBytes`. */
+const BATCH_CHARACTERS = 100_000
 const JSON_VALUES = { valueEncoding: 'json' } as const
 
 type MemoryCommand = string | { readonly drop: readonly string[] }
@@ -62,7 +64,17 @@ export async function moveToDisk(parts: Proposers): Promise<void> {
   do {
     await parts.disk.propose({ copy: pages })
     await parts.memory.propose({ drop: pages })
-    pages = []
-    for (const page of memory.state.counts.keys()) if (pages.push(page) === BATCH_PAGES) break
+    pages = nextBatch()
   } while (pages.length > 0)
+}
+
+function nextBatch(): string[] {
+  const pages: string[] = []
+  let characters = 0
+  for (const page of memory.state.counts.keys()) {
+    characters += page.length
+    if (pages.length === BATCH_PAGES || (pages.length > 0 && characters > BATCH_CHARACTERS)) break
+    pages.push(page)
+  }
+  return pages
 }
