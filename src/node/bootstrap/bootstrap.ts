@@ -11,7 +11,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, Transport } from '../../interfaces/transport.js'
 import type { EarlierCluster } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
-import { InitialVersion } from './initial-version.js'
+import { type Agreement, InitialSupport } from './initial-support.js'
 import type { PeerTable } from '../identity/peer-table.js'
 import { probe, type ProbeOutcome } from '../identity/probe.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
@@ -63,7 +63,7 @@ export class Bootstrap {
   readonly #context: Context
   /** Number of `CONNECT_PROBE` messages from each peer since its connection last changed or it last got a reply. */
   readonly #probeCounts = new Map<NodeId, number>()
-  readonly #initialVersion: InitialVersion
+  readonly #initialSupport: InitialSupport
   #timer: Timer | undefined
   #hasBootstrapped = false
   /** What the last check of the `join` addresses found at each of them; null until the first check has finished. */
@@ -83,7 +83,7 @@ export class Bootstrap {
     this.#runtime = runtime
     this.#identity = context.identity
     this.#context = context
-    this.#initialVersion = new InitialVersion(runtime, context.identity)
+    this.#initialSupport = new InitialSupport(runtime, context.identity)
     this.#isDone = wasBootstrapped(runtime.options.id, runtime.state)
     this.#isFirstStart = runtime.state.log.lastIndex === 0
   }
@@ -109,16 +109,16 @@ export class Bootstrap {
   /** Called after the peer table has recorded a new connection status of `peer`. */
   onPeerStatus(peer: NodeId): void {
     this.#probeCounts.delete(peer)
-    this.#initialVersion.discard(peer)
+    this.#initialSupport.discard(peer)
     if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
   /**
    * Counts the `CONNECT_PROBE` messages of peers, and records a reply to this node's own as proof that the peer is
-   * reachable (see `PeerTable.isPresent`). Also receives the versions of the initial members.
+   * reachable (see `PeerTable.isPresent`). Also exchanges what the initial members support.
    */
   onMessage(from: NodeId, message: Message): void {
-    if (!this.#isClosed && this.#initialVersion.onMessage(from, message)) this.#bootstrapOrWait()
+    if (!this.#isClosed && this.#initialSupport.onMessage(from, message)) this.#bootstrapOrWait()
     if (message.type !== 'preVoteResponse' || message.term !== 0) return
     if (message.round === PROBE_RESPONSE.round) this.#context.table.onProbeResponse(from)
     else if (message.round === CONNECT_PROBE.round) this.#onProbe(from)
@@ -324,8 +324,8 @@ export class Bootstrap {
     if (list === null || this.#hasBootstrapped) return
     const isBootstrapNode = bootstrapNodeOf({ members: list }) === own
     if (isBootstrapNode && list.every(({ id }) => this.#isPresentAndEmpty(id)) && this.#isFirstCluster) {
-      const stateVersion = this.#initialVersion.agreeWith(list.flatMap(({ id }) => (id === own ? [] : id)))
-      if (stateVersion !== null) this.#bootstrap(list, stateVersion)
+      const agreement = this.#initialSupport.agreeWith(list)
+      if (agreement !== null) this.#bootstrap(agreement)
       return
     }
     const text = this.explanation
@@ -333,7 +333,7 @@ export class Bootstrap {
     this.#lastLogged = text
   }
 
-  #bootstrap(list: readonly Member[], stateVersion: number): void {
+  #bootstrap({ members: list, stateVersion }: Agreement): void {
     const { id: node, logger } = this.#runtime.options
     const { identity, earlier, guard } = this.#context
     this.#hasBootstrapped = true

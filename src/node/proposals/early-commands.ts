@@ -24,7 +24,10 @@ interface EarlyContext {
 export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
   const wanted = state.versionUpTo(maxVersion)
   const mayUpgrade = state.hasBeforePropose && wanted > state.version
-  if (!mayUpgrade && !state.disks?.ownCommands.names(true).length) return { commands: encode(state.version) }
+  // At the first version, only the configuration shows whether every member has a part.
+  const needsLists =
+    (state.memberParts !== undefined && state.version === 1) || state.disks?.ownCommands.names(true).length
+  if (!mayUpgrade && !needsLists) return { commands: encode(state.version) }
   const memo = new HookMemo()
   const encodeFor = (version: number): Attempt => attempt(() => memo.pass(() => encode(version)))
   const current = encodeFor(state.version)

@@ -20,7 +20,8 @@ class WithCommands extends LevelState<string, number | undefined> {
 const marked = ({ configuration }: RaftStatus): string =>
   configuration.members.flatMap(({ id, metadata }) => (metadata?.['helios.noCommands'] === undefined ? [] : id)).join()
 
-async function startCluster(State: typeof LevelState<any, any>, isCombined = false) {
+/** @param State - the program of all members; null to start none */
+async function startCluster(State: typeof LevelState<any, any> | null, isCombined = false) {
   const network = new MemoryNetwork()
   const directory = tempDirectory()
   const nodes = new Map<string, RaftNode<any, unknown>>()
@@ -44,7 +45,7 @@ async function startCluster(State: typeof LevelState<any, any>, isCombined = fal
     nodes.set(id, made)
     await made.start()
   }
-  await Promise.all(IDS.map((id) => run(id, State)))
+  if (State !== null) await Promise.all(IDS.map((id) => run(id, State)))
   if (State === LevelState) for (const id of IDS) await node(id).waitFor((status) => marked(status) === 'a,b,c', CALL)
   const propose = (id: string) => node(id).propose(isCombined ? { part: 'data', command: 'take' } : 'take', CALL)
   const heldBackBy = (id: string, members: string) =>
@@ -53,6 +54,17 @@ async function startCluster(State: typeof LevelState<any, any>, isCombined = fal
 }
 
 describe("a LevelState's first execute", () => {
+  it.each(['a', 'b'])(
+    'a command that is proposed while a cluster forms is refused if only %s has execute',
+    async (id) => {
+      const { run, propose } = await startCluster(null)
+      await run(id, WithCommands)
+      const refusal = errorOf(propose(id))
+      await Promise.all(IDS.filter((other) => other !== id).map((other) => run(other, LevelState)))
+      expect(await refusal).toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+    },
+  )
+
   it.each([
     ['a lone LevelState', false],
     ['a part of combine', true],

@@ -77,6 +77,19 @@ describe('a combined state machine in a cluster', () => {
     for (const part of [x, y]) expect((await part.propose({ add: 1 }, patience)).result).toBe(1)
   })
 
+  it.each(['a', 'b'])(
+    'in a new cluster that maxVersion holds at version 1, a command for a part that only %s has is refused from the start',
+    async (newer) => {
+      const make = makeCluster()
+      const { node, machine } = await make(newer, { total: new Total(), added: new Total() }, 1)
+      const { total, added } = machine.through(node)
+      const early = added.propose({ add: 1 }, patience).catch((error: unknown) => error)
+      for (const id of ['a', 'b', 'c']) if (id !== newer) await make(id, { total: new Total() }, 1)
+      expect(await early).toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+      expect((await total.propose({ add: 1 }, patience)).result).toBe(1)
+    },
+  )
+
   it('a new cluster that maxVersion holds below the sum of its parts applies their commands by version 1', async () => {
     const { node, machine, parts } = await makeCluster(['a'])('a', { total: new Total(2) }, 2)
     await node.ready(patience)
