@@ -7,12 +7,15 @@ import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
-import { rule, type StateMachineCase } from './state-machine-rule.js'
+import { MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
 const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, no randomness, no I/O that may differ'
 const KEEPS_NOTHING = 'apply neither retains nor modifies its input'
+
+/** How many results are checked after each command. All are checked after the last. */
+const RECENT_RESULTS = 4
 
 const applying: readonly StateMachineCase[] = [
   // This case comes first because its failure message is the most helpful: it names the differing field of the user's
@@ -31,9 +34,9 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'apply reads no clock and draws no random numbers',
     contract: DETERMINISTIC,
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
-      const { impurities } = await fixture.applied(log)
+      const { impurities } = await fixture.applied(log, MANUAL)
       if (impurities.size > 0)
         throw new Error(`${(await fixture.traits()).method} read ${[...impurities].join(' and ')}`)
     },
@@ -41,9 +44,9 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'two instances that apply one log give the same results and hold the same state',
     contract: DETERMINISTIC,
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
-      const [one, other] = [await fixture.create(), await fixture.create()]
+      const [one, other] = [await fixture.create(MANUAL), await fixture.create(MANUAL)]
       for (const [at, command] of log.entries()) {
         const results = [await other.apply(command), await one.apply(command)] as const
         fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
@@ -54,9 +57,9 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'apply does not modify its command',
     contract: KEEPS_NOTHING,
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
-      const replica = await fixture.create()
+      const replica = await fixture.create(MANUAL)
       for (const command of log) {
         const proposal = replica.propose(command)
         const [given, pristine] = [proposal.decode?.(), proposal.decode?.()]
@@ -86,14 +89,16 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'a result does not change when later commands are applied',
     contract: 'the result of apply is handed to the caller of propose: it is a value, not a view of the state',
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
       const results: { readonly result: unknown; readonly first: Printed; readonly text: string }[] = []
-      const replica = await fixture.create()
+      const replica = await fixture.create(MANUAL)
       for (const command of log) {
         const given = await replica.apply(command)
         results.push({ result: given, first: new Printed(given), text: fixture.fc.stringify(given) })
         results.forEach(({ result, first, text }, at) => {
+          // Printing every result after every command would take quadratic time.
+          if (at < results.length - RECENT_RESULTS && results.length < log.length) return
           if (fixture.fc.stringify(result) === text) return
           const [before, now] = printPair([first, result])
           const change = `the result of command ${at + 1} was ${before}, it became ${now}`

@@ -6,13 +6,11 @@ import type { Arbitrary } from '../base/fast-check.js'
 import { DISK_GUIDE } from './state-machine-disks.js'
 import type { StateMachineFixture as Fixture } from './state-machine-fixture.js'
 import { concat, type Replica, streamOf } from './state-machine-replica.js'
-import { type Rule, rule, type StateMachineCase } from './state-machine-rule.js'
+import { MANUAL, type Rule, rule, type StateMachineCase } from './state-machine-rule.js'
 import { BrokenStream, snapshotWhileApplying } from './state-machine-snapshots.js'
 
 type Log = readonly unknown[]
 
-/** Replicas with these options commit to disk only when a test case or a snapshot requires it. */
-const MANUAL = { commitEvery: Number.POSITIVE_INFINITY } as const
 const LAGGING = { ...MANUAL, isLagging: true } as const
 
 const ONLY_COMMIT = 'nothing that apply or restore does survives a crash before commit'
@@ -46,7 +44,7 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
   diskRule({
     name: 'commands that were not committed are gone after reopening',
     contract: ONLY_COMMIT,
-    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.log(6), lost: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), next: fixture.longLog(), log: fixture.longLog(), lost: fixture.log(6) }),
     body: async (fixture, { log, lost, next, isSameObject }) => {
       const replica = await committed(fixture, log)
       await replica.applyAll(lost)

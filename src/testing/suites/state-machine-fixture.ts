@@ -39,6 +39,9 @@ const DISK_BASE_INDEX = 96
 /** The default number of commands between two commits of a state on disk. */
 const COMMIT_EVERY = 5
 
+/** The most commands in a long log. */
+const LONG_LOG = 80
+
 /**
  * Index of the first command passed to `findFault`. It is high enough that an index can't be mistaken for one of the
  * state machine's own counters.
@@ -102,6 +105,14 @@ export class StateMachineFixture {
   /** Returns an arbitrary for logs of up to `maxLength` commands. */
   log(maxLength = 12, minLength = 0): Arbitrary<unknown[]> {
     return this.fc.array(this.#options.command, { minLength, maxLength })
+  }
+
+  /**
+   * Returns an arbitrary for logs that are long enough to reach a rule that needs several particular commands first.
+   * Use it where a command costs no commit, snapshot or instance.
+   */
+  longLog(): Arbitrary<unknown[]> {
+    return this.fc.array(this.#options.command, { maxLength: LONG_LOG, size: 'max' })
   }
 
   /** Proposes the commands, and bundles the accepted ones with the state machine factory, as `findFault` takes them. */

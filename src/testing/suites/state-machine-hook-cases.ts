@@ -32,7 +32,9 @@ export const HOOK_CASES: readonly StateMachineCase[] = [
     body: async (fixture, { log, concurrent }) => {
       const replica = await fixture.applied(log)
       for (const proposal of concurrent.map((command) => replica.propose(command))) {
-        await replica.applyProposal(proposal).catch((error: unknown) => {
+        await replica.applyProposal(proposal).catch(async (error: unknown) => {
+          // If the commands also fail one at a time, concurrency isn't the cause, and the advice would mislead.
+          await fixture.applied([...log, ...concurrent])
           const advice =
             'It was accepted before the commands ahead of it were applied, so check it again when you apply it'
           throw new Error(`${textOf(error)}. ${advice}`, { cause: error })

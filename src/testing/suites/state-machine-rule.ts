@@ -8,6 +8,9 @@ import type { Traits } from './state-machine-instances.js'
 export type Fixture = StateMachineFixture
 export type StateMachineCase = ConformanceCase<Fixture>
 
+/** Replicas with these options commit to disk only when a test case or a snapshot requires it. */
+export const MANUAL: { readonly commitEvery: number } = { commitEvery: Number.POSITIVE_INFINITY }
+
 export interface Rule<Input> {
   readonly name: string
   /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
