@@ -6,6 +6,7 @@ import { findFault } from '../states/find-fault.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
+import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
@@ -119,6 +120,7 @@ export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [
   ...DISK_COMMIT_CASES,
   ...SNAPSHOT_CASES,
   ...DISK_SNAPSHOT_CASES,
+  ...RELEASE_CASES,
   ...COVERAGE_CASES,
 ]
 

@@ -3,6 +3,7 @@
 // state-machine-disks.ts also checks the records stored with each commit (receipts) at every restart.
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
+import { inPart } from '../states/snapshot-difference.js'
 import { DISK_GUIDE } from './state-machine-disks.js'
 import type { StateMachineFixture as Fixture } from './state-machine-fixture.js'
 import { concat, type Replica, streamOf } from './state-machine-replica.js'
@@ -17,6 +18,8 @@ const ONLY_COMMIT = 'nothing that apply or restore does survives a crash before 
 const UP_TO_THE_CALL = 'commit stores the changes up to its call; apply continues meanwhile, for the next commit'
 const IN_TRANSACTION = 'a LevelState must keep all of its state in the transaction, not in fields or variables'
 const IN_SNAPSHOT = ', and any other part must hold all of its state in its snapshot, and read no other part'
+const IN_MEMORY =
+  'a part in memory must hold all of its state in its snapshot, and must not read a part with a custom `disk`, which is ahead after a restart'
 const STAGED = 'build the restored state next to the old one, starting from nothing, and switch to it in `commit`'
 
 /**
@@ -44,7 +47,13 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
   diskRule({
     name: 'commands that were not committed are gone after reopening',
     contract: ONLY_COMMIT,
-    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), next: fixture.longLog(), log: fixture.longLog(), lost: fixture.log(6) }),
+    input: (fixture) =>
+      fixture.fc.record({
+        ...restartOf(fixture),
+        next: fixture.longLog(),
+        log: fixture.longLog(),
+        lost: fixture.log(6),
+      }),
     body: async (fixture, { log, lost, next, isSameObject }) => {
       const replica = await committed(fixture, log)
       await replica.applyAll(lost)
@@ -300,11 +309,13 @@ async function expectState(fixture: Fixture, replica: Replica, expected: Expecte
 
 /** Adds advice to the check's failure. `diskAdvice` is for the author of a `disk`, and is replaced for anyone else. */
 async function withAdvice(fixture: Fixture, diskAdvice: string, check: () => Promise<void>): Promise<void> {
-  const { hasOwnDisk, isCombined } = await fixture.traits()
+  const { hasOwnDisk, isCombined, pathsInMemory } = await fixture.traits()
   const advice = hasOwnDisk ? diskAdvice : IN_TRANSACTION + (isCombined ? IN_SNAPSHOT : '')
   try {
     await check()
   } catch (error) {
-    throw new Error(`${textOf(error)}: ${advice}`, { cause: error })
+    const text = textOf(error)
+    const isInMemory = hasOwnDisk && pathsInMemory.some((path) => text.includes(inPart(path, '')))
+    throw new Error(`${text}: ${isInMemory ? IN_MEMORY : advice}`, { cause: error })
   }
 }

@@ -59,6 +59,8 @@ export interface FixtureOptions extends InstanceOptions {
    * Returns the value by which state machines are compared. If this is null, their snapshots are compared byte by byte.
    */
   readonly digest: ((stateMachine: Machine) => unknown) | null
+  /** Creates the state machine of the previous release; null if none was given. */
+  readonly previous: InstanceOptions['create'] | null
   readonly proposer: Proposer
   readonly seed: number
   /** The number of inputs for each case; null for the default. */
@@ -78,6 +80,8 @@ interface CreateOptions {
   readonly version?: number
   /** The replica commits its states on disk after each index that is a multiple of this number. */
   readonly commitEvery?: number
+  /** Whether the replica runs the previous release. */
+  readonly isPrevious?: boolean
 }
 
 /** Creates replicas and checks properties over them. Each case has its own fixture. */
@@ -87,6 +91,7 @@ export class StateMachineFixture {
   /** The replicas of the current run that haven't been released. */
   readonly #replicas = new Set<Replica>()
   #traits: Promise<Traits> | null = null
+  #previousTraits: Promise<Traits> | null = null
   /** The logs of the current run. */
   #history: History
   #watch = new LevelStateWatch()
@@ -100,6 +105,14 @@ export class StateMachineFixture {
   traits(): Promise<Traits> {
     this.#traits ??= findTraits(this.#options)
     return this.#traits
+  }
+
+  /** Returns the traits of the previous release, or null if none was given. */
+  async previousTraits(): Promise<Traits | null> {
+    const { previous } = this.#options
+    if (previous === null) return null
+    this.#previousTraits ??= findTraits({ ...this.#options, create: previous })
+    return await this.#previousTraits
   }
 
   /** Returns an arbitrary for logs of up to `maxLength` commands. */
@@ -150,10 +163,14 @@ export class StateMachineFixture {
 
   /** Returns a new replica whose on-disk states aren't open yet. It is released at the end of the run. */
   async createClosed(options: CreateOptions = {}): Promise<Replica> {
-    const { hasDisk, readsFolder, method } = await this.traits()
+    const traits = await this.traits()
+    const { hasDisk } = traits
+    const previous = options.isPrevious === true ? this.#options.previous : null
+    const { readsFolder, method } = (previous === null ? null : await this.previousTraits()) ?? traits
+    const instanceOptions = { ...this.#options, create: previous ?? this.#options.create }
     const { isLagging = false, commitEvery = COMMIT_EVERY, version } = options
     const { baseIndex = hasDisk && !isLagging ? DISK_BASE_INDEX : 0 } = options
-    const replica = new Replica(new Instance(this.#options, readsFolder, this.#watch), {
+    const replica = new Replica(new Instance(instanceOptions, readsFolder, this.#watch), {
       history: this.#history,
       baseIndex,
       isLagging,
@@ -188,16 +205,21 @@ export class StateMachineFixture {
 
   /** Throws unless `body` resolves for every value of `input`. */
   async check<Input>(
-    { contract, maxRuns = Number.POSITIVE_INFINITY }: { readonly contract: string; readonly maxRuns?: number },
+    {
+      contract,
+      maxRuns = Number.POSITIVE_INFINITY,
+      hasUpgrades = true,
+    }: { readonly contract: string; readonly maxRuns?: number; readonly hasUpgrades?: boolean },
     input: Arbitrary<Input>,
     body: (input: Input) => Promise<void>,
   ): Promise<void> {
     const { fc } = this
     const { seed, proposer } = this.#options
     const traits = await this.traits()
-    const { hasDisk, readsFolder, ignoredDisks, olderVersions } = traits
+    const { hasDisk, readsFolder, ignoredDisks } = traits
+    const olderVersions = hasUpgrades ? traits.olderVersions : []
     const wantedRuns = this.#options.numRuns ?? (hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS)
-    const property = fc.asyncProperty(input, arbUpgrades(fc, traits), (value, upgrades) =>
+    const property = fc.asyncProperty(input, arbUpgrades(fc, { ...traits, olderVersions }), (value, upgrades) =>
       this.#run(() => body(value), upgrades),
     )
     const details = await withPatchedSources(() => fc.check(property, { seed, numRuns: Math.min(wantedRuns, maxRuns) }))

@@ -39,6 +39,8 @@ export interface Traits {
   readonly hasBeforePropose: boolean
   /** The paths of the parts that have a `digest`; '' stands for a state machine that isn't combined. */
   readonly pathsWithDigest: readonly string[]
+  /** The paths of the parts without a `disk`. */
+  readonly pathsInMemory: readonly string[]
   readonly newestVersion: number
   /** The older versions that runs upgrade from, newest first. */
   readonly olderVersions: readonly number[]
@@ -182,6 +184,7 @@ async function traitsOf(instance: Instance): Promise<Traits> {
     method: isLevelState(stateMachine) ? 'execute' : 'apply',
     hasBeforePropose: parts.some(([, part]) => part.beforePropose !== undefined),
     pathsWithDigest: parts.filter(([, part]) => part.digest !== undefined).map(([path]) => path),
+    pathsInMemory: parts.filter(([, part]) => part.disk === undefined).map(([path]) => path),
     newestVersion,
     olderVersions: isCombined ? combinedVersions : versionsBelow(newestVersion),
   }

@@ -26,6 +26,11 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
    * @defaultValue `msgpackCodec`; a command that it refuses is copied with `structuredClone`, and causes a warning
    */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
+  /**
+   * Creates the state machine of the release that is deployed now. At that release's `version`, both must give the same
+   * results and digests, and restore each other's snapshots. Not for `combine`: test each part alone.
+   */
+  previous?: ((context: { readonly folder: string }) => AnyStateMachine | Promise<AnyStateMachine>) | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
   /**
@@ -73,7 +78,7 @@ export async function testStateMachine<
   checkObject('the second argument of testStateMachine', arbitraries, 'an object, { command: fc.… }')
   checkGivenKeys(
     arbitraries,
-    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup'],
+    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup', 'previous'],
     'option of testStateMachine',
   )
   checkArbitrary('command', arbitraries.command)
@@ -82,15 +87,17 @@ export async function testStateMachine<
     digest = null,
     codec = null,
     cleanup = null,
+    previous = null,
     seed = Math.floor(Math.random() * MAX_SEED),
   } = arbitraries
   if (!Number.isSafeInteger(seed)) refuse(`seed is ${show(seed)}: use a whole number`)
   if (cleanup !== null) checkFunction('cleanup', cleanup, 'a function that releases a state machine')
+  if (previous !== null) checkFunction('previous', previous, 'a function that creates a state machine')
   const givenRuns = arbitraries.numRuns ?? null
   const numRuns = givenRuns === null ? null : checkIntegerOption('numRuns', givenRuns, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
   const proposer = new Proposer(codec as Codec<unknown> | null)
-  const options = { fc, create: factory, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
+  const options = { fc, create: factory, previous, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
   await runCases({
     title: 'StateMachine',
     cases: STATE_MACHINE_CASES,

@@ -1,0 +1,61 @@
+// Checks that testStateMachine compares a state machine with its previous release.
+import fc from 'fast-check'
+import type { ApplyContext, SnapshotContext } from 'helios-raft'
+import { text } from 'node:stream/consumers'
+import { describe, expect, it } from 'vitest'
+import { outcomeOf } from './disk-machines.js'
+
+const RESULTS = 'both releases give the same results'
+const SNAPSHOTS = 'each release restores the snapshots'
+
+const outcome = (name: string, create: () => object, options: object = {}) =>
+  outcomeOf(name, create as never, { command: fc.constant(1), numRuns: 10, ...options })
+
+class Sum {
+  total = 0
+  apply(by: number, _context: ApplyContext): number {
+    return (this.total += by)
+  }
+  snapshot(_context: SnapshotContext): Uint8Array {
+    return Buffer.from(String(this.total))
+  }
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.total = Number(await text(chunks))
+  }
+}
+
+/** Version 2 doubles each amount, and has another snapshot format. */
+class Doubled extends Sum {
+  readonly version = 2
+  readonly #fault: string
+  constructor(fault = '') {
+    super()
+    this.#fault = fault
+  }
+  override apply(by: number, { version = 1 }: ApplyContext): number {
+    return (this.total += version >= 2 || this.#fault === 'rule' ? 2 * by : by)
+  }
+  override snapshot({ version }: SnapshotContext): Uint8Array {
+    return Buffer.from(JSON.stringify(version === 1 && this.#fault !== 'write' ? this.total : [this.total]))
+  }
+  override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const stored = JSON.parse(await text(chunks)) as number | [number]
+    this.total = typeof stored !== 'number' ? stored[0] : this.#fault === 'read' ? 0 : stored
+  }
+}
+
+describe('the option `previous`', () => {
+  const previous = () => new Sum()
+
+  it.each([RESULTS, SNAPSHOTS])('a release that keeps the old rule and format passes "%s"', async (name) => {
+    expect(await outcome(name, () => new Doubled(), { previous })).toBe('passed')
+  })
+
+  it.each([
+    ['rule', RESULTS, 'at version 1, the result of command 1 is 2, it must be 1, as in the previous release'],
+    ['write', SNAPSHOTS, 'must write the old format'],
+    ['read', SNAPSHOTS, 'must read the old format'],
+  ])('testStateMachine finds the fault "%s" by comparing releases', async (fault, name, message) => {
+    expect(await outcome(name, () => new Doubled(fault), { previous })).toContain(message)
+  })
+})
