@@ -166,7 +166,9 @@ describe('simulate', () => {
       if (sum > 2) throw new Error(`the sum is ${sum}`)
     }
     const run = simulate({ stateMachine: () => new Counter(), workload: adds(5), invariant, seed: 5 })
-    await expect(run).rejects.toThrow(/the invariant does not hold after entry \d+: the sum is 3/)
+    await expect(run).rejects.toThrow(
+      /the invariant does not hold after entry \d+: the sum is 3 \(the last command was .+\)/,
+    )
   })
 
   it('a simulation failure includes a runnable script that reproduces it, minimized unless the shrink option is false', async () => {

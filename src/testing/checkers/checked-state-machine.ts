@@ -26,7 +26,7 @@ interface CheckedStateMachineOptions<Command, Result> {
   /** Called before each apply. */
   readonly onCommand?: ((command: Command, context: ApplyContext) => void) | undefined
   /** Called after each apply, unless a state on disk is ahead of it. */
-  readonly onApplied: (context: ApplyContext) => void
+  readonly onApplied: (context: ApplyContext, command: Command) => void
 }
 
 /** Wraps a running node's state machine and reports its applies, snapshots and restores to the checkers. */
@@ -90,11 +90,11 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     this.#lastApplied = context.index
     const result = inner.apply(command, context)
     if (!isThenable(result)) {
-      this.#settle(context, result)
+      this.#settle(command, context, result)
       return result
     }
     return result.then((value) => {
-      this.#settle(context, value)
+      this.#settle(command, context, value)
       return value
     })
   }
@@ -123,7 +123,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (!gate.isDead && this.disk === undefined) invariants.snapshots.checkStateDigest(id, index, digest)
   }
 
-  #settle(context: ApplyContext, result: Result): void {
+  #settle(command: Command, context: ApplyContext, result: Result): void {
     const { id, invariants, gate, onApplied } = this.#options
     // Don't check results computed after the simulated process crashed, because no client can see them.
     if (gate.isDead) return
@@ -133,7 +133,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     // After a restart, a state on disk skips the commands that it holds, which then have no result.
     const isReplay = this.#isHeldOnDisk(context.index)
     if (!isReplay || result !== undefined) invariants.applied(id, context.index, batch?.results ?? result)
-    if (!isReplay) onApplied(context)
+    if (!isReplay) onApplied(context, command)
   }
 
   #isHeldOnDisk(index: LogIndex): boolean {
