@@ -106,12 +106,13 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
   return small
 }
 
-/** Returns the first steps and the last steps before the failure, shortest excerpts first. */
+/** Returns excerpts from the end of the steps that were due, and from their start if all were. Short ones come first. */
 function excerptsOf<Step extends { readonly atMs: number }>(workload: readonly Step[], dueSteps: number): Step[][] {
   const due = workload.toSorted((one, other) => one.atMs - other.atMs).slice(0, dueSteps)
   const lengths = EXCERPT_LENGTHS.filter((length) => 2 * length <= due.length)
-  const excerpts = lengths.flatMap((length) => [due.slice(0, length), due.slice(-length)])
-  return due.length < workload.length ? [...excerpts, due] : excerpts
+  if (due.length === workload.length) return lengths.flatMap((length) => [due.slice(0, length), due.slice(-length)])
+  // The first steps didn't fail the first time either.
+  return [...lengths.map((length) => due.slice(-length)), due]
 }
 
 /** Formats the data options as a `simulate` call. The user supplies the function options. */
