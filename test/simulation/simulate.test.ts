@@ -184,7 +184,7 @@ describe('simulate', () => {
       return (await simulate({ ...options, shrink }).catch((error: unknown) => error)) as SimulationFailure
     }
     const { script } = await failureOf(true)
-    expect(script.split('\n').filter((line) => line.includes('add:'))).toEqual([
+    expect(script.split('\n').filter((line) => line.includes('command: { add:'))).toEqual([
       '    { atMs: 1850, client: 1, on: "any", action: { type: "propose", command: { add: 101 } } },',
     ])
     expect(script).toContain('faults: { faults: [] }')
