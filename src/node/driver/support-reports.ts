@@ -116,7 +116,7 @@ export class SupportReports {
   #listPartsIfNeeded(configuration: Configuration): void {
     const { state, options } = this.#runtime
     const { memberParts } = options.stateMachine
-    if (memberParts === undefined) return
+    if (memberParts === undefined || configuration.members.length === 1) return
     const isAsked = configuration.members.some(({ metadata }) => metadata?.[PARTS_TAG] !== undefined)
     // During the replay after a restart, parts seem unused that aren't.
     const hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
