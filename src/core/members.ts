@@ -6,7 +6,7 @@ import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
 import { dropCachedResponses } from './forward-origins.js'
 import { sendHeartbeat } from './heartbeat.js'
-import { isSameMembers, withStores } from './membership-change.js'
+import { hasInitialMembers, withStores } from './membership-change.js'
 import { newProgress } from './progress.js'
 import { quorumOf } from './quorum.js'
 import { finishConfirmedReads } from './read-index.js'
@@ -27,7 +27,7 @@ export function adoptConfiguration(core: Core): void {
   if (held === undefined) return
   const { configuration } = held
   output.configuration = held
-  if (state.founding === null || !isSameMembers(configuration.members, state.founding)) return
+  if (state.founding === null || !hasInitialMembers(configuration.members, state.founding)) return
   state.founding = null
   output.isFounded = true
 }

@@ -104,6 +104,12 @@ export function isSameMembers(one: readonly Member[], other: readonly Member[]):
   return one.length === other.length && one.every((member) => isSame(member, find(other, member.id)))
 }
 
+/** Whether `members` are those of a bootstrap list. Metadata is ignored, because the leader adds to it by itself. */
+export function hasInitialMembers(members: readonly Member[], list: readonly Member[]): boolean {
+  const bare = (each: readonly Member[]): Member[] => each.map((member) => ({ ...member, metadata: {} }))
+  return isSameMembers(bare(members), bare(list))
+}
+
 function isSame(one: Member, other: Member | null): boolean {
   if (other === null || one.address !== other.address || one.suffrage !== other.suffrage) return false
   const [metadataFields, others] = [Object.entries(one.metadata ?? {}), new Map(Object.entries(other.metadata ?? {}))]

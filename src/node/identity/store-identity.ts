@@ -3,7 +3,7 @@
 import type { Hello } from '../../codec/hello.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
-import { isSameMembers, votersOf } from '../../core/membership-change.js'
+import { hasInitialMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../options/member-tags.js'
@@ -182,7 +182,7 @@ export function isStillBootstrapping(
   const { members, votersOutgoing } = configuration
   const voters = votersOf(members)
   if (voters.length !== 1 || voters[0] !== nodeId || votersOutgoing.length > 0) return false
-  return bootstrapDigest(list) !== digest || list === null || !isSameMembers(members, list.members)
+  return bootstrapDigest(list) !== digest || list === null || !hasInitialMembers(members, list.members)
 }
 
 /**

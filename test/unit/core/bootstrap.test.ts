@@ -159,6 +159,17 @@ describe('during bootstrap', () => {
     expect(history(bootstrapper).slice(0, 3)).toEqual(['1 a+bc/', '3 abc+/a', '4 abc+/'])
   })
 
+  it('a bootstrap that resumes after a crash completes although the first entry has metadata that the list lacks', () => {
+    const cluster = empty()
+    const bootstrapper = cluster.node('a')
+    bootstrapper.found(ALL.map((each) => ({ ...each, metadata: { 'helios.parts': each.id } })))
+    cluster.crash('a')
+    cluster.drop()
+    bootstrapper.start(0, ALL)
+    cluster.run(2_000)
+    expect([bootstrapper.voters, bootstrapper.state.founding]).toEqual(['abc/', null])
+  })
+
   it('bootstrap completes if the bootstrap node crashes and restarts at any step', () => {
     for (let delivered = 0; delivered < 40; delivered++) {
       const cluster = empty()
