@@ -193,7 +193,7 @@ describe('simulate', () => {
       ...given: unknown[]
     ) => Promise<void>
     await expect(pasted(simulate, { stateMachine: options.stateMachine, invariant })).rejects.toThrow(/the sum is 101/)
-    expect((await failureOf(false)).script.match(/add:/g)).toHaveLength(20)
+    expect((await failureOf(false)).script.match(/command: \{ add:/g)).toHaveLength(20)
   })
 
   it('simulate() checks client operations against a user-supplied sequential model, and fails if they are not linearizable', async () => {
