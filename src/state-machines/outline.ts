@@ -1,7 +1,7 @@
 // Notices that a state in memory has changed, cheaply enough to check around every command. It compares only the
 // top-level fields of a `state` like that of `createStateMachine`, and the sizes of the collections in them.
 import { isOptions } from '../option-checks.js'
-import { isPlainObject } from '../values.js'
+import { isMap, isPlainObject, isSet } from '../values.js'
 
 export class Outline {
   /** The name of the part that has the state. */
@@ -33,6 +33,6 @@ export class Outline {
 }
 
 function outlineOf(value: unknown): unknown {
-  if (value instanceof Map || value instanceof Set) return value.size
+  if (isMap(value) || isSet(value)) return value.size
   return Array.isArray(value) ? value.length : value
 }
