@@ -15,3 +15,6 @@ const MAX_DEFAULT_RESERVE_BYTES: number = 512 * 1024 * 1024
 export function defaultReserveBytes({ totalBytes }: VolumeSpace): number {
   return Math.min(Math.floor(totalBytes * RESERVE_SHARE), MAX_DEFAULT_RESERVE_BYTES)
 }
+
+/** A margin above the reserve, as a share of it. Optional work leaves it free, so that commands aren't refused. */
+export const MARGIN_SHARE: number = 1 / 4

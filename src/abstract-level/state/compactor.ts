@@ -2,9 +2,9 @@
 // application asks for. A range is compacted in pieces, one at a time in the whole process, so that compactions occupy
 // at most one thread of libuv's pool and `close` waits for at most one piece. Writes wait only until a piece has begun.
 import { textOf } from '../../errors.js'
+import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
-import { MARGIN_SHARE } from '../../node/space/disk-space.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { ALL_KEYS, isEmpty, type Range } from '../keys.js'

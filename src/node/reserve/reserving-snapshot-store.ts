@@ -4,9 +4,9 @@ import { isNonRetaining, markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import type { VolumeSpace } from '../../interfaces/volume-space.js'
+import { MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
-import { type DiskSpace, FLOOR_SHARE, isPlausible, MARGIN_SHARE, orNull } from '../space/disk-space.js'
+import { type DiskSpace, FLOOR_SHARE, isPlausible, orNull } from '../space/disk-space.js'
 import { mebibytes, SPACE_ADVICE } from '../space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */

@@ -5,8 +5,8 @@ import { SPACE_REPORTS_SINCE } from '../../codec/message-layout.js'
 import type { SpaceReport } from '../../core/messages.js'
 import { heardAt } from '../../core/progress.js'
 import type { NodeId, Term } from '../../core/types.js'
+import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import { MARGIN_SHARE } from '../space/disk-space.js'
 
 /** An added byte is stored twice: in the log, and in a state on disk or a snapshot. */
 export const STORED_COPIES = 2

@@ -7,8 +7,6 @@ import type { Settings } from '../options/settings.js'
 
 /** Below this share of its reserve, a node accepts no entries. The rest is for checkpoints and compaction. */
 export const FLOOR_SHARE: number = 1 / 4
-/** A margin above the reserve, as a share of it. Optional work leaves it free, so that commands aren't refused. */
-export const MARGIN_SHARE: number = 1 / 4
 
 const MIB = 1024 * 1024
 const VOLUME_INTERVAL_MS = 500
