@@ -111,7 +111,7 @@ export function describeUpgrades(upgrades: readonly Upgrade[], { newestVersion, 
   return [...stages, nameOf(newestVersion)].join(', then ')
 }
 
-export function newestVersionOf({ version = 1 }: Pick<Machine, 'version'>): number {
+function newestVersionOf({ version = 1 }: Pick<Machine, 'version'>): number {
   return version
 }
 

@@ -184,9 +184,8 @@ describe('a command of a LevelState', () => {
   })
 
   it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse any', () => {
-    class Hasty extends Scripted {
-      protected override async validate(): Promise<void> {}
-    }
+    class Hasty extends Scripted {}
+    Object.assign(Hasty.prototype, { async validate() {} })
     const [state, warnings, command] = [new Hasty(), recordWarnings(), () => 1]
     expect([1, 2].map(() => state.beforePropose(command, { version: 1 }))).toEqual([command, command])
     expect(warnings).toEqual([expect.stringContaining('`validate` of a LevelState returned a promise')])

@@ -46,7 +46,7 @@ describe('sinceVersion', () => {
   it("a part's new command is refused under the part's name, and can be the command that activates its version", () => {
     const machine = combine({ till: createTill() })
     const refund = { part: 'till', command: { type: 'refund' } } as const
-    machine.apply({ part: 'till', command: { type: 'sell' } }, { index: 1, term: 1, timestamp: 0, version: 2 })
+    void machine.apply({ part: 'till', command: { type: 'sell' } }, { index: 1, term: 1, timestamp: 0, version: 2 })
     expect(() => machine.beforePropose?.(refund, { version: 2 })).toThrow(/^part 'till': the command 'refund'/)
     expect(machine.beforePropose?.(refund, { version: 3 })).toEqual({ ...refund, versions: { till: 2 } })
   })

@@ -101,7 +101,7 @@ export function workloadOf<Command>(commandAt: (at: number) => Command): Workloa
 
 export const depositAt = (at: number): Deposit => ({ account: at % 2 === 0 ? 'ann' : 'bob', cents: 10 + at })
 
-export const restartsAt = (atMs: number): Fault[] => ['n1', 'n2', 'n3'].map((node) => ({ atMs, type: 'restart', node }))
+const restartsAt = (atMs: number): Fault[] => ['n1', 'n2', 'n3'].map((node) => ({ atMs, type: 'restart', node }))
 
 /** Crashes n2 between two commits, and restarts it. */
 export const CRASH: readonly Fault[] = [{ atMs: 1_030, type: 'crash', node: 'n2' }, ...restartsAt(1_200)]
