@@ -109,7 +109,8 @@ describe('simulate with a LevelState', () => {
       }
     }
     const message = /database 'accounts'.*an `await` is missing/
-    expect((await failureOf(() => new Hasty(), { workload: workload.slice(0, 1) })).violation).toMatch(message)
+    const oneCommand = { workload: workload.slice(0, 1), liveness: false }
+    expect((await failureOf(() => new Hasty(), oneCommand)).violation).toMatch(message)
     const simulated = new SimulatedCluster({ stateMachine: () => new Hasty(), seed: 1 })
     await simulated.advance(3_000)
     await expect(simulated.settle(simulated.leader!.propose(depositAt(0)))).rejects.toThrow(message)
