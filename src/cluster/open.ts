@@ -7,6 +7,7 @@ import type { Logger } from '../interfaces/logger.js'
 import type { Transport } from '../interfaces/transport.js'
 import { refuse } from '../option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
+import { hostListeners } from '../node/layer-access.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { ignore } from '../node/platform/promises.js'
 import { versionKnowledge } from '../state-machines/combined-state-machine.js'
@@ -16,6 +17,7 @@ import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { announceVersions } from './engine/announce-versions.js'
 import { AnnouncedKnowledge } from './engine/version-knowledge.js'
+import { restartingIds } from './engine/version-support.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
@@ -125,6 +127,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const finish = (): unknown => (typeof signals === 'function' ? signals() : undefined)
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
+  const restarting = (): readonly string[] => restartingIds(engine)
+  for (const [name, machine] of Object.entries(states ?? {}))
+    hostListeners.get(machine)?.({ node, propose: cluster.state(name).propose, restarting })
   return cluster
 }
 

@@ -88,10 +88,7 @@ export class VersionSupport {
    */
   get #mayOlderRestart(): boolean {
     const { announcements } = this.#engine.state.processes
-    const members = this.#members
-    return recentlyHeardIds(this.#engine).some(
-      (id) => !allowsNewest(announcements.of(id)) && !members.some((member) => member.id === id),
-    )
+    return restartingIds(this.#engine).some((id) => !allowsNewest(announcements.of(id)))
   }
 
   #announcementOf(member: Member): Support | undefined {
@@ -117,6 +114,12 @@ export class VersionSupport {
  */
 export function recentlyHeardIds({ state, aliveMs }: EngineParts): readonly string[] {
   return state.processes.announcements.heardAfter(state.logTime - RESTART * aliveMs)
+}
+
+/** Returns the ids of the processes that have left the configuration so recently that they may be restarting. */
+export function restartingIds(engine: EngineParts): readonly string[] {
+  const { members } = engine.node.status().configuration
+  return recentlyHeardIds(engine).filter((id) => !members.some((member) => member.id === id))
 }
 
 /**

@@ -24,6 +24,9 @@ import { Link, type QueuedMessage } from './link.js'
  */
 const CONNECT_PROBE: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
 
+/** The name of the node's own channel, which applications can't use. */
+export const INTERNAL_CHANNEL = ''
+
 /** Maximum number of outdated peers tracked to avoid repeating a warning. Exceeds the maximum cluster size. */
 const MAX_WARNED = 128
 
@@ -66,7 +69,7 @@ export class Channels implements Component {
    * @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED
    */
   send(name: string, data: Uint8Array, to: NodeId | null): void {
-    this.#admit(name, data)
+    if (name !== INTERNAL_CHANNEL) this.#admit(name, data)
     const { id } = this.#runtime.options
     if (to === null || to === id) this.#deliver(name, id, [data], 0)
     const posted = { name, data, tick: this.#ticks }
@@ -80,7 +83,8 @@ export class Channels implements Component {
   /** Returns a function that stops listening. */
   listen(name: string, receiver: Receiver): () => void {
     // Connect to peers now: one that failed to dial this node while it was down would otherwise still be backing off.
-    if (this.#receivers.size === 0) for (const { id } of this.#members) this.#probe(id)
+    const isFirst = this.#receivers.size === Number(this.#receivers.has(INTERNAL_CHANNEL))
+    if (isFirst && name !== INTERNAL_CHANNEL) for (const { id } of this.#members) this.#probe(id)
     const all = this.#receivers.get(name) ?? new Set()
     this.#receivers.set(name, all.add(receiver))
     return () => {

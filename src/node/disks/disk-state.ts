@@ -59,6 +59,8 @@ export interface CommitPlan extends LogPosition {
 
 export class DiskState implements Machine {
   readonly digest?: NonNullable<Machine['digest']>
+  /** The total that the state has passed to `reportBuffered`. */
+  bufferedBytes = 0
   readonly #inner: Machine
   #disk: StateDisk
   #owner: DiskOwner | null = null
@@ -166,6 +168,7 @@ export class DiskState implements Machine {
       reserveBytes: owner.reserveBytes,
       declareCommands,
       recordReads,
+      reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),
       reportApply: () => {
         if (this.#reads.applyingIndex !== null) this.logForeignWrite({ index: this.#reads.applyingIndex })
       },

@@ -70,6 +70,13 @@ export class DiskStates implements DiskOwner {
     return sum
   }
 
+  /** Total size of what the states have buffered since startup, beyond the commands themselves, in bytes. */
+  get bufferedBytes(): number {
+    let sum = this.resultBytes
+    for (const state of this.#all) sum += state.bufferedBytes
+    return sum
+  }
+
   get isRestoring(): boolean {
     return this.#isRestoring
   }

@@ -137,7 +137,7 @@ export class StateCommits {
 
   /** Size of the entries applied since startup, plus their results, which stay in memory until a commit. */
   get #appliedBytes(): number {
-    return this.#log.appliedBytes + this.#log.appliedIndex * ENTRY_COST_BYTES + this.#disks.resultBytes
+    return this.#log.appliedBytes + this.#log.appliedIndex * ENTRY_COST_BYTES + this.#disks.bufferedBytes
   }
 
   #markClean(): void {
