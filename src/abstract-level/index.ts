@@ -6,6 +6,7 @@ export type {
   ChangesOptions,
   DatabaseEncodings,
   EntriesOptions,
+  ExpiryOptions,
   KeyRangeOptions,
   KeyspaceOptions,
   LevelChange,

@@ -65,6 +65,16 @@ export function splitKey(key: string): { readonly database: string; readonly byt
   }
 }
 
+/** Returns the prefix of a key's database. */
+export function databaseOf(key: string): string {
+  return key.slice(0, key.indexOf('\0') + 1)
+}
+
+/** Returns the range of the keys that begin with `prefix`. */
+export function withPrefix(prefix: string): Range {
+  return { gte: prefix, lt: prefix + ALL_KEYS.lt, reverse: false }
+}
+
 export function contains({ gte, lt }: Range, key: string): boolean {
   return key >= gte && key < lt
 }
@@ -101,6 +111,12 @@ export function lowerBound<T extends string | number>(sorted: readonly T[], key:
   return low
 }
 
-function successor(key: string): string {
+export function commonPrefixLength(one: string, other: string): number {
+  let length = 0
+  while (length < one.length && one[length] === other[length]) length += 1
+  return length
+}
+
+export function successor(key: string): string {
   return `${key}\0`
 }

@@ -18,7 +18,15 @@ interface LevelLimits {
   readonly pinnedScans: number
   /** Maximum size of the queued writes of one `ReplicatedLevel`. */
   readonly queuedBytes: number
-  /** Concurrent writes share a log entry up to this size. */
+  /** Maximum size of one write, as `encodeBatch` counts it. */
+  readonly writeBytes: number
+  /** The keys that one log entry stages, merges or expires. This bounds the time that it blocks the event loop. */
+  readonly stepKeys: number
+  /** An upload is aborted when it has received no part for this long, in log time. */
+  readonly uploadIdleMs: number
+  /** The default size of a database's history. */
+  readonly retentionBytes: number
+  /** Concurrent writes share a log entry up to this size, which is also that of a part of an upload. */
   readonly groupBytes: number
   /** A range is read in pages of at most this many entries. */
   readonly pageEntries: number
@@ -32,6 +40,10 @@ export const LEVEL_LIMITS: LevelLimits = {
   viewBytes: 256 * MIB,
   pinnedScans: 4,
   queuedBytes: 256 * MIB,
+  writeBytes: 256 * MIB,
+  stepKeys: 1_024,
+  uploadIdleMs: 30_000,
+  retentionBytes: 256 * MIB,
   groupBytes: MIB / 2,
   pageEntries: 4_096,
   pageBytes: MIB,

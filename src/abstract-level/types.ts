@@ -12,7 +12,7 @@ export interface LevelStateOptions {
    */
   readonly cacheBytes?: number | undefined
   /**
-   * Memory for the most recent changes, from which change feeds read. Each log entry counts as its size plus 256 bytes.
+   * Memory for the most recent changes, which change feeds read before they use a history. Each log entry counts as its size plus 256 bytes.
    * @defaultValue 16 MiB
    */
   readonly feedBytes?: number | undefined
@@ -36,6 +36,10 @@ export interface LevelStateStats {
   readonly conflicts: number
   /** Number of change feeds that ended with LEVEL_FEED_GAP. */
   readonly feedGaps: number
+  /** The state's format. Large writes, expiry and histories need 2, which it reaches once every member supports it. */
+  readonly format: number
+  /** Number of large writes, from any process, that are being sent, merged or discarded. */
+  readonly uploads: number
 }
 
 /** How keys and values are stored, as in abstract-level. */
@@ -111,6 +115,21 @@ export interface ReplicatedLevelOptions<K, V> extends AbstractDatabaseOptions<K,
    * @defaultValue 30,000
    */
   readonly timeoutMs?: number | undefined
+  /**
+   * The size of the history that change feeds resume from, which every member keeps on disk for this database. Giving
+   * it starts the history or changes its size; 0 deletes it.
+   * @defaultValue the current size; 256 MiB from the first `changes` or `cursor` on
+   */
+  readonly retentionBytes?: number | undefined
+}
+
+/** The option that makes a key expire. */
+export interface ExpiryOptions {
+  /**
+   * The key is deleted this many ms of log time after the write. A later put replaces the expiry, and `update` keeps it.
+   * @defaultValue Infinity
+   */
+  readonly ttlMs?: number | undefined
 }
 
 /** Options of `ReplicatedLevel.snapshot`. */
@@ -149,7 +168,9 @@ export interface KeyRangeOptions<K> {
 }
 
 /** Options of `ReplicatedLevel.changes`. */
-export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
+export interface ChangesOptions<K, V>
+  extends KeyspaceOptions<K, V>,
+    Pick<EntriesOptions<NoInfer<K>>, 'gt' | 'gte' | 'lt' | 'lte'> {
   /**
    * The feed starts after this position: the `cursor` of a change or a snapshot.
    * @defaultValue the last change that this node has applied
@@ -157,6 +178,14 @@ export interface ChangesOptions<K, V> extends KeyspaceOptions<K, V> {
   readonly after?: string | undefined
   /** Aborting this signal ends the feed without an error. @defaultValue none */
   readonly signal?: AbortSignal | undefined
+  /** Reports only this key. @defaultValue all keys */
+  readonly key?: NoInfer<K> | undefined
+  /**
+   * While nothing in its range changes, the feed yields a change without operations about once a second, if the cursor
+   * has advanced. Store that cursor too, so that it stays within the history.
+   * @defaultValue false
+   */
+  readonly progress?: boolean | undefined
 }
 
 /** What one log entry has written: one or more whole batches, or one command. */

@@ -1,21 +1,57 @@
-// The log format of a ReplicatedLevel's writes. One command holds one or more batches, each atomic and with its own
-// conditions. Entries in this format stay in logs, so a change needs a new format number.
-//   command: format (1 byte), batch...      batch: condition count (4), write count (4), then that many pairs
+// The log format of a ReplicatedLevel's writes. A command holds batches, each atomic and with its own conditions.
+// Entries in these formats stay in logs, so a change needs a new format number.
+//   format 1: 1 (1 byte), batch...          format 2: 2 (1 byte), length (4), action as JSON, batch...
+//   batch: condition count (4), write count (4), then that many pairs
 //   pair: key length (4), key, value length (4; -1 for none), value
+// In format 2, a value's length may be preceded by -2 (4), expiry (binary64), size (4) and offset (4).
 import { createHash } from 'node:crypto'
 import { RaftError } from '../errors.js'
 import { isBytes } from '../values.js'
 
-const FORMAT = 1
 const NONE = -1
+const HAS_DETAILS = -2
+const DETAILS_BYTES = 20
 const HASH_BYTES = 32
 
+/** What a write says about its value besides the bytes. */
+export interface Details {
+  /** 0 for none, a time to live in ms if positive, and otherwise a log time with its sign reversed. */
+  readonly expiry: number
+  /** The size of the whole value, of which an upload may send one fragment at a time. */
+  readonly sizeBytes: number
+  /** The position of the bytes in the whole value. */
+  readonly offset: number
+}
+
 /** A key and optional bytes: the new value in a write, or the `fingerprint` of the expected value in a condition. */
-export type Pair = readonly [key: string, bytes: Buffer | null]
+export type Pair = readonly [key: string, bytes: Buffer | null, details?: Details | undefined]
 
 export interface Batch {
   readonly conditions: readonly Pair[]
   readonly writes: readonly Pair[]
+}
+
+/** What a command does with its batches. Format 1 is a `write`. */
+export type Action =
+  /** Applies the batches. Returns `Conflicts`. */
+  | { readonly type: 'write' }
+  /**
+   * Adds the writes to an upload that has `offset` parts, or begins one if `id` is 0. Returns the upload's id, or null
+   * if it is gone.
+   */
+  | { readonly type: 'stage'; readonly id: number; readonly offset: number }
+  /** Applies an upload if the conditions hold. Returns `Conflicts`, or null if the upload is gone. */
+  | { readonly type: 'commit'; readonly id: number; readonly offset: number }
+  | { readonly type: 'abort'; readonly id: number }
+  /** Sets the size of a database's history. Unless `replaces` is set, an existing history keeps its size. */
+  | { readonly type: 'retain'; readonly database: string; readonly sizeBytes: number; readonly replaces: boolean }
+  /** Does one step of the work that is due. Returns whether more is due. */
+  | { readonly type: 'tick' }
+
+export interface DecodedCommand {
+  readonly format: 1 | 2
+  readonly action: Action
+  readonly batches: readonly Batch[]
 }
 
 /**
@@ -31,6 +67,9 @@ export interface WriteCommand {
  */
 export type Conflicts = readonly (readonly [batch: number, condition: number])[]
 
+export const WRITE: Action = { type: 'write' }
+const ACTIONS: readonly Action['type'][] = ['write', 'stage', 'commit', 'abort', 'retain', 'tick']
+
 export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)
 }
@@ -45,18 +84,29 @@ export function fingerprint(value: Buffer | undefined): Buffer | null {
   return value.length < HASH_BYTES ? Buffer.from(value) : createHash('sha256').update(value).digest()
 }
 
-export function encodeBatch(
-  { conditions, writes }: Batch,
-  allocate: (bytes: number) => Buffer = Buffer.allocUnsafe,
-): Buffer {
-  const pairs = conditions.length === 0 ? writes : [...conditions, ...writes]
+export function sizeOfPair([key, value, details]: Pair): number {
+  return 8 + key.length + (value?.length ?? 0) + (details === undefined ? 0 : DETAILS_BYTES)
+}
+
+export function sizeOfBatch({ conditions, writes }: Batch): number {
   let sizeBytes = 8
-  for (const [key, value] of pairs) sizeBytes += 8 + key.length + (value?.length ?? 0)
-  const bytes = allocate(sizeBytes)
+  for (const pair of conditions) sizeBytes += sizeOfPair(pair)
+  for (const pair of writes) sizeBytes += sizeOfPair(pair)
+  return sizeBytes
+}
+
+export function encodeBatch(batch: Batch, allocate: (bytes: number) => Buffer = Buffer.allocUnsafe): Buffer {
+  const { conditions, writes } = batch
+  const bytes = allocate(sizeOfBatch(batch))
   let at = bytes.writeUInt32BE(writes.length, bytes.writeUInt32BE(conditions.length))
-  for (const [key, value] of pairs) {
+  for (const [key, value, details] of conditions.length === 0 ? writes : [...conditions, ...writes]) {
     at = bytes.writeUInt32BE(key.length, at)
-    at = bytes.writeInt32BE(value?.length ?? NONE, at + bytes.write(key, at, 'latin1'))
+    at += bytes.write(key, at, 'latin1')
+    if (details !== undefined) {
+      at = bytes.writeDoubleBE(details.expiry, bytes.writeInt32BE(HAS_DETAILS, at))
+      at = bytes.writeUInt32BE(details.offset, bytes.writeUInt32BE(details.sizeBytes, at))
+    }
+    at = bytes.writeInt32BE(value?.length ?? NONE, at)
     if (value === null) continue
     bytes.set(value, at)
     at += value.length
@@ -64,49 +114,86 @@ export function encodeBatch(
   return bytes
 }
 
-export function writeCommand(encodedBatches: readonly Buffer[]): WriteCommand {
-  return { $level: Buffer.concat([Uint8Array.of(FORMAT), ...encodedBatches]) }
+/** @param action - selects format 2, which stops a member that runs a release without it */
+export function writeCommand(encodedBatches: readonly Buffer[], action?: Action): WriteCommand {
+  if (action === undefined) return { $level: Buffer.concat([Uint8Array.of(1), ...encodedBatches]) }
+  const json = Buffer.from(JSON.stringify(action))
+  const header = Buffer.of(2, 0, 0, 0, 0)
+  header.writeUInt32BE(json.length, 1)
+  return { $level: Buffer.concat([header, json, ...encodedBatches]) }
 }
 
 /**
  * Decodes a write command. The decoded values share memory with the input.
- * @throws RaftError RAFT_VERSION; RangeError if the command is malformed
+ * @throws RaftError RAFT_VERSION; RangeError or SyntaxError if the command is malformed
  */
-export function decodeBatches({ $level }: WriteCommand): readonly Batch[] {
+export function decodeCommand({ $level }: WriteCommand): DecodedCommand {
   const bytes = Buffer.from($level.buffer, $level.byteOffset, $level.length)
-  if (bytes[0] !== FORMAT)
-    throw new RaftError(
-      'RAFT_VERSION',
-      `a write has format ${bytes[0]}, not ${FORMAT}: start the release that wrote it`,
-    )
-  return decodeEncodedBatches(bytes.subarray(1))
+  if (bytes[0] === 1) return { format: 1, action: WRITE, batches: decodeEncodedBatches(bytes.subarray(1)) }
+  if (bytes[0] !== 2)
+    throw new RaftError('RAFT_VERSION', `a write has format ${bytes[0]}, not 1 or 2: start the release that wrote it`)
+  const end = 5 + bytes.readUInt32BE(1)
+  const action = JSON.parse(bytes.toString('utf8', 5, end)) as Action
+  if (!ACTIONS.includes(action.type)) throw new RangeError('a write to a LevelState is malformed: unknown action')
+  return { format: 2, action, batches: decodeEncodedBatches(bytes.subarray(end)) }
 }
 
 /** Decodes one or more concatenated results of `encodeBatch`. @throws RangeError */
 export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
-  let at = 0
-  const skip = (length: number): number => {
-    if (length < 0 || at + length > bytes.length) throw new RangeError('a write to a LevelState is malformed')
-    at += length
-    return at - length
-  }
-  const readPairs = (count: number): Pair[] => {
-    const pairs: Pair[] = []
-    while (pairs.length < count) {
-      const key = bytes.toString('latin1', skip(bytes.readUInt32BE(skip(4))), at)
-      // Require a database prefix, because a key without one could be mistaken for the record that summarizes the whole
-      // state.
-      if (!key.includes('\0')) throw new RangeError('a write to a LevelState is malformed: a key has no database')
-      const length = bytes.readInt32BE(skip(4))
-      pairs.push([key, length === NONE ? null : bytes.subarray(skip(length), at)])
-    }
-    return pairs
-  }
+  const reader = new PairReader(bytes)
   const batches: Batch[] = []
-  while (at < bytes.length) {
-    const conditionCount = bytes.readUInt32BE(skip(4))
-    const writeCount = bytes.readUInt32BE(skip(4))
-    batches.push({ conditions: readPairs(conditionCount), writes: readPairs(writeCount) })
+  while (!reader.isAtEnd) {
+    const [conditionCount, writeCount] = [reader.count(), reader.count()]
+    batches.push({ conditions: reader.pairs(conditionCount), writes: reader.pairs(writeCount) })
   }
   return batches
+}
+
+/** Decodes the writes of one result of `encodeBatch`, as they are needed. */
+export function* writesIn(encodedBatch: Buffer): Generator<Pair> {
+  const reader = new PairReader(encodedBatch)
+  const [conditionCount] = [reader.count(), reader.count()]
+  reader.pairs(conditionCount)
+  while (!reader.isAtEnd) yield reader.pair()
+}
+
+class PairReader {
+  readonly #bytes: Buffer
+  #at = 0
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes
+  }
+
+  get isAtEnd(): boolean {
+    return this.#at === this.#bytes.length
+  }
+
+  count(): number {
+    return this.#bytes.readUInt32BE(this.#skip(4))
+  }
+
+  pairs(count: number): Pair[] {
+    const pairs: Pair[] = []
+    while (pairs.length < count) pairs.push(this.pair())
+    return pairs
+  }
+
+  pair(): Pair {
+    const bytes = this.#bytes
+    const key = bytes.toString('latin1', this.#skip(this.count()), this.#at)
+    // Require a database prefix, because a key without one could be mistaken for one of the state's own records.
+    if (key.indexOf('\0') < 1) throw new RangeError('a write to a LevelState is malformed: a key has no database')
+    const length = bytes.readInt32BE(this.#skip(4))
+    if (length !== HAS_DETAILS) return [key, length === NONE ? null : bytes.subarray(this.#skip(length), this.#at)]
+    const details = { expiry: bytes.readDoubleBE(this.#skip(8)), sizeBytes: this.count(), offset: this.count() }
+    return [key, bytes.subarray(this.#skip(this.count()), this.#at), details]
+  }
+
+  #skip(length: number): number {
+    if (length < 0 || this.#at + length > this.#bytes.length)
+      throw new RangeError('a write to a LevelState is malformed')
+    this.#at += length
+    return this.#at - length
+  }
 }

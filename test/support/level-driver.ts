@@ -3,10 +3,16 @@
 import { RaftError } from 'helios-raft'
 import { LevelState, ReplicatedLevel, type ReplicatedLevelOptions } from 'helios-raft/abstract-level'
 import { onTestFinished } from 'vitest'
+import { withPrefix } from '../../src/abstract-level/keys.js'
+import { LEVEL_LIMITS } from '../../src/abstract-level/limits.js'
+import { storeOfState } from '../../src/abstract-level/state/level-state.js'
+import { writeCommand } from '../../src/abstract-level/write-command.js'
 import { tempDirectory } from './temp-directory.js'
 
 export class Driver<State extends LevelState<any, any> = LevelState> {
   index = 0
+  /** The log time. It is far ahead of the wall clock, so that no read waits for a tick. */
+  now = 4e12
   commandBytes = 1024 * 1024
   proposals = 0
   barriers = 0
@@ -38,7 +44,25 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
 
   apply(command: unknown): unknown {
     this.state.beforePropose(command, { version: 1 })
-    return this.state.apply(command, { index: ++this.index, term: 1, timestamp: 0 })
+    return this.state.apply(command, { index: ++this.index, term: 1, timestamp: this.now })
+  }
+
+  /** Applies one step of the work that is due, and moves the state to format 2. Resolves with whether more is due. */
+  async tick(): Promise<boolean> {
+    return (await this.apply(writeCommand([], { type: 'tick' }))) as boolean
+  }
+
+  async drain(): Promise<void> {
+    while (await this.tick());
+  }
+
+  /** Returns the first two characters of each system key, besides those of the catalog. */
+  async systemKeys(): Promise<string[]> {
+    const view = storeOfState.get(this.state)!.view()
+    const keys: string[] = []
+    for await (const page of view.pages(withPrefix('\0'))) keys.push(...page.map(([key]) => key[1]!))
+    view.close()
+    return keys.filter((table) => table !== 'c')
   }
 
   async commit(keepAfter = 0): Promise<void> {
@@ -65,6 +89,23 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
     }
     return new ReplicatedLevel<K, V>({ node: { read } as never, machine: this.state, propose }, name, options)
   }
+}
+
+/** Changes a limit until the test ends. */
+export function lower(limit: keyof typeof LEVEL_LIMITS, value: number): void {
+  const before = { ...LEVEL_LIMITS }
+  Object.assign(LEVEL_LIMITS, { [limit]: value })
+  onTestFinished(() => void Object.assign(LEVEL_LIMITS, before))
+}
+
+/** Opens a state in format 2, whose log entries hold 1 KiB and whose steps are three keys. */
+export async function smallDriver(state?: LevelState<any, any>): Promise<Driver> {
+  lower('stepKeys', 3)
+  lower('groupBytes', 600)
+  const driver = await Driver.open(state)
+  driver.commandBytes = 1024
+  await driver.tick()
+  return driver
 }
 
 export function gate(): { opened: Promise<void>; open: () => void } {

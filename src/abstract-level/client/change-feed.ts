@@ -1,31 +1,36 @@
-// Reads one database's changes from the local change log, at the reader's pace.
+// One change feed: the changes in a range of one database, at the reader's pace.
+import type { LogIndex } from '../../core/types.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
 import type { Coder } from '../encodings.js'
-import { LevelError, notOpenError } from '../errors.js'
-import { writesOf } from '../state/change-log.js'
-import { type Summary, valueOf } from '../state/records.js'
+import { LevelError } from '../errors.js'
+import { contains, databaseOf, type Range } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
 import type { LevelChange } from '../types.js'
 import type { Pair } from '../write-command.js'
-import { cursorOf } from './cursor.js'
+import { ChangeReader, checkCursor, Gap } from './change-reader.js'
+import { type Cursor, cursorOf } from './cursor.js'
+import { FeedHub, type Match, Subscription } from './feed-hub.js'
+import type { FeedProbe } from './feed-probe.js'
 import type { Link } from './link.js'
 
 export interface FeedOptions<K, V> {
-  readonly after: Summary
-  /** The feed reports only keys with this prefix, and strips the prefix from them. */
-  readonly prefix: string
+  readonly after: Cursor
+  readonly range: Range
+  /** The length of the prefix to strip from each key. */
+  readonly prefixLength: number
   readonly keys: Coder<K>
   readonly values: Coder<V>
+  readonly progress: boolean
   /** The feed ends when any of these signals is aborted. */
   readonly signals: readonly AbortSignal[]
+  readonly probe: FeedProbe
 }
 
-const ADVICE = 'read a snapshot, and continue after its cursor()'
-
-/** Creates a database's change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_DATABASE_NOT_OPEN */
+/** Creates a change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_CONNECTION_LOST, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
   const ended = new AbortController()
-  const feed = changesAfter(link, { ...options, signals: [...options.signals, ended.signal] })
+  const feed = new Feed(link, { ...options, signals: [...options.signals, ended.signal] }).changes()
   const [end, fail] = [feed.return.bind(feed), feed.throw.bind(feed)]
   // Abort the feed before calling the generator's `return` or `throw`. Both wait for a pending `next`, which may wait
   // forever for a write.
@@ -40,79 +45,137 @@ export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncG
   return feed
 }
 
-async function* changesAfter<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
-  const { store } = link
-  const { signals } = options
-  let wake = ignore
-  const listener = (): void => wake()
-  store.changes.listeners.add(listener)
-  for (const signal of signals) watchAbort(signal, listener)
-  try {
-    await checkStart(link, options)
-    for (let after = options.after.index; !signals.some(({ aborted }) => aborted); ) {
-      if (!store.isOpen) throw notOpenError()
-      const floor = store.changes.floor.index
-      if (after < floor)
-        throw gapError(link, `this node holds the changes after index ${floor}, but not all after ${after}`)
-      const change = store.changes.firstAfter(after)
-      if (change === undefined) {
-        await new Promise<void>((resolve) => (wake = resolve))
-        continue
+class Feed<K, V> {
+  readonly #link: Link
+  readonly #options: FeedOptions<K, V>
+  readonly #database: string
+  /** The index up to which the changes have been read. */
+  #position: LogIndex
+  /** The index of the last change that was yielded. */
+  #yielded: LogIndex
+  #resume: () => void = ignore
+  readonly #wake = (): void => this.#resume()
+
+  constructor(link: Link, options: FeedOptions<K, V>) {
+    this.#link = link
+    this.#options = options
+    this.#database = databaseOf(options.range.gte)
+    this.#position = options.after.position.index
+    this.#yielded = this.#position
+  }
+
+  async *changes(): AsyncGenerator<LevelChange<K, V>, void> {
+    const { signals } = this.#options
+    for (const signal of signals) watchAbort(signal, this.#wake)
+    try {
+      await this.#checkStart()
+      while (!this.#hasEnded) yield* this.#catchUpAndFollow()
+    } catch (error) {
+      if (this.#hasEnded) return
+      if (error instanceof Gap) this.#link.store.refusals.feedGaps += 1
+      throw error
+    } finally {
+      for (const signal of signals) unwatchAbort(signal, this.#wake)
+    }
+  }
+
+  get #hasEnded(): boolean {
+    return this.#options.signals.some(({ aborted }) => aborted)
+  }
+
+  /** A cursor from another node may be ahead of this one, which must then catch up before it can check the cursor. */
+  async #checkStart(): Promise<void> {
+    const { after, signals } = this.#options
+    const { store } = this.#link
+    if (after.position.index > store.summary.index)
+      await withAnySignal(signals, (signal) => unlessAborted(this.#link.barrier('linearizable'), signal))
+    checkCursor(store, this.#database, after)
+  }
+
+  async *#catchUpAndFollow(): AsyncGenerator<LevelChange<K, V>, void> {
+    const { range } = this.#options
+    const { store } = this.#link
+    const reader = new ChangeReader(store, this.#database, this.#position)
+    const isWanted = (key: string): boolean => contains(range, key)
+    for (let readBytes = 0; !reader.isAtHead(); ) {
+      const change = await reader.next()
+      const writes: Pair[] = []
+      for await (const slice of reader.slicesOf(change, isWanted))
+        for (const pair of slice) if (isWanted(pair[0])) writes.push(pair)
+      if (writes.length > 0 && !this.#hasEnded) yield await this.#decode({ change, writes })
+      // Changes in memory need no I/O, so reading them would never let the event loop turn.
+      if ((readBytes += change.sizeBytes) >= LEVEL_LIMITS.pageBytes / 8) {
+        readBytes = 0
+        await this.#link.nextTurn()
       }
-      after = change.index
-      const operations = operationsIn(writesOf(change), options)
-      if (operations.length > 0) yield { index: after, cursor: cursorOf(change), operations }
+      if (this.#hasEnded) return
     }
-  } finally {
-    store.changes.listeners.delete(listener)
-    for (const signal of signals) unwatchAbort(signal, listener)
-  }
-}
-
-/**
- * Checks that the feed's starting cursor belongs to this cluster's history. If the cursor is ahead of this node, as one
- * from another node may be, waits for this node to catch up first.
- */
-async function checkStart(
-  link: Link,
-  { after, signals }: Pick<FeedOptions<unknown, unknown>, 'after' | 'signals'>,
-): Promise<void> {
-  const { store } = link
-  try {
-    if (after.index > store.summary.index)
-      await withAnySignal(signals, (signal) => unlessAborted(link.barrier('linearizable'), signal))
-  } catch (error) {
-    if (signals.some(({ aborted }) => aborted)) return
-    throw error
-  }
-  if (after.index < store.changes.floor.index || store.changes.has(after)) return
-  const origin = 'it is from another cluster or state, or from before a backup was restored'
-  throw gapError(link, `no change has the cursor ${cursorOf(after)}, so ${origin}`)
-}
-
-function gapError({ store }: Link, problem: string): LevelError {
-  store.refusals.feedGaps += 1
-  return new LevelError('LEVEL_FEED_GAP', `${problem}: ${ADVICE}`)
-}
-
-function operationsIn<K, V>(
-  writes: readonly Pair[],
-  { prefix, keys, values }: FeedOptions<K, V>,
-): LevelChange<K, V>['operations'] {
-  const operations: LevelChange<K, V>['operations'] = []
-  try {
-    for (const [stored, sealed] of writes) {
-      if (!stored.startsWith(prefix)) continue
-      const key = keys.decode(Buffer.from(stored.slice(prefix.length), 'latin1'))
-      operations.push(
-        sealed === null
-          ? { type: 'del', key }
-          : { type: 'put', key, value: values.decode(Buffer.from(valueOf(sealed))) },
-      )
+    const subscription = new Subscription(range, reader.position, this.#wake)
+    const hub = FeedHub.attach(store, this.#database, subscription)
+    try {
+      yield* this.#follow(hub, subscription)
+    } finally {
+      hub.remove(subscription)
     }
-  } catch (cause) {
-    const advice = "give the feed the sublevel or the encodings that it was written with, or valueEncoding: 'buffer'"
-    throw new LevelError('LEVEL_DECODE_ERROR', `a change can't be decoded: ${advice}`, { cause })
+    this.#position = subscription.position
   }
-  return operations
+
+  async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<LevelChange<K, V>, void> {
+    for (let isProgressDue = false; !this.#hasEnded; ) {
+      const match = subscription.take()
+      if (match !== undefined) yield await this.#decode(match)
+      else if (!subscription.isAttached) return
+      else {
+        const progress: FeedHub['progress'] = isProgressDue ? hub.progress : null
+        if (progress === null || progress.index <= this.#yielded) isProgressDue = await this.#wait()
+        else {
+          ;[isProgressDue, this.#yielded] = [false, progress.index]
+          yield { ...progress, operations: [] }
+        }
+      }
+    }
+  }
+
+  /** Resolves when the feed is woken, and with true if it is time to report progress. @throws LevelError */
+  #wait(): Promise<boolean> {
+    const { probe, progress } = this.#options
+    return new Promise((resolve, reject) => {
+      const stop = probe.listen((error) => {
+        if (error === null && !progress) return
+        stop()
+        if (error === null) resolve(true)
+        else reject(error)
+      })
+      this.#resume = () => {
+        stop()
+        resolve(false)
+      }
+    })
+  }
+
+  async #decode({ change, writes }: Match): Promise<LevelChange<K, V>> {
+    const { stepKeys } = LEVEL_LIMITS
+    const operations: LevelChange<K, V>['operations'] = []
+    const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
+    for (const [at, [key, value]] of writes.entries()) {
+      if (at % stepKeys === stepKeys - 1) await this.#link.nextTurn()
+      // Only an upload can write a key twice.
+      const position = positions?.get(key) ?? operations.length
+      positions?.set(key, position)
+      operations[position] = this.#operationOf(key, value)
+    }
+    this.#yielded = change.index
+    return { index: change.index, cursor: cursorOf(change), operations }
+  }
+
+  #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {
+    const { prefixLength, keys, values } = this.#options
+    try {
+      const key = keys.decode(Buffer.from(stored.slice(prefixLength), 'latin1'))
+      return value === null ? { type: 'del', key } : { type: 'put', key, value: values.decode(Buffer.from(value)) }
+    } catch (cause) {
+      const advice = "give the feed the sublevel or the encodings that it was written with, or valueEncoding: 'buffer'"
+      throw new LevelError('LEVEL_DECODE_ERROR', `a change can't be decoded: ${advice}`, { cause })
+    }
+  }
 }

@@ -4,9 +4,9 @@ import { unlessAborted } from '../../node/platform/abort-watch.js'
 import { LevelError } from '../errors.js'
 import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import { valueOf } from '../state/records.js'
-import { type Entry, sizeOf } from '../state/verified-reads.js'
-import type { View } from '../state/view.js'
+import { bytesOf } from '../state/extended-values.js'
+import { sizeOf } from '../state/verified-reads.js'
+import type { MergedView, ValueEntry } from '../state/merged-view.js'
 
 /** What abstract-level passes to `_iterator`. */
 export interface IteratorOptions extends Bounds {
@@ -19,7 +19,7 @@ export interface IteratorOptions extends Bounds {
 
 /** The point-in-time view that an iterator reads, and the function that releases it. */
 export interface RangeSource {
-  readonly ready: Promise<View>
+  readonly ready: Promise<MergedView>
   close(): void
 }
 
@@ -34,7 +34,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   readonly #source: RangeSource
   readonly #range: Range
   #unread: Range
-  #page: readonly Entry[] = []
+  #page: readonly ValueEntry[] = []
   #position = 0
   #readAhead = FIRST_PAGE_ENTRIES
 
@@ -77,12 +77,12 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   }
 
   #take(): Item {
-    const [key, sealed] = this.#page[this.#position++] as Entry
+    const [key, sealed] = this.#page[this.#position++] as ValueEntry
     const { keys, values } = this.#options
     // Copy the value, so that a caller that modifies it can't corrupt the replicated state.
     return [
       keys === false ? undefined : this.#space.bytesOf(key),
-      values === false ? undefined : Buffer.from(valueOf(sealed)),
+      values === false ? undefined : Buffer.from(bytesOf(sealed)),
     ]
   }
 

@@ -4,8 +4,8 @@
 // passed its barrier, which takes one round trip.
 import { Queue } from '../../node/platform/queue.js'
 import type { Direction } from '../state/pinned-scan.js'
-import type { Sealed } from '../state/records.js'
-import type { View } from '../state/view.js'
+import type { Value } from '../state/extended-values.js'
+import type { MergedView } from '../state/merged-view.js'
 import type { Pair } from '../write-command.js'
 import type { Link } from './link.js'
 
@@ -16,14 +16,14 @@ export interface PendingRead {
   readonly done: Promise<void>
 }
 
-type Values = readonly (Sealed | undefined)[]
+type Values = readonly (Value | undefined)[]
 
 interface Waiter<T> {
   readonly resolve: (value: T) => void
   readonly reject: (error: unknown) => void
 }
 
-interface ViewWaiter extends Waiter<View> {
+interface ViewWaiter extends Waiter<MergedView> {
   readonly scan: Direction | undefined
 }
 
@@ -84,7 +84,7 @@ export class ReadQueue {
    * @param scan - see `LevelStore.view`
    * @throws LevelError, only as a rejection
    */
-  view(scan?: Direction): View | Promise<View> {
+  view(scan?: Direction): MergedView | Promise<MergedView> {
     if (this.#link.consistency !== 'local') {
       const group = this.#group()
       this.#lastWithView = group

@@ -11,13 +11,14 @@ import {
   type AbstractSnapshot,
 } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
-import { checkGivenKeys, checkMethods, isOptions, refuse, show } from '../../option-checks.js'
+import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
 import { asBuffer, coderOf } from '../encodings.js'
-import { LevelError, notOpenError } from '../errors.js'
+import { LevelError } from '../errors.js'
 import { KeySpace } from '../keys.js'
-import { type Sealed, valueOf } from '../state/records.js'
+import { bytesOf, type Value } from '../state/extended-values.js'
 import type {
   ChangesOptions,
+  ExpiryOptions,
   KeyRangeOptions,
   KeyspaceOptions,
   LevelChange,
@@ -28,10 +29,10 @@ import type {
   WriteCondition,
 } from '../types.js'
 import type { Pair } from '../write-command.js'
-import { changeFeed } from './change-feed.js'
 import { clearRange } from './clear.js'
 import { ConflictRetries } from './conflict-retries.js'
-import { parseCursor } from './cursor.js'
+import { putOf } from './expiry-option.js'
+import { FEED_OPTIONS, Feeds } from './feeds.js'
 import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
 import { type Link, linkTo } from './link.js'
 import { PinnedView } from './pinned-view.js'
@@ -47,16 +48,17 @@ type Base<K, V> = AbstractLevel<Format, K, V>
 type AnyLevel = any
 type ReadOptions = { readonly snapshot?: unknown }
 /** An operation as abstract-level passes it on: encoded, and with the options that the caller gave it. */
-type Operation = WriteCondition & {
-  readonly type: 'put' | 'del'
-  readonly key: Buffer
-  readonly value?: Buffer
-  /**
-   * The sublevel that the operation targets. abstract-level clears this field unless the sublevel belongs to another
-   * database.
-   */
-  readonly sublevel?: unknown
-}
+type Operation = WriteCondition &
+  ExpiryOptions & {
+    readonly type: 'put' | 'del'
+    readonly key: Buffer
+    readonly value?: Buffer
+    /**
+     * The sublevel that the operation targets. abstract-level clears this field unless the sublevel belongs to another
+     * database.
+     */
+    readonly sublevel?: unknown
+  }
 
 const KEYSPACE_KEYS = ['sublevel', 'keyEncoding', 'valueEncoding']
 const NO_PAIRS: readonly Pair[] = []
@@ -100,8 +102,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   readonly #reads: ReadQueue
   readonly #writes: WriteQueue
   readonly #retries: ConflictRetries
-  /** Aborted when the database closes. */
-  #opened = new AbortController()
+  readonly #feeds: Feeds
 
   /**
    * @param source - `cluster.state(name)`, or `{ node, machine }`
@@ -110,7 +111,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
    */
   constructor(source: LevelSource, name: string, options: ReplicatedLevelOptions<K, V> = {}) {
     if (!isOptions(options)) refuse(`the options of ReplicatedLevel are ${show(options)}: give an object`)
-    const { consistency, timeoutMs, ...inherited } = options
+    const { consistency, timeoutMs, retentionBytes, ...inherited } = options
     const link = linkTo(source, { consistency, timeoutMs })
     const space = new KeySpace(name)
     super(manifestFor(link), inherited)
@@ -118,6 +119,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     this.#space = space
     this.#reads = new ReadQueue(link)
     this.#writes = new WriteQueue(link)
+    this.#feeds = new Feeds(link, space, this.#writes, retentionBytes)
     this.#retries = new ConflictRetries(link.timeoutMs)
   }
 
@@ -178,25 +180,14 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
    * @throws LevelError LEVEL_FEED_GAP from the iteration if this node no longer holds the next change
    */
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
-    checkGivenKeys(options, ['after', 'signal', ...KEYSPACE_KEYS], 'option of changes')
-    const { store } = this.#link
+    checkGivenKeys(options, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
     if (this.status === 'closing' || this.status === 'closed')
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
-    if (!store.isOpen) throw notOpenError()
-    const { signal, sublevel } = options
-    const after = options.after === undefined ? store.summary : parseCursor(options.after)
-    if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
-    const keyspace = this.#keyspaceOf(sublevel)
+    const feed = this.#feeds.open(this.#keyspaceOf(options.sublevel), options)
     // End the feeds if the database never opens, because abstract-level doesn't call `_close` for a database that is
     // created and closed in the same event loop turn.
-    if (this.status === 'opening') this.open({ passive: true }).catch(() => this.#endFeeds())
-    return changeFeed(this.#link, {
-      after,
-      prefix: this.#space.keyOf(Buffer.from(sublevel?.prefix ?? '')),
-      keys: coderOf<Key>(options.keyEncoding ?? keyspace.keyEncoding()),
-      values: coderOf<Value>(options.valueEncoding ?? keyspace.valueEncoding()),
-      signals: signal === undefined ? [this.#opened.signal] : [this.#opened.signal, signal],
-    })
+    if (this.status === 'opening') this.open({ passive: true }).catch(() => this.#feeds.end())
+    return feed
   }
 
   /**
@@ -224,7 +215,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected async _close(): Promise<void> {
-    this.#endFeeds()
+    this.#feeds.end()
     await Promise.all([this.#writes.idle(), this.#reads.idle()])
   }
 
@@ -259,9 +250,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /** @internal */
-  protected _put(key: Buffer, value: Buffer, { ifUnchanged }: WriteCondition): Promise<void> {
+  protected _put(key: Buffer, value: Buffer, { ifUnchanged, ttlMs }: WriteCondition & ExpiryOptions): Promise<void> {
     return this.#write(
-      [[this.#space.keyOf(key), asBuffer(value)]],
+      [putOf(this.#space.keyOf(key), asBuffer(value), ttlMs)],
       ifUnchanged === undefined ? NO_PAIRS : this.#conditionsOf([ifUnchanged]),
     )
   }
@@ -276,7 +267,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     if (operations.some(({ sublevel }) => sublevel !== undefined && sublevel !== null))
       refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
     const writes = operations.map(
-      ({ type, key, value }): Pair => [this.#space.keyOf(key), type === 'put' ? asBuffer(value) : null],
+      ({ type, key, value, ttlMs }): Pair =>
+        type === 'put' ? putOf(this.#space.keyOf(key), asBuffer(value), ttlMs) : [this.#space.keyOf(key), null],
     )
     await this.#write(writes, this.#conditionsOf([options, ...operations].map(({ ifUnchanged }) => ifUnchanged)))
   }
@@ -300,7 +292,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected _snapshot(options: SnapshotOptions): AbstractSnapshot {
-    return new Snapshot(options, this.#link.store, this.#reads.view())
+    return new Snapshot(options, this.#link.store, this.#reads.view(), this.#feeds)
   }
 
   #boundsOf<Key>([start, end]: readonly [Key, Key], options: KeyRangeOptions<Key> | undefined): [string, string] {
@@ -310,16 +302,12 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     return [this.#space.keyOf(keys.encode(start)), this.#space.keyOf(keys.encode(end))]
   }
 
-  #endFeeds(): void {
-    this.#opened.abort()
-    this.#opened = new AbortController()
-  }
-
-  #read(keys: readonly Buffer[], { snapshot }: ReadOptions): Promise<readonly (Sealed | undefined)[]> {
+  #read(keys: readonly Buffer[], { snapshot }: ReadOptions): Promise<readonly (Value | undefined)[]> {
     return (this.#snapshotIn(snapshot) ?? this.#reads).getMany(keys.map((key) => this.#space.keyOf(key)))
   }
 
   #write(writes: readonly Pair[], conditions: readonly Pair[]): Promise<void> {
+    this.#feeds.applyRetention()
     return this.#writes.add({ writes, conditions }, this.#reads.thatWouldSee(writes))
   }
 
@@ -356,8 +344,8 @@ function manifestFor({ consistency }: Link): object {
 }
 
 /** Copies a stored value, so that a caller that modifies it can't corrupt the replicated state. */
-function copyOf(sealed: Sealed | undefined): Buffer | undefined {
-  return sealed === undefined ? undefined : Buffer.from(valueOf(sealed))
+function copyOf(sealed: Value | undefined): Buffer | undefined {
+  return sealed === undefined ? undefined : Buffer.from(bytesOf(sealed))
 }
 
 function conflictIn(error: unknown): Conflict {

@@ -5,11 +5,11 @@ import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
 import { LevelError } from '../errors.js'
 import type { LevelStore } from '../state/level-store.js'
-import { type Sealed, valueOf } from '../state/records.js'
-import type { View } from '../state/view.js'
+import { ExtendedValue, fingerprintOf, type Value } from '../state/extended-values.js'
+import type { MergedView } from '../state/merged-view.js'
 import type { ReplicatedSnapshot, SnapshotOptions } from '../types.js'
-import { fingerprint, type Pair } from '../write-command.js'
-import { cursorOf } from './cursor.js'
+import type { Pair } from '../write-command.js'
+import type { Feeds } from './feeds.js'
 import type { RangeSource } from './iterator.js'
 import { PinnedView } from './pinned-view.js'
 
@@ -19,11 +19,15 @@ const Base: new (options: object) => AbstractSnapshot = AbstractSnapshot
 export class Snapshot extends Base implements ReplicatedSnapshot {
   readonly #store: LevelStore
   readonly #pinned: PinnedView
+  readonly #feeds: Feeds
+  /** The expiry of each recorded read that has one, as in `Details`. */
+  #expiries: Map<string, number> | undefined
   /** The fingerprint of each value read through this snapshot; null unless the option `track` is set. */
   readonly #reads: Map<string, Buffer | null> | null
 
-  constructor(options: SnapshotOptions, store: LevelStore, view: View | Promise<View>) {
+  constructor(options: SnapshotOptions, store: LevelStore, view: MergedView | Promise<MergedView>, feeds: Feeds) {
     super(options)
+    this.#feeds = feeds
     this.#store = store
     this.#pinned = new PinnedView(view)
     this.#reads = options.track === true ? new Map() : null
@@ -44,10 +48,15 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   async cursor(): Promise<string> {
-    return cursorOf((await this.#pinned.ready).summary)
+    return await this.#feeds.cursorOf(await this.#pinned.ready)
   }
 
-  async getMany(keys: readonly string[]): Promise<readonly (Sealed | undefined)[]> {
+  /** Returns the expiry that a key had when it was read, as in `Details`. */
+  expiryOf(key: string): number {
+    return this.#expiries?.get(key) ?? 0
+  }
+
+  async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
     // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own reference too early in `has`
     // and `hasMany`.
     this.ref()
@@ -60,7 +69,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     }
   }
 
-  getSync(key: string): Sealed | undefined {
+  getSync(key: string): Value | undefined {
     const { view } = this.#pinned
     if (view === null)
       throw new LevelError(
@@ -87,7 +96,9 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     this.#pinned.close()
   }
 
-  #track(key: string, sealed: Sealed | undefined): void {
-    this.#reads?.set(key, fingerprint(sealed === undefined ? undefined : valueOf(sealed)))
+  #track(key: string, sealed: Value | undefined): void {
+    this.#reads?.set(key, fingerprintOf(sealed))
+    if (this.#reads !== null && sealed instanceof ExtendedValue)
+      this.#expiries = (this.#expiries ?? new Map<string, number>()).set(key, sealed.record.expiry)
   }
 }

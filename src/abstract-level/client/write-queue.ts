@@ -1,18 +1,40 @@
 // Sends the writes of one database in the order of their calls. One command is in flight at a time, and the writes that
 // arrive in the meantime are grouped into the next command, so the cost of a log entry is paid per group rather than
 // per call.
+import type { NodeId } from '../../core/types.js'
+import { ignore } from '../../node/platform/promises.js'
 import { Queue } from '../../node/platform/queue.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
-import { type Batch, type Conflicts, encodeBatch, hasPuts, type Pair, writeCommand } from '../write-command.js'
+import {
+  type Batch,
+  type Conflicts,
+  encodeBatch,
+  hasPuts,
+  type Pair,
+  sizeOfBatch,
+  WRITE,
+  type WriteCommand,
+  writeCommand,
+  writesIn,
+} from '../write-command.js'
 import type { Link } from './link.js'
 import type { PendingRead } from './read-queue.js'
+import { isRefusedAsTooLarge, upload } from './upload.js'
+
+const NO_BYTES = Buffer.alloc(0)
 
 interface Write {
+  /** The encoded batch. It is empty if `run` doesn't need it. */
   readonly bytes: Buffer
+  /** What it counts toward the limit on queued writes. */
+  readonly sizeBytes: number
   readonly conditions: readonly Pair[]
   readonly hasPuts: boolean
+  readonly expires: boolean
+  /** Set for a write that doesn't fit in a log entry. It uploads that write. */
+  run: (() => Promise<Conflicts>) | null
   /**
    * The last pending read that was called before this write and must not return its value. The write waits for that
    * read.
@@ -48,20 +70,39 @@ export class WriteQueue {
   /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
   #draining: Promise<void> | null = null
+  #hold: Promise<void> | null = null
 
   constructor(link: Link) {
     this.#link = link
   }
 
-  /** Queues a batch, and resolves when it is applied. The batch is copied synchronously. @throws LevelError */
-  add(batch: Batch, after: PendingRead | null): Promise<void> {
+  /**
+   * Queues a batch, and resolves when it is applied.
+   * @param isOwned - whether the batch will never change. Otherwise it is copied synchronously
+   * @throws LevelError
+   */
+  add(batch: Batch, after: PendingRead | null, isOwned = false): Promise<void> {
     return new Promise((resolve, reject) => {
+      const { conditions, writes } = batch
+      const sizeBytes = sizeOfBatch(batch)
+      if (sizeBytes > LEVEL_LIMITS.writeBytes) throw tooLargeError(sizeBytes)
       if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
-      const bytes = encodeBatch(batch)
-      this.#queued.push({ bytes, conditions: batch.conditions, hasPuts: hasPuts(batch), after, resolve, reject })
-      this.#queuedBytes += WRITE_OVERHEAD_BYTES + bytes.length
+      const isLarge = sizeBytes > this.#link.commandBytes()
+      const bytes = isLarge && isOwned ? NO_BYTES : encodeBatch(batch)
+      const run = isLarge ? this.#uploader(conditions, isOwned ? writes : bytes) : null
+      const expires = !isLarge && writes.some(hasDetails)
+      this.#queued.push({ bytes, sizeBytes, conditions, hasPuts: hasPuts(batch), expires, run, after, resolve, reject })
+      this.#queuedBytes += WRITE_OVERHEAD_BYTES + sizeBytes
       this.#draining ??= this.#drain()
     })
+  }
+
+  /** Sends no further write until `promise` has settled. */
+  holdUntil(promise: Promise<unknown>): void {
+    const hold = promise.then(ignore, ignore).then(() => {
+      if (this.#hold === hold) this.#hold = null
+    })
+    this.#hold = hold
   }
 
   /** Resolves once every write so far has settled. */
@@ -74,6 +115,7 @@ export class WriteQueue {
       // Wait for the end of this event loop turn, so that all writes made in it share one log entry.
       await this.#link.nextTurn()
       await (this.#queued.first as Write).after?.done
+      if (this.#hold !== null) await this.#hold
       await this.#send(this.#nextGroup())
     } while (this.#queued.size > 0)
     this.#draining = null
@@ -86,7 +128,9 @@ export class WriteQueue {
     let bytes = first.bytes.length
     for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
       bytes += next.bytes.length
-      if (bytes > this.#groupBytes || next.after?.isPending === true) break
+      if (bytes > this.#groupBytes || next.after?.isPending === true || first.run !== null || next.run !== null) break
+      // While the state is in format 1, an expiring write may be refused, and that must affect no other.
+      if ((first.expires || next.expires) && this.#link.store.catalog.header === null) break
       if (this.#separatesPuts && next.hasPuts !== first.hasPuts) break
       group.push(next)
     }
@@ -95,27 +139,44 @@ export class WriteQueue {
 
   #take(): Write {
     const write = this.#queued.shift() as Write
-    this.#queuedBytes -= WRITE_OVERHEAD_BYTES + write.bytes.length
+    this.#queuedBytes -= WRITE_OVERHEAD_BYTES + write.sizeBytes
     return write
   }
 
   /** Proposes a group of writes as one command, and settles them. Never rejects. */
   async #send(group: readonly Write[]): Promise<void> {
+    const first = group[0] as Write
     try {
-      this.#settle(group, await this.#link.propose(writeCommand(group.map(({ bytes }) => bytes))))
-      if (group[0]?.hasPuts === true) this.#separatesPuts = false
+      if (first.expires) await this.#requireFormat('LEVEL_NOT_SUPPORTED')
+      this.#settle(group, await (first.run?.() ?? this.#link.propose(commandOf(group))))
+      if (first.hasPuts) this.#separatesPuts = false
     } catch (error) {
       if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected')
         return this.#onNoSpace(group, error)
-      // LEVEL_TOO_LARGE alone doesn't make resending safe; the outcome must be `rejected`. A new leader with a lower
-      // size limit may refuse a command that the previous leader already appended.
-      const isRefused = error instanceof LevelError && error.code === 'LEVEL_TOO_LARGE' && error.outcome === 'rejected'
-      if (!isRefused) this.#fail(group.length, error)
-      else if (group.length === 1) this.#take().reject(tooLargeError(group[0] as Write, error))
+      const isTooLarge = isRefusedAsTooLarge(error)
+      if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#take().reject(error)
+      else if (!isTooLarge) this.#fail(group.length, error)
+      else if (group.length === 1) first.run = this.#uploader(first.conditions, first.bytes)
       // The group exceeded the node's command size limit (`commandBytes`), so resend its writes in groups of half the
       // size.
       else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
+  }
+
+  /** @param writes - pairs that never change, or an encoded batch */
+  #uploader(conditions: readonly Pair[], writes: readonly Pair[] | Buffer): () => Promise<Conflicts> {
+    return async () => {
+      await this.#requireFormat('LEVEL_TOO_LARGE')
+      return await upload(this.#link, {
+        conditions,
+        writes: () => (Buffer.isBuffer(writes) ? writesIn(writes) : writes),
+      })
+    }
+  }
+
+  async #requireFormat(code: 'LEVEL_TOO_LARGE' | 'LEVEL_NOT_SUPPORTED'): Promise<void> {
+    const behind = await this.#link.upgrade()
+    if (behind.length > 0) throw heldBackError(code, behind)
   }
 
   /** Rejects only the refused writes, because deletions are still accepted. A mixed group is resent in parts. */
@@ -156,6 +217,18 @@ export class WriteQueue {
   }
 }
 
+function commandOf(group: readonly Write[]): WriteCommand {
+  const action = group.some(({ expires }) => expires) ? WRITE : undefined
+  return writeCommand(
+    group.map(({ bytes }) => bytes),
+    action,
+  )
+}
+
+function hasDetails([, , details]: Pair): boolean {
+  return details !== undefined
+}
+
 /**
  * Returns the error message for a write that was never sent because an earlier write failed. The unsent write is safe
  * to retry, even if the earlier one isn't.
@@ -165,8 +238,16 @@ function unsentText({ code, message, outcome }: LevelError): string {
   return outcome === 'unknown' ? `${text} with ${code}: it is safe to repeat this one` : `${text}: ${message}`
 }
 
-function tooLargeError({ bytes }: Write, error: unknown): LevelError {
-  const advice = 'split the batch or the value, or raise limits.commandBytes on every node'
-  const text = `the write takes ${bytes.length} bytes, which with its headers doesn't fit in a log entry: ${advice}`
-  return new LevelError('LEVEL_TOO_LARGE', text, { cause: (error as LevelError).cause })
+function tooLargeError(sizeBytes: number): LevelError {
+  const text = `the write takes ${sizeBytes} bytes, and the limit is ${LEVEL_LIMITS.writeBytes}`
+  return new LevelError('LEVEL_TOO_LARGE', `${text}: split the batch or the value`)
+}
+
+/** The error for a write that needs format 2 while `members` hold it back. */
+function heldBackError(code: 'LEVEL_TOO_LARGE' | 'LEVEL_NOT_SUPPORTED', members: readonly NodeId[]): LevelError {
+  const what = code === 'LEVEL_TOO_LARGE' ? 'a write above limits.commandBytes' : 'ttlMs'
+  const who = members.map((id) => `'${id}'`).join(', ')
+  const text = `${what} needs the state's format 2, which is held back by ${who}`
+  const advice = 'start or upgrade that member and remove its option maxVersion, then try again'
+  return new LevelError(code, `${text}: ${advice}`, { retryable: true })
 }

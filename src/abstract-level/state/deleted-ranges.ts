@@ -1,7 +1,7 @@
 // Records where keys were deleted, as a bounded number of key ranges, and chooses the range that is worth compacting.
 // LevelDB keeps a deleted value and its deletion marker (tombstone) until a compaction brings them together, and starts
 // compactions only in response to further writes. This file does no I/O.
-import { contains, type Range } from '../keys.js'
+import { commonPrefixLength, contains, type Range } from '../keys.js'
 import { isIntact, seal, type Sealed, valueOf, VALUES } from './records.js'
 
 /** The LevelDB keys from `first` to `last`, inclusive. */
@@ -160,10 +160,4 @@ function joined(
       }
   }
   return result
-}
-
-function commonPrefixLength(one: string, other: string): number {
-  let length = 0
-  while (length < one.length && one[length] === other[length]) length += 1
-  return length
 }

@@ -3,6 +3,7 @@ import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext } from '../../node/disks/open-context.js'
+import { hostListeners } from '../../node/layer-access.js'
 import { callHook } from '../../node/platform/hook-memo.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
@@ -15,17 +16,12 @@ import type {
   LevelTransaction,
   TransactionDatabase,
 } from '../types.js'
-import {
-  type Conflicts,
-  decodeBatches,
-  fingerprint,
-  hasPuts,
-  isWriteCommand,
-  type Pair,
-  type WriteCommand,
-} from '../write-command.js'
+import { decodeCommand, hasPuts, isWriteCommand } from '../write-command.js'
+import { applyWrite } from './apply-write.js'
+import { Draft } from './draft.js'
 import { LevelDatabases } from './level-databases.js'
 import { LevelStore, type LevelStoreOptions } from './level-store.js'
+import { Maintenance } from './maintenance.js'
 import { OutsideReads, recordingDisk } from './outside-reads.js'
 import { Transaction } from './transaction.js'
 import { TypedDatabase } from './typed-database.js'
@@ -87,6 +83,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
     this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
     storeOfState.set(this, this.#store)
+    hostListeners.set(this, (host) => void Maintenance.of(this.#store, host))
     const disk = recordingDisk(this.#store)
     let reportApply: (() => void) | undefined
     this.disk = {
@@ -143,13 +140,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   /** Returns statistics for this process: its open iterators and snapshots, and how many of its calls were refused. */
   stats(): LevelStateStats {
-    return { ...this.#store.viewUsage, ...this.#store.refusals }
+    const { viewUsage, refusals, catalog } = this.#store
+    return { ...viewUsage, ...refusals, format: catalog.format, uploads: catalog.header?.uploads.length ?? 0 }
   }
 
   /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */
   beforePropose(command: Command, context: { readonly version: number }): unknown {
     // Keep a command that can't be applied out of the log, because applying it would stop every node.
-    if (isWriteCommand(command)) decodeBatches(command)
+    if (isWriteCommand(command)) decodeCommand(command)
     else if (this.execute === undefined)
       refuse(
         'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',
@@ -163,7 +161,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   /** The node calls this while the disks are short of space. Subclasses implement `commandAddsData` instead. */
   addsData(command: Command): boolean {
-    return isWriteCommand(command) ? decodeBatches(command).some(hasPuts) : this.commandAddsData?.(command) !== false
+    if (isWriteCommand(command)) return decodeCommand(command).batches.some(hasPuts)
+    return this.commandAddsData?.(command) !== false
   }
 
   /** Returns a hash of all writes so far, which the node uses to compare replicas. */
@@ -207,20 +206,21 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   }
 
   #attempt(command: Command, context: ApplyContext, opening: object | null): Result | Promise<Result> {
-    const transaction = new Transaction(this.#store)
+    const draft = new Draft(this.#store, context)
+    const transaction = new Transaction(this.#store, draft)
     const succeed = (result: Result): Result => {
-      const writes = transaction.end()
+      transaction.end()
       // Discard the writes if the state was closed while `execute` ran, because the restarted node applies the entry
       // again.
       if (this.#store.opening !== opening) throw notOpenError()
-      this.#store.write(context.index, writes)
+      this.#store.write(draft)
       return result
     }
     const fail = (error: unknown): never => transaction.abort(error)
     let result: Result | Promise<Result>
     try {
       result = isWriteCommand(command)
-        ? (applyBatches(command, transaction) as Result)
+        ? (applyWrite(decodeCommand(command), draft, this.#store.summary) as Result)
         : this.#execute(command, transaction, context)
     } catch (error) {
       return fail(error)
@@ -240,18 +240,4 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       context,
     )
   }
-}
-
-function applyBatches(command: WriteCommand, transaction: Transaction): Conflicts {
-  const fails = ([key, expected]: Pair): boolean => {
-    const found = fingerprint(transaction.get(key))
-    return found === null || expected === null ? found !== expected : !found.equals(expected)
-  }
-  const conflicts: [number, number][] = []
-  decodeBatches(command).forEach(({ conditions, writes }, at) => {
-    const failed = conditions.findIndex(fails)
-    if (failed !== -1) conflicts.push([at, failed])
-    else for (const [key, value] of writes) transaction.set(key, value)
-  })
-  return conflicts
 }

@@ -1,7 +1,6 @@
 // Stores the keys and values of a LevelState, and implements `StateDisk`. Writes are buffered. Each commit stores them
 // in one batch, together with the node's record of that commit (the receipt). A restore fills a new database, which
 // becomes the current one at the next commit.
-import type { LogIndex } from '../../core/types.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
@@ -10,12 +9,17 @@ import { readAhead } from '../../stores/files/read-ahead.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
 import { fromReadError, isShortage, notOpenError } from '../errors.js'
-import { ALL_KEYS, type Range } from '../keys.js'
+import { ALL_KEYS, databaseOf, type Range } from '../keys.js'
 import { failRestore, loadSnapshot } from './bulk-load.js'
-import { ChangeLog, type Writes } from './change-log.js'
+import { Catalog } from './catalog.js'
+import { ChangeLog } from './change-log.js'
 import type { Database, Databases, LevelOpenContext, Operation } from './database.js'
 import { DELETED_RANGES_KEY, type Span } from './deleted-ranges.js'
+import type { Draft } from './draft.js'
+import { readValue, type Value } from './extended-values.js'
 import { Generations } from './generations.js'
+import { recordChanges } from './history.js'
+import { hasOverlays, MergedView } from './merged-view.js'
 import type { Direction } from './pinned-scan.js'
 import {
   addRecords,
@@ -34,6 +38,7 @@ import {
 } from './records.js'
 import { Scrubber } from './scrubber.js'
 import { encodeSnapshot } from './snapshot-format.js'
+import { CHUNKS, EXTENDED } from './system-keys.js'
 import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
@@ -49,6 +54,7 @@ interface Opened {
   readonly databases: Databases
   readonly reportCorruption: StateOpenContext['reportCorruption']
   readonly log: ProgressLog
+  readonly reportBuffered: (sizeBytes: number) => void
   database: VersionedDatabase
   /** The database that holds the last commit. After a restore, it is the old database until the next commit. */
   committed: VersionedDatabase
@@ -61,6 +67,11 @@ interface Opened {
 
 export class LevelStore {
   readonly changes: ChangeLog
+  catalog: Catalog = new Catalog()
+  /** The timestamp of the last entry that was applied since the store was constructed. */
+  logTime = 0
+  /** Called when the store has been opened, restored or closed. */
+  onReset: () => void = ignore
   /** The calls of this process that were refused, by cause. */
   readonly refusals: Record<'overloads' | 'conflicts' | 'feedGaps', number> = {
     overloads: 0,
@@ -101,21 +112,36 @@ export class LevelStore {
     return { openViews: this.#views.count, viewBytes: this.#views.bytesBesides(buffersOf(this.#opened?.layers ?? [])) }
   }
 
-  /** Applies the writes of one log entry. */
-  write(index: LogIndex, writes: Writes): void {
-    if (writes.size === 0) return
-    const [{ buffer }] = this.#required().layers
-    let { hash } = this.#summary
-    for (const [key, sealed] of writes) {
-      buffer.set(key, sealed)
-      hash = nextHash(hash, key, sealed)
-    }
-    this.#summary = { hash, index }
-    this.changes.add(this.#summary, writes)
+  log(fields: object, message: string): void {
+    this.#opened?.log(fields, message)
   }
 
-  /** Reads a key synchronously. @throws LevelError */
-  getSync(key: string): Sealed | undefined {
+  /** Makes the writes of one log entry take effect. If it throws, none has. @throws LevelError */
+  write(draft: Draft): void {
+    const { layers, reportBuffered } = this.#required()
+    const { changes, upload } = draft
+    const { summary, databases } = summarize(draft, this.#summary)
+    if (!draft.catalog.isPlain) recordChanges(draft, databases, summary)
+    draft.finish()
+    const [{ buffer }] = layers
+    const bufferedBytes = buffer.sizeBytes
+    for (const [key, sealed] of draft.records) buffer.set(key, sealed)
+    if (draft.records !== changes) reportBuffered(buffer.sizeBytes - bufferedBytes)
+    if (draft.catalog.format !== this.catalog.format)
+      this.log({ format: draft.catalog.format }, 'LevelState upgraded its format, which earlier releases refuse')
+    this.catalog = draft.catalog.publish()
+    this.logTime = draft.timestamp
+    this.#summary = summary
+    if (databases.length > 0) this.changes.add(summary, databases, upload === null ? changes : null)
+  }
+
+  /** Reads a key's value synchronously. @throws LevelError */
+  getSync(key: string): Value | undefined {
+    return readValue(key, this.catalog, (each) => this.readRecord(each))
+  }
+
+  /** Reads one record synchronously, whatever the overlays say. @throws LevelError */
+  readRecord(key: string): Sealed | undefined {
     const opened = this.#required()
     try {
       return lookUpSync(opened.database, opened.layers, key)
@@ -129,9 +155,13 @@ export class LevelStore {
    * may return later values.
    * @throws LevelError
    */
-  getMany(keys: readonly string[]): Promise<(Sealed | undefined)[]> {
+  getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
     return retryOnExhaustion(async () => {
       const opened = this.#required()
+      if (hasOverlays(this.catalog, keys)) {
+        const view = this.#merged()
+        return await view.getMany(keys).finally(() => view.close())
+      }
       try {
         return await lookUpMany(opened.database, opened.layers, keys)
       } catch (error) {
@@ -140,10 +170,10 @@ export class LevelStore {
     }, isShortage)
   }
 
-  /** Like `view`, but fails if the limits on open views are reached. @throws LevelError */
-  clientView(scan?: Direction): View {
+  /** Returns a view for an application, unless the limits on open views are reached. @throws LevelError */
+  clientView(scan?: Direction): MergedView {
     const refusal = this.#views.refusal(buffersOf(this.#required().layers))
-    if (refusal === null) return this.view(scan)
+    if (refusal === null) return this.#merged(scan)
     this.refusals.overloads += 1
     throw refusal
   }
@@ -177,11 +207,9 @@ export class LevelStore {
     const { tables } = opened.database.database
     if (tables === undefined) return 0
     try {
-      const [values, witnesses] = await Promise.all([
-        tables.sizeOf(VALUES + gte, VALUES + lt),
-        tables.sizeOf(WITNESSES + gte, WITNESSES + lt),
-      ])
-      return values + witnesses
+      const prefixes = this.#tablesOf(gte).flatMap((table) => [VALUES + table, WITNESSES + table])
+      const sizes = await Promise.all(prefixes.map((prefix) => tables.sizeOf(prefix + gte, prefix + lt)))
+      return sizes.reduce((sum, size) => sum + size)
     } catch (error) {
       throw this.#failure(opened, error)
     }
@@ -195,7 +223,11 @@ export class LevelStore {
     while (opened === this.#opened && opened.layers.some(({ buffer }) => buffers.includes(buffer)))
       await new Promise<void>((resolve) => opened.commitWaiters.push(resolve))
     try {
-      if (first <= last) await database.compactor?.compact({ first: VALUES + first, last: VALUES + last })
+      for (const table of first <= last ? this.#tablesOf(first) : []) {
+        // The key of a chunk continues after the key of its value.
+        const end = table === CHUNKS ? last + ALL_KEYS.lt : last
+        await database.compactor?.compact({ first: VALUES + table + first, last: VALUES + table + end })
+      }
     } catch (error) {
       // A restore has replaced the database with one that holds no deleted data.
       if (database === opened.database) throw this.#failure(opened, error)
@@ -205,7 +237,7 @@ export class LevelStore {
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const view = this.view(ALL_KEYS)
     try {
-      yield* encodeSnapshot(readAhead(view.pages(ALL_KEYS), 1), this.#summary)
+      yield* encodeSnapshot(readAhead(view.pages(ALL_KEYS), 1), this.#summary, this.catalog.format)
     } finally {
       view.close()
     }
@@ -215,7 +247,9 @@ export class LevelStore {
     const opened = this.#required()
     const next = this.#hold(await opened.databases.openNext().catch(failRestore), opened)
     try {
-      this.#summary = await loadSnapshot(next.database, chunks)
+      const summary = await loadSnapshot(next.database, chunks)
+      this.catalog = await retryOnExhaustion(() => Catalog.load(next), lacksFiles).catch(failRestore)
+      this.#summary = summary
     } catch (error) {
       this.#generations.release(next)
       throw error
@@ -225,11 +259,11 @@ export class LevelStore {
     opened.layers = [{ buffer: new WriteBuffer() }]
     opened.receiptKeys = []
     this.#startScrubber(opened)
-    this.changes.reset(this.#summary)
+    this.#reset()
   }
 
   async #open(context: LevelOpenContext): Promise<Uint8Array[]> {
-    const { reportCorruption, logProgress: log = ignore } = context
+    const { reportCorruption, logProgress: log = ignore, reportBuffered = ignore } = context
     const databases = context.simulatedDatabases?.() ?? this.#databasesIn(context.folder, context.reserveBytes)
     const database = this.#hold(await databases.openCurrent(log), { databases, log })
     const { reader } = database.database
@@ -241,12 +275,14 @@ export class LevelStore {
     const receipts = records.filter(([key]) => key >= RECEIPTS.gte && key < RECEIPTS.lt)
     if ((summary === undefined) !== (receipts.length === 0)) throw corruptionError()
     this.#summary = summary === undefined ? { hash: 0, index: 0 } : decodeSummary(summary)
+    this.catalog = await retryOnExhaustion(() => Catalog.load(database), lacksFiles)
     const layers = [{ buffer: new WriteBuffer() }] as const
     const receiptKeys = receipts.map(([key]) => key)
     const opened = {
       databases,
       reportCorruption,
       log,
+      reportBuffered,
       database,
       committed: database,
       layers,
@@ -256,7 +292,7 @@ export class LevelStore {
     this.#opened = opened
     database.compactor?.resume(records.find(([key]) => key === DELETED_RANGES_KEY)?.[1])
     this.#startScrubber(opened)
-    this.changes.reset(this.#summary)
+    this.#reset()
     return receipts.map(([, receipt]) => receipt)
   }
 
@@ -274,7 +310,7 @@ export class LevelStore {
     opened.receiptKeys = [...receiptKeys.filter((key) => key > lastExpendable), receiptKey(index)]
     operations.push(fencedOperation(receiptKey(index)))
     operations.push({ type: 'put', key: receiptKey(index), value: Buffer.from(receipt) })
-    operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary) })
+    operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary, this.catalog.format) })
     await database.commit(operations, stored.buffer.keys())
     opened.layers = [next]
     for (const resolve of opened.commitWaiters.splice(0)) resolve()
@@ -288,8 +324,22 @@ export class LevelStore {
     for (const resolve of this.#opened?.commitWaiters ?? []) resolve()
     this.#scrubber?.stop()
     this.#opened = null
-    this.changes.reset(this.#summary)
+    this.#reset()
     await this.#generations.close()
+  }
+
+  #reset(): void {
+    this.changes.reset(this.#summary)
+    this.onReset()
+  }
+
+  #merged(scan?: Direction): MergedView {
+    return new MergedView(this.view(scan), this.catalog)
+  }
+
+  /** Returns the prefixes under which a key's database keeps values. */
+  #tablesOf(key: string): readonly string[] {
+    return this.catalog.infoOf(databaseOf(key)).isExtended ? ['', EXTENDED, CHUNKS] : ['']
   }
 
   #hold(database: Database, { databases, log }: Pick<Opened, 'databases' | 'log'>): VersionedDatabase {
@@ -320,4 +370,20 @@ export class LevelStore {
 
 function buffersOf(layers: readonly Layer[]): WriteBuffer[] {
   return layers.map(({ buffer }) => buffer)
+}
+
+/** Returns the state's summary after a draft, and the databases that the draft changes. */
+function summarize({ changes, upload, index }: Draft, before: Summary): { summary: Summary; databases: string[] } {
+  let { hash } = before
+  const databases = new Set<string>()
+  let last = '\0'
+  for (const [key, sealed] of changes) {
+    hash = nextHash(hash, key, sealed)
+    if (!key.startsWith(last)) databases.add((last = databaseOf(key)))
+  }
+  if (upload !== null) {
+    hash = nextHash(hash, String(upload.hash), null)
+    databases.add(upload.database)
+  }
+  return { summary: databases.size === 0 ? before : { hash, index }, databases: [...databases] }
 }

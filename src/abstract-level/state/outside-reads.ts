@@ -3,6 +3,8 @@
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { KeyReader, NodeOpenContext } from '../../node/disks/open-context.js'
 import { asBuffer } from '../encodings.js'
+import { Draft } from './draft.js'
+import { bytesOf } from './extended-values.js'
 import type { LevelStore } from './level-store.js'
 import { Transaction } from './transaction.js'
 
@@ -23,13 +25,17 @@ export class OutsideReads extends Transaction {
   readonly #store: LevelStore
 
   constructor(store: LevelStore) {
-    super(store)
+    super(store, new Draft(store, { index: 0, timestamp: 0 }))
     this.#store = store
   }
 
   override get(key: string): Buffer | undefined {
     const read = readers.get(this.#store)
-    const value = read === undefined ? super.get(key) : read(key, () => super.get(key))
+    const fetch = (): Buffer | undefined => {
+      const found = this.#store.getSync(key)
+      return found && bytesOf(found)
+    }
+    const value = read === undefined ? fetch() : read(key, fetch)
     return value && asBuffer(value)
   }
 }

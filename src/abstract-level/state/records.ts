@@ -26,7 +26,9 @@ export const FENCED_KEY = '\x08'
 /** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 export const NO_KEY = '\x09'
 
-const FORMAT = 1
+/** Format 2 has system keys (see `system-keys.ts`), which an older release would ignore. */
+export type StateFormat = 1 | 2
+
 const CHECKSUM_BYTES = 4
 /**
  * Size of a witness, the second record that verifies a value. It holds the value record's checksum (4 bytes) and size
@@ -116,9 +118,9 @@ export function nextHash(hash: number, key: string, sealed: Sealed | null): numb
   return Math.imul(hash ^ (sealed?.readUInt32BE() ?? ~crc32(key)), FNV_PRIME) >>> 0
 }
 
-export function encodeSummary({ hash, index }: Summary): Sealed {
+export function encodeSummary({ hash, index }: Summary, format: StateFormat = 1): Sealed {
   const bytes = Buffer.alloc(SUMMARY_BYTES)
-  bytes.writeDoubleBE(index, bytes.writeUInt32BE(hash, bytes.writeUInt8(FORMAT)))
+  bytes.writeDoubleBE(index, bytes.writeUInt32BE(hash, bytes.writeUInt8(format)))
   return seal(SUMMARY_KEY, bytes)
 }
 
@@ -126,8 +128,8 @@ export function encodeSummary({ hash, index }: Summary): Sealed {
 export function decodeSummary(sealed: Sealed): Summary {
   if (!isIntact(SUMMARY_KEY, sealed)) throw corruptionError()
   const bytes = valueOf(sealed)
-  if (bytes[0] !== FORMAT) {
-    const text = `the LevelState has format ${bytes[0]}, not ${FORMAT}: start the release that wrote it`
+  if (bytes[0] !== 1 && bytes[0] !== 2) {
+    const text = `the LevelState has format ${bytes[0]}, not 1 or 2: start the release that wrote it`
     throw new RaftError('RAFT_VERSION', text)
   }
   return { hash: bytes.readUInt32BE(1), index: bytes.readDoubleBE(5) }

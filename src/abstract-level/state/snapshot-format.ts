@@ -4,7 +4,7 @@
 import { RaftError } from '../../errors.js'
 import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { equalBytes } from '../../values.js'
-import { decodeSummary, encodeSummary, isIntact, type Summary, SUMMARY_KEY } from './records.js'
+import { decodeSummary, encodeSummary, isIntact, type StateFormat, type Summary, SUMMARY_KEY } from './records.js'
 import type { Entry } from './verified-reads.js'
 
 /** The first bytes of a snapshot: "HRSTLEVL" in ASCII, and the format number. */
@@ -14,10 +14,11 @@ const HEADER_BYTES = 8
 export async function* encodeSnapshot(
   pages: AsyncIterable<readonly Entry[]>,
   summary: Summary,
+  format: StateFormat = 1,
 ): AsyncGenerator<Uint8Array> {
   yield MAGIC.slice()
   for await (const page of pages) yield encodeRecords(page)
-  yield encodeRecords([[SUMMARY_KEY, encodeSummary(summary)]])
+  yield encodeRecords([[SUMMARY_KEY, encodeSummary(summary, format)]])
 }
 
 /**

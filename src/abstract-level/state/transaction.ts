@@ -4,11 +4,10 @@ import { refuse, show } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isError } from '../../values.js'
 import { type Range, splitKey } from '../keys.js'
-import type { Writes } from './change-log.js'
+import type { Draft } from './draft.js'
+import { bytesOf, readValue } from './extended-values.js'
 import type { LevelStore } from './level-store.js'
-import { seal, type Sealed, valueOf } from './records.js'
-import type { Entry } from './verified-reads.js'
-import { WriteBuffer } from './write-buffer.js'
+import { MergedView, type ValueEntry } from './merged-view.js'
 
 /**
  * Maps a store to a function that is notified of each missing `await`. Only the test tools set it. What `execute` left
@@ -23,38 +22,39 @@ const AWAIT_ADVICE = 'an `await` is missing. Await each `entries()`, and each fu
 
 export class Transaction {
   readonly #store: LevelStore
-  readonly #writes = new Map<string, Sealed | null>()
-  /** The transaction's writes in sorted form; null until the first range read needs them. */
-  #buffer: WriteBuffer | null = null
+  readonly #draft: Draft
   #failure: { readonly error: unknown } | null = null
   /** The ranges that are being read. */
   readonly #reading = new Set<Range>()
   #stage: 'active' | 'returned' | 'failed' = 'active'
 
-  constructor(store: LevelStore) {
+  constructor(store: LevelStore, draft: Draft) {
     this.#store = store
+    this.#draft = draft
   }
 
   /** Returns a key's value, including this transaction's writes. The caller must not modify the result. */
   get(key: string): Buffer | undefined {
     if (!this.#isActive(key, 'read') && this.#store.opening === null) return undefined
     try {
-      const sealed = this.#writes.has(key) ? this.#writes.get(key) : this.#store.getSync(key)
-      return sealed === undefined || sealed === null ? undefined : valueOf(sealed)
+      const value = readValue(key, this.#draft.catalog, this.#draft.read)
+      return value && bytesOf(value)
     } catch (error) {
       return this.#fail(error)
     }
   }
 
   /** Records a write in the transaction. @param value - null deletes the key */
-  set(key: string, value: Uint8Array | null): void {
+  set(key: string, value: Buffer | null): void {
     if (!this.#isActive(key, 'wrote to')) return
-    const sealed = value === null ? null : seal(key, value)
-    this.#writes.set(key, sealed)
-    this.#buffer?.set(key, sealed)
+    try {
+      this.#draft.write([key, value])
+    } catch (error) {
+      this.#fail(error)
+    }
   }
 
-  entries(range: Range, limit: number): Promise<readonly Entry[]> {
+  entries(range: Range, limit: number): Promise<readonly ValueEntry[]> {
     if (!this.#isActive(range.gte, 'read')) return new Promise(ignore)
     this.#reading.add(range)
     const entries = this.#read(range, limit)
@@ -69,17 +69,16 @@ export class Transaction {
   }
 
   /**
-   * Ends the transaction after its command has returned, and returns its writes.
+   * Ends the transaction after its command has returned.
    * @throws the error of a failed read, even if the application caught it. The same read succeeded on the other nodes,
    * so continuing would make the replicas diverge.
    */
-  end(): Writes {
+  end(): void {
     this.#stage = this.#failure === null ? 'returned' : 'failed'
     if (this.#failure !== null) throw this.#failure.error
     // Don't throw, because the entry is committed: a program that never needed the read could not replay its log.
     const [unread] = this.#reading
     if (unread !== undefined) this.#report(`\`execute\` returned while it was reading ${nameOf(unread.gte)}`)
-    return this.#writes
   }
 
   /**
@@ -96,14 +95,10 @@ export class Transaction {
     throw new TypeError(`${error.message} (${hint})`, { cause: error })
   }
 
-  async #read(range: Range, limit: number): Promise<readonly Entry[]> {
-    if (this.#buffer === null) {
-      this.#buffer = new WriteBuffer()
-      for (const [key, sealed] of this.#writes) this.#buffer.set(key, sealed)
-    }
-    const view = this.#store.view(range, this.#buffer)
+  async #read(range: Range, limit: number): Promise<readonly ValueEntry[]> {
+    const view = new MergedView(this.#draft.view(range), this.#draft.catalog)
     try {
-      const pages: (readonly Entry[])[] = []
+      const pages: (readonly ValueEntry[])[] = []
       for await (const page of view.pages(range, limit)) pages.push(page)
       return pages.flat()
     } finally {

@@ -3,7 +3,7 @@ import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { asBuffer, type Coder, coderOf } from '../encodings.js'
 import { KeySpace } from '../keys.js'
 import type { DatabaseEncodings, EntriesOptions, TransactionDatabase } from '../types.js'
-import { valueOf } from './records.js'
+import { bytesOf } from './extended-values.js'
 import type { Transaction } from './transaction.js'
 
 const RANGE_KEYS = ['gt', 'gte', 'lt', 'lte', 'reverse', 'limit']
@@ -47,7 +47,7 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
     const entries = await this.#transaction.entries(this.#space.rangeOf({ gt, gte, lt, lte, reverse }), limit)
     return entries.map(([key, sealed]) => [
       this.#keys.decode(this.#space.bytesOf(key)),
-      this.#values.decode(Buffer.from(valueOf(sealed))),
+      this.#values.decode(Buffer.from(bytesOf(sealed))),
     ])
   }
 

@@ -174,7 +174,7 @@ export function withChanges(page: Page, changes: ReadonlyMap<string, Sealed | nu
   return { entries: [...merged].sort(([one], [other]) => (one < other ? -sign : sign)), range: page.range }
 }
 
-export function sizeOf(entries: readonly Entry[]): number {
+export function sizeOf(entries: readonly (readonly [key: string, value: { readonly length: number }])[]): number {
   return entries.reduce((sum, [key, { length }]) => sum + key.length + length, 0)
 }
 

@@ -149,8 +149,8 @@ describe('a command of a LevelState', () => {
   ])('a LevelState command %s, even if the command caught the error', async (_, reason, outcome) => {
     const driver = await Driver.open(new Scripted())
     const store = storeOfState.get(driver.state)!
-    store.getSync = () => {
-      delete (store as Partial<typeof store>).getSync
+    store.readRecord = () => {
+      delete (store as Partial<typeof store>).readRecord
       const cause = Object.assign(new Error(`IO error: 000005.ldb: ${reason}`), { code: 'LEVEL_IO_ERROR' })
       throw new LevelError('LEVEL_IO_ERROR', 'failed', { cause })
     }
@@ -178,7 +178,7 @@ describe('a command of a LevelState', () => {
     expect(propose(new LevelState(), { $level: Uint8Array.of(1, 0, 0) })).toThrow(/malformed/)
     const summaryKey = Buffer.from('0100000000000000010000000101ffffffff', 'hex')
     expect(propose(new LevelState(), { $level: summaryKey })).toThrow(/a key has no database/)
-    expect(propose(new LevelState(), { $level: Uint8Array.of(2) })).toThrow(/format 2/)
+    expect(propose(new LevelState(), { $level: Uint8Array.of(3) })).toThrow(/format 3/)
     expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
   })
@@ -222,7 +222,7 @@ describe('a LevelState', () => {
   it("a LevelState copies a small change out of Node's buffer pool, so that its change feed doesn't keep a whole pool slab alive (H96)", async () => {
     const driver = await Driver.open()
     await driver.level().put('key', 'value')
-    const { bytes } = storeOfState.get(driver.state)!.changes.firstAfter(0)!
+    const bytes = storeOfState.get(driver.state)!.changes.firstAfter(0, 'db\0')!.bytes!
     expect(bytes.buffer.byteLength).toBe(bytes.length)
   })
 

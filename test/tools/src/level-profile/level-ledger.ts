@@ -2,7 +2,7 @@
 // each log index come from replaying the log on an independent model, never from the LevelState under test.
 import {
   type Batch,
-  decodeBatches,
+  decodeCommand,
   isWriteCommand,
   type WriteCommand,
 } from '../../../../dist/abstract-level/write-command.js'
@@ -109,7 +109,9 @@ export class LevelLedger {
         'applied-in-order',
         `one node applied the command at ${index}, and another skipped it`,
       )
-    const inputs = isWriteCommand(command) ? decodeBatches(command).map((batch) => this.#writeOf(batch)) : [command]
+    const inputs = isWriteCommand(command)
+      ? decodeCommand(command).batches.map((batch) => this.#writeOf(batch))
+      : [command]
     if (inputs.length > 1) this.#world.coverage.count('level.sharedEntry')
     const outputs = inputs.map((input) => this.#replay(index, input))
     this.#outputs.set(index, outputs)

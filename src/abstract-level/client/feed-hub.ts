@@ -1,0 +1,141 @@
+// Serves all feeds of one database that have caught up. It decodes each change once, and passes it only to the feeds
+// whose range it touches. A feed that doesn't keep up is detached, and reads at its own pace until it has caught up again.
+import type { LogIndex } from '../../core/types.js'
+import { Queue } from '../../node/platform/queue.js'
+import type { Range } from '../keys.js'
+import { WRITE_OVERHEAD_BYTES } from '../limits.js'
+import type { LevelStore } from '../state/level-store.js'
+import type { Summary } from '../state/records.js'
+import type { Pair } from '../write-command.js'
+import { ChangeReader, type StoredChange } from './change-reader.js'
+import { cursorOf } from './cursor.js'
+import { RangeIndex } from './range-index.js'
+
+/** A feed is detached when its unread changes keep this much memory. */
+const MAX_QUEUED_BYTES = 1024 * 1024
+
+/** The writes of a change that are in a feed's range. */
+export interface Match {
+  readonly change: StoredChange
+  readonly writes: Pair[]
+}
+
+/** A feed's place in a hub. */
+export class Subscription {
+  readonly range: Range
+  /** Changes up to this index are not for the feed. Once it is detached, this is where it must continue. */
+  position: LogIndex
+  isAttached = true
+  readonly #wake: () => void
+  readonly #matches = new Queue<Match>()
+  #queuedBytes = 0
+
+  constructor(range: Range, position: LogIndex, wake: () => void) {
+    this.range = range
+    this.position = position
+    this.#wake = wake
+  }
+
+  /** Returns false if the queue is full. */
+  offer(match: Match): boolean {
+    if (this.#queuedBytes >= MAX_QUEUED_BYTES) return false
+    this.#matches.push(match)
+    this.#queuedBytes += WRITE_OVERHEAD_BYTES + match.change.sizeBytes
+    this.#wake()
+    return true
+  }
+
+  take(): Match | undefined {
+    const match = this.#matches.shift()
+    if (match !== undefined) this.#queuedBytes -= WRITE_OVERHEAD_BYTES + match.change.sizeBytes
+    return match
+  }
+
+  detach(position: LogIndex): void {
+    this.position = Math.max(this.position, position)
+    this.isAttached = false
+    this.#wake()
+  }
+}
+
+const hubs = new WeakMap<LevelStore, Map<string, FeedHub>>()
+
+export class FeedHub {
+  readonly #store: LevelStore
+  readonly #database: string
+  readonly #subscriptions = new RangeIndex<Subscription>()
+  /** Whether the database has changes that the feeds haven't been given yet. */
+  #isBehind = false
+
+  private constructor(store: LevelStore, database: string) {
+    this.#store = store
+    this.#database = database
+  }
+
+  /** Attaches a feed that has read every change that this node has applied. */
+  static attach(store: LevelStore, database: string, subscription: Subscription): FeedHub {
+    const all = hubs.get(store) ?? new Map<string, FeedHub>()
+    const hub = all.get(database) ?? new FeedHub(store, database)
+    hubs.set(store, all.set(database, hub))
+    hub.#subscriptions.add(subscription)
+    store.changes.listeners.set(database, (previous) => hub.#wake(previous))
+    return hub
+  }
+
+  /** The cursor up to which the attached feeds have been served; null while a change is on its way to them. */
+  get progress(): { readonly index: LogIndex; readonly cursor: string } | null {
+    if (this.#isBehind) return null
+    const { summary, catalog } = this.#store
+    return { index: summary.index, cursor: cursorOf(summary, catalog.infoOf(this.#database).history?.head) }
+  }
+
+  remove(subscription: Subscription): void {
+    this.#subscriptions.delete(subscription)
+    const all = hubs.get(this.#store)
+    if (!this.#subscriptions.isEmpty || all?.get(this.#database) !== this) return
+    all.delete(this.#database)
+    this.#store.changes.listeners.delete(this.#database)
+  }
+
+  #wake(previous: Summary): void {
+    if (this.#isBehind) return
+    this.#isBehind = true
+    void Promise.resolve().then(() => this.#run(previous.index))
+  }
+
+  async #run(from: LogIndex): Promise<void> {
+    const reader = new ChangeReader(this.#store, this.#database, from)
+    let served = from
+    try {
+      for (; !this.#subscriptions.isEmpty && !reader.isAtHead(); served = reader.position)
+        await this.#serve(reader, served)
+    } catch {
+      // Each feed continues by itself, and so reports the error if it affects that feed.
+      for (const subscription of this.#subscriptions.all()) this.#detach(subscription, served)
+    }
+    this.#isBehind = false
+  }
+
+  async #serve(reader: ChangeReader, served: LogIndex): Promise<void> {
+    const change = await reader.next()
+    const wanting = (key: string): Subscription[] =>
+      this.#subscriptions.matching(key).filter(({ position }) => position < change.index)
+    const matched = new Map<Subscription, Pair[]>()
+    for await (const slice of reader.slicesOf(change, (key) => wanting(key).length > 0)) {
+      for (const pair of slice) {
+        for (const subscription of wanting(pair[0])) {
+          const writes = matched.get(subscription)
+          if (writes === undefined) matched.set(subscription, [pair])
+          else writes.push(pair)
+        }
+      }
+    }
+    for (const [subscription, writes] of matched)
+      if (!subscription.offer({ change, writes })) this.#detach(subscription, served)
+  }
+
+  #detach(subscription: Subscription, position: LogIndex): void {
+    this.remove(subscription)
+    subscription.detach(position)
+  }
+}

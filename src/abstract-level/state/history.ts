@@ -1,0 +1,109 @@
+// Keeps the changes of a watched database in the state, so that every member has them, also after a restart or a snapshot.
+// Each change is stored under the index of the previous one, so the oldest can be found without a range read.
+//   record: previous hash (4), index (binary64), hash (4), then a batch, or else an upload's id, part count and size
+import type { LogIndex } from '../../core/types.js'
+import { databaseOf } from '../keys.js'
+import { encodeBatch, type Pair } from '../write-command.js'
+import type { History, Upload } from './catalog.js'
+import type { Draft } from './draft.js'
+import { corruptionError, type Sealed, type Summary, valueOf } from './records.js'
+import { historyKey, partKey } from './system-keys.js'
+
+const HEADER_BYTES = 17
+/** Approximate size of the key and the witness of a record. */
+const OVERHEAD_BYTES = 64
+/** A write evicts at most this many changes. Ticks evict the rest. */
+const EVICTIONS_PER_WRITE = 8
+
+export type RecordedUpload = Pick<Upload, 'id' | 'partCount' | 'sizeBytes'>
+
+export interface HistoryRecord extends Summary {
+  readonly previousHash: number
+  /** A batch with sealed values, or the upload whose parts hold the writes. */
+  readonly content: Buffer | RecordedUpload
+  /** What the change counts toward the retention. */
+  readonly sizeBytes: number
+}
+
+export function decodeHistoryRecord(sealed: Sealed): HistoryRecord {
+  const bytes = valueOf(sealed)
+  const body = bytes.subarray(HEADER_BYTES)
+  const upload = bytes[HEADER_BYTES - 1] === 1 ? (JSON.parse(body.toString()) as RecordedUpload) : undefined
+  return {
+    previousHash: bytes.readUInt32BE(0),
+    index: bytes.readDoubleBE(4),
+    hash: bytes.readUInt32BE(12),
+    content: upload ?? body,
+    sizeBytes: OVERHEAD_BYTES + bytes.length + (upload?.sizeBytes ?? 0),
+  }
+}
+
+/** Starts a database's history at `position`, or changes its size. */
+export function retain(draft: Draft, database: string, retentionBytes: number, position: Summary): void {
+  const { history } = draft.catalog.infoOf(database)
+  const empty = { sizeBytes: 0, oldestBytes: 0, floor: position.index, head: position }
+  if (history !== null || retentionBytes > 0) trim(draft, database, { ...(history ?? empty), retentionBytes })
+}
+
+/** Appends the draft's changes, which lead to `position`, to the histories of their databases. */
+export function recordChanges(draft: Draft, databases: readonly string[], position: Summary): void {
+  for (const database of databases) {
+    const { history } = draft.catalog.infoOf(database)
+    if (history === null) continue
+    const { head } = history
+    const { upload } = draft
+    const header = Buffer.allocUnsafe(HEADER_BYTES)
+    header.writeUInt32BE(position.hash, header.writeDoubleBE(position.index, header.writeUInt32BE(head.hash)))
+    header[HEADER_BYTES - 1] = upload === null ? 0 : 1
+    const body =
+      upload === null
+        ? encodeBatch({ conditions: [], writes: changesOf(draft, database, databases.length === 1) })
+        : Buffer.from(JSON.stringify({ id: upload.id, partCount: upload.partCount, sizeBytes: upload.sizeBytes }))
+    draft.set(historyKey(database, head.index), Buffer.concat([header, body]))
+    const sizeBytes = history.sizeBytes + OVERHEAD_BYTES + HEADER_BYTES + body.length + (upload?.sizeBytes ?? 0)
+    trim(draft, database, { ...history, sizeBytes, head: position })
+  }
+}
+
+/**
+ * Stores a database's history, after evicting changes that have `retentionBytes` of newer ones. A history of size 0
+ * ends once it is empty.
+ */
+export function trim(draft: Draft, database: string, history: History, maxCount: number = EVICTIONS_PER_WRITE): void {
+  const { retentionBytes, head } = history
+  let { sizeBytes, oldestBytes, floor } = history
+  const isTooLong = (): boolean => floor < head.index && sizeBytes - oldestBytes >= retentionBytes
+  for (let [count, readBytes] = [0, 0]; isTooLong() && count < maxCount && readBytes < 2 ** 20; count += 1) {
+    const sealed = draft.read(historyKey(database, floor)) ?? failMissing()
+    const oldest = decodeHistoryRecord(sealed)
+    readBytes += sealed.length
+    oldestBytes = oldest.sizeBytes
+    if (!isTooLong()) break
+    evict(draft, { database, previous: floor }, oldest)
+    sizeBytes -= oldestBytes
+    oldestBytes = 0
+    floor = oldest.index
+  }
+  const hasEnded = retentionBytes === 0 && floor === head.index
+  draft.updateDatabase(database, { history: hasEnded ? null : { retentionBytes, sizeBytes, oldestBytes, floor, head } })
+  const { trimming } = draft.header
+  if (trimming.includes(database) === isTooLong()) return
+  draft.updateHeader({ trimming: isTooLong() ? [...trimming, database] : trimming.filter((each) => each !== database) })
+}
+
+export function removeParts(draft: Draft, { id, partCount }: RecordedUpload): void {
+  for (let part = 0; part < partCount; part += 1) draft.set(partKey(id, part), null)
+}
+
+function evict(draft: Draft, at: { database: string; previous: LogIndex }, { content }: HistoryRecord): void {
+  draft.set(historyKey(at.database, at.previous), null)
+  if (!Buffer.isBuffer(content)) removeParts(draft, content)
+}
+
+function changesOf({ changes }: Draft, database: string, isOnly: boolean): readonly Pair[] {
+  return isOnly ? [...changes] : [...changes].filter(([key]) => databaseOf(key) === database)
+}
+
+function failMissing(): never {
+  throw corruptionError()
+}

@@ -1,0 +1,106 @@
+// Proposes the entries that a state needs for itself: the one that moves it to format 2, and the ticks that merge uploads,
+// delete expired keys and trim histories. The leader does so at once. Another member steps in after a delay, because the
+// leader's process may have no way to propose to this state.
+import type { NodeId } from '../../core/types.js'
+import type { Clock } from '../../interfaces/clock.js'
+import { layerAccess, type StateHost } from '../../node/layer-access.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { ignore } from '../../node/platform/promises.js'
+import { systemClock } from '../../node/platform/system-clock.js'
+import type { AnyRaftNode } from '../../node/raft-node.js'
+import { DueTicker } from '../../state-machines/due-ticker.js'
+import { writeCommand } from '../write-command.js'
+import type { LevelStore } from './level-store.js'
+
+/** How long due work may wait before followers propose ticks, and before reads wait for one. */
+const OVERDUE_MS = 1_000
+
+const maintenances = new WeakMap<LevelStore, Maintenance>()
+
+export class Maintenance {
+  readonly #store: LevelStore
+  readonly #host: StateHost
+  readonly #node: AnyRaftNode
+  readonly #clock: Clock
+  #ticker: DueTicker | null = null
+  #ticking: Promise<boolean> | null = null
+  #upgrading: Promise<readonly NodeId[]> | null = null
+
+  private constructor(store: LevelStore, host: StateHost) {
+    this.#store = store
+    this.#host = host
+    this.#node = host.node as AnyRaftNode
+    this.#clock = layerAccess.get(host.node)?.clock ?? systemClock
+  }
+
+  /** Returns the store's maintenance, which runs whenever the store is open. The first host of a node is used. */
+  static of(store: LevelStore, host: StateHost): Maintenance {
+    const existing = maintenances.get(store)
+    if (existing !== undefined && existing.#node === host.node) return existing
+    if (existing !== undefined) existing.#ticker?.stop()
+    const maintenance = new Maintenance(store, host)
+    maintenances.set(store, maintenance)
+    store.onReset = () => maintenance.#restart()
+    maintenance.#restart()
+    return maintenance
+  }
+
+  /** Whether keys should have expired a while ago, as after an outage, so that a read must wait for a tick. */
+  get isOverdue(): boolean {
+    const { nextExpiry, header } = this.#store.catalog
+    if (header === null || nextExpiry === Number.POSITIVE_INFINITY) return false
+    return Math.max(nextExpiry, header.now) + OVERDUE_MS < this.#clock.wallTime()
+  }
+
+  /** Moves the state to format 2, unless members hold that back. Resolves with those members. @throws RaftError */
+  async upgrade(options: CallOptions = {}): Promise<readonly NodeId[]> {
+    // The read brings the state and the configuration up to date.
+    if (this.#store.catalog.header === null) await this.#node.read(ignore, options)
+    if (this.#store.catalog.header !== null) return []
+    this.#upgrading ??= this.#upgrade().finally(() => (this.#upgrading = null))
+    return await this.#upgrading
+  }
+
+  /** Proposes a tick, or joins the one in flight. Resolves with whether more work is due. @throws RaftError */
+  tick(): Promise<boolean> {
+    this.#ticking ??= (this.#host.propose(writeCommand([], { type: 'tick' }) as never) as Promise<boolean>).finally(
+      () => (this.#ticking = null),
+    )
+    return this.#ticking
+  }
+
+  async #upgrade(): Promise<readonly NodeId[]> {
+    const members = (await layerAccess.get(this.#node)?.formatPoll()?.membersBehind()) ?? [this.#node.id]
+    if (this.#store.catalog.header !== null) return []
+    const behind = [...members, ...(this.#host.restarting?.() ?? [])]
+    if (behind.length === 0) await this.tick()
+    return behind
+  }
+
+  #restart(): void {
+    const node = this.#node
+    this.#ticker?.stop()
+    this.#ticker = null
+    if (!this.#store.isOpen || !layerAccess.has(node)) return
+    this.#ticker = new DueTicker({
+      node: { isLeader: true, on: node.on.bind(node), off: node.off.bind(node) } as AnyRaftNode,
+      nextDue: () => this.#nextDue(),
+      logTime: () => this.#store.logTime,
+      tick: () => this.#work(),
+      clock: this.#clock,
+    })
+  }
+
+  #nextDue(): number | null {
+    const { header, nextDue } = this.#store.catalog
+    if (header === null) return layerAccess.get(this.#node)?.formatPoll()?.holdsBack === true ? null : 0
+    if (nextDue === Number.POSITIVE_INFINITY) return null
+    return this.#node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
+  }
+
+  async #work(): Promise<void> {
+    if (this.#store.catalog.header !== null) while (await this.tick());
+    else if ((await this.upgrade()).length > 0)
+      await new Promise<void>((resolve) => this.#clock.schedule(this.#clock.now() + OVERDUE_MS, resolve))
+  }
+}

@@ -1,0 +1,136 @@
+// A point-in-time view as an application sees it: the overlays of a database over its ordinary records, without the keys
+// that have expired, and with chunked values put together. A database without overlays is read directly.
+import { contains, isEmpty, type Range, remainder, successor, through } from '../keys.js'
+import { LEVEL_LIMITS } from '../limits.js'
+import { type Catalog, type DatabaseInfo, type Overlay, parseRecord } from './catalog.js'
+import { assemble, type Found, find, liveRecord, readValue, type Value } from './extended-values.js'
+import type { Sealed, Summary } from './records.js'
+import { CATALOG } from './system-keys.js'
+import type { View } from './view.js'
+
+export type ValueEntry = readonly [key: string, value: Value]
+
+/** One page of a range read: `range` is the part of the requested range that `entries` covers. */
+export interface ValuePage {
+  readonly entries: readonly ValueEntry[]
+  readonly range: Range
+}
+
+export class MergedView {
+  readonly #view: View
+  readonly #catalog: Catalog
+  #users = 1
+
+  constructor(view: View, catalog: Catalog) {
+    this.#view = view
+    this.#catalog = catalog
+  }
+
+  get summary(): Summary {
+    return this.#view.summary
+  }
+
+  /** Resolves with the position of a database's newest change in this view; undefined if it had no history. */
+  async headOf(database: string): Promise<Summary | undefined> {
+    if (this.#catalog.infoOf(database).history === null) return undefined
+    const [sealed] = await this.#view.getMany([CATALOG + database])
+    return sealed && parseRecord<DatabaseInfo>(sealed).history?.head
+  }
+
+  getSync(key: string): Value | undefined {
+    return readValue(key, this.#catalog, (each) => this.#view.getSync(each))
+  }
+
+  getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
+    return hasOverlays(this.#catalog, keys) ? this.#using(() => this.#getMany(keys)) : this.#view.getMany(keys)
+  }
+
+  /** Reads about `count` entries from the start of a range within one database. The page may be empty. */
+  page(range: Range, count: number): Promise<ValuePage> {
+    const overlays = this.#catalog.overlaysOf(range.gte)
+    if (overlays.length === 0) return this.#view.page(range, count)
+    return this.#using(() => this.#page(overlays, range, count))
+  }
+
+  /** As `View.pages`. */
+  async *pages(range: Range, limit: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly ValueEntry[]> {
+    if (this.#catalog.overlaysOf(range.gte).length === 0) return yield* this.#view.pages(range, limit)
+    for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
+      const page = await this.page(left, count)
+      left = remainder(left, page.range)
+      if (page.entries.length > 0) yield page.entries.slice(0, count)
+      count -= page.entries.length
+    }
+  }
+
+  /** Releases the view once the reads in progress have completed. Must be called only once. */
+  close(): void {
+    this.#users -= 1
+    if (this.#users === 0) this.#view.close()
+  }
+
+  async #using<T>(read: () => Promise<T>): Promise<T> {
+    this.#users += 1
+    try {
+      return await read()
+    } finally {
+      this.close()
+    }
+  }
+
+  async #getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
+    const wanted = keys.flatMap((key) => [key, ...this.#catalog.overlaysOf(key).map(({ prefix }) => prefix + key)])
+    const records = new Map((await this.#view.getMany(wanted)).map((sealed, at) => [wanted[at], sealed]))
+    const readChunk = async (key: string): Promise<Sealed | undefined> => (await this.#view.getMany([key]))[0]
+    const values: (Value | undefined)[] = []
+    for (const key of keys) {
+      const found = find(key, this.#catalog, (each) => records.get(each))
+      values.push(await assembled(key, found, readChunk))
+    }
+    return values
+  }
+
+  async #page(overlays: readonly Overlay[], wanted: Range, count: number): Promise<ValuePage> {
+    const { reverse } = wanted
+    const merged = new Map<string, Found>()
+    let range = wanted
+    // Each table may shorten the range that the page covers.
+    for (const overlay of [...overlays, null]) {
+      const prefix = overlay?.prefix ?? ''
+      const page = await this.#view.page({ gte: prefix + range.gte, lt: prefix + range.lt, reverse }, count)
+      range = { gte: page.range.gte.slice(prefix.length), lt: page.range.lt.slice(prefix.length), reverse }
+      for (const [stored, sealed] of page.entries) {
+        const key = stored.slice(prefix.length)
+        if (!merged.has(key)) merged.set(key, overlay === null ? sealed : liveRecord(sealed, overlay, this.#catalog))
+      }
+    }
+    const keys = [...merged.keys()].filter((key) => contains(range, key)).sort()
+    // A view that was opened for a scan can read only pages.
+    const readChunk = async (gte: string): Promise<Sealed | undefined> =>
+      (await this.#view.page({ gte, lt: successor(gte), reverse }, 1)).entries[0]?.[1]
+    const entries: ValueEntry[] = []
+    let sizeBytes = 0
+    for (const key of reverse ? keys.reverse() : keys) {
+      const value = await assembled(key, merged.get(key), readChunk)
+      if (value === undefined) continue
+      entries.push([key, value])
+      sizeBytes += value.length
+      if (sizeBytes >= LEVEL_LIMITS.pageBytes) return { entries, range: through(range, key) }
+    }
+    return { entries, range }
+  }
+}
+
+export function hasOverlays(catalog: Catalog, keys: readonly string[]): boolean {
+  return !catalog.isPlain && keys.some((key) => catalog.overlaysOf(key).length > 0)
+}
+
+async function assembled(
+  key: string,
+  found: Found,
+  readChunk: (key: string) => Promise<Sealed | undefined>,
+): Promise<Value | undefined> {
+  const assembly = assemble(key, found)
+  for (let step = assembly.next(); ; step = assembly.next(await readChunk(step.value)))
+    if (step.done === true) return step.value
+}

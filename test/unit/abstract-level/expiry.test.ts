@@ -1,0 +1,112 @@
+// Keys with `ttlMs`.
+import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+import { describe, expect, it } from 'vitest'
+import { Driver, smallDriver } from '../../support/level-driver.js'
+import { errorOf } from '../../support/test-cluster.js'
+
+class Lister extends LevelState<'list', unknown> {
+  protected override async execute(_: 'list', transaction: LevelTransaction) {
+    const db = transaction.database('db')
+    return [db.get('a'), await db.entries()]
+  }
+}
+
+describe('keys that expire', () => {
+  it('expired keys vanish together for reads and commands, before they are deleted step by step', async () => {
+    const driver = await smallDriver(new Lister())
+    const db = driver.level()
+    const keys = [...'abcdefgh']
+    await db.put('kept', '1')
+    await db.batch(
+      keys.map((key) => ({ type: 'put', key, value: '1' })),
+      { ttlMs: 1_000 },
+    )
+    driver.now += 999
+    await driver.drain()
+    expect(await db.keys().all()).toEqual([...keys, 'kept'])
+    driver.now += 1
+    expect(await driver.apply('list')).toEqual([undefined, [['kept', '1']]])
+    expect([await db.keys().all(), await db.has('h'), await db.get('h')]).toEqual([['kept'], false, undefined])
+    const feed = db.changes()
+    await db.put('kept', '2')
+    await driver.drain()
+    const deleted: string[] = []
+    for await (const { operations } of feed)
+      if (deleted.push(...operations.flatMap(({ type, key }) => (type === 'del' ? key : []))) === keys.length) break
+    expect(deleted).toEqual(keys)
+    expect((await driver.systemKeys()).filter((table) => table !== 'h')).toEqual([])
+  })
+
+  it('put replaces an expiry, update keeps it unless given one, and Infinity removes it', async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    for (const key of ['put', 'renewed', 'updated', 'updated anew', 'updated forever'])
+      await db.put(key, '1', { ttlMs: 1_000 })
+    driver.now += 500
+    await db.put('put', '2')
+    await db.put('renewed', '1', { ttlMs: 1_000 })
+    await db.update('updated', () => '2')
+    await db.update('updated anew', () => '2', { ttlMs: 1_000 })
+    await db.update('updated forever', () => '2', { ttlMs: Number.POSITIVE_INFINITY })
+    driver.now += 500
+    await driver.drain()
+    expect(await db.keys().all()).toEqual(['put', 'renewed', 'updated anew', 'updated forever'])
+    driver.now += 500
+    await driver.drain()
+    expect([await db.keys().all(), await driver.systemKeys()]).toEqual([['put', 'updated forever'], []])
+  })
+
+  it('an update does not undo a renewal that came between its read and its write', async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    await db.put('session', '1', { ttlMs: 1_000 })
+    let calls = 0
+    await db.update('session', async () => {
+      if (++calls === 1) await driver.level().put('session', '1', { ttlMs: 5_000 })
+      return '2'
+    })
+    driver.now += 1_000
+    await driver.drain()
+    expect([calls, await db.get('session')]).toEqual([2, '2'])
+  })
+
+  it('an expiry survives a restart and a snapshot, and that of a large write begins at its commit', async () => {
+    const driver = await smallDriver()
+    driver.beforeProposal = () => (driver.now += 100)
+    await driver.level().put('big', 'x'.repeat(5_000), { ttlMs: 300 })
+    await driver.commit()
+    await driver.reopen()
+    const copy = await Driver.open()
+    await copy.restoreFrom(driver)
+    for (const each of [copy, driver]) {
+      each.now = driver.now + 299
+      await each.drain()
+      expect(await each.level().has('big')).toBe(true)
+      each.now += 1
+      await each.drain()
+      expect([await each.level().has('big'), await each.systemKeys()]).toEqual([false, []])
+    }
+    expect(copy.state.digest().split('@')[0]).toBe(driver.state.digest().split('@')[0])
+  })
+
+  it('a linearizable read after an outage waits for a tick, and so returns no expired key', async () => {
+    const driver = await smallDriver()
+    driver.now = Date.now() - 60_000
+    await driver.level().put('session', '1', { ttlMs: 1_000 })
+    driver.now += 60_000
+    expect(await driver.level().get('session')).toBeUndefined()
+  })
+
+  it('a database without expiring keys stores nothing extra', async () => {
+    const driver = await smallDriver()
+    await driver.level('sessions').put('a', '1', { ttlMs: 1_000 })
+    const before = await driver.systemKeys()
+    await driver.level().put('a', '1')
+    expect([before, await driver.systemKeys()]).toEqual([['e', 't'], before])
+  })
+
+  it.each([0, -1, Number.NaN, '5', 1e15])('ttlMs of %s is refused', async (ttlMs) => {
+    const db = (await smallDriver()).level()
+    expect(await errorOf(db.put('a', '1', { ttlMs } as never))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+})

@@ -1,0 +1,77 @@
+// A LevelState moves to format 2 only once every member accepts it, and real nodes then do its background work.
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
+import { openCluster } from '../../../src/cluster/index.js'
+import { MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { walStorage } from '../../../src/stores/wal/index.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { errorOf } from '../../support/test-cluster.js'
+
+const CALL = { timeoutMs: 20_000 }
+const IDS = ['a', 'b', 'c']
+const LARGE = 'x'.repeat(3_000_000)
+const logger = { debug() {}, info() {}, warn() {}, error() {} }
+
+async function startNodes(optionsOf: (id: string) => object = () => ({})) {
+  const [network, directory] = [new MemoryNetwork(), tempDirectory()]
+  const members = IDS.map((id) => {
+    const machine = new LevelState()
+    const node = new RaftNode({
+      id,
+      bootstrap: IDS.map((each) => ({ id: each, address: each })),
+      stateMachine: machine,
+      logger,
+      transport: network.transport(id),
+      ...walStorage({ directory: join(directory, id) }),
+      ...optionsOf(id),
+    })
+    onTestFinished(() => node.stop({ transferMs: 0 }))
+    return { node, machine }
+  })
+  await Promise.all(members.map(({ node }) => node.start()))
+  await Promise.all(members.map(({ node }) => node.ready(CALL)))
+  return members
+}
+
+describe("a LevelState's format 2", () => {
+  it('maxVersion on one member refuses large and expiring writes, and no others, until it is lifted', async () => {
+    const [a, , c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
+    const db = new ReplicatedLevel(a!, 'db')
+    const refused = [db.put('large', LARGE), db.put('expiring', '', { ttlMs: 1 })].map(errorOf)
+    await db.put('plain', '')
+    const heldBack = { retryable: true, message: expect.stringContaining("held back by 'c'") }
+    expect(await Promise.all(refused)).toMatchObject([
+      { code: 'LEVEL_TOO_LARGE', ...heldBack },
+      { code: 'LEVEL_NOT_SUPPORTED', ...heldBack },
+    ])
+    expect(a!.machine.stats().format).toBe(1)
+    c!.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
+    await expect.poll(() => c!.machine.stats().format, { timeout: CALL.timeoutMs }).toBe(2)
+    await db.put('large', LARGE)
+    expect(await new ReplicatedLevel(c!, 'db').get('large')).toBe(LARGE)
+  })
+
+  it('a member that is down holds the format back', async () => {
+    const [a, , c] = await startNodes()
+    await c!.node.stop()
+    expect((await errorOf(new ReplicatedLevel(a!, 'db').put('large', LARGE))).message).toContain("held back by 'c'")
+  })
+
+  it("a follower merges an upload and expires keys if the leader's process has no database object", async () => {
+    const members = await startNodes()
+    const db = new ReplicatedLevel(members.find(({ node }) => !node.isLeader)!, 'db')
+    const feed = db.changes({ key: 'large' })
+    await db.put('large', LARGE, { ttlMs: 50 })
+    const types = [await feed.next(), await feed.next()].map(({ value }) => value!.operations[0]!.type)
+    expect([types, await db.has('large')]).toEqual([['put', 'del'], false])
+  })
+
+  it('openCluster upgrades the format without any database object', async () => {
+    const data = new LevelState()
+    const transport = new MemoryNetwork().transport('a')
+    const cluster = await openCluster({ directory: tempDirectory(), transport, node: { logger }, states: { data } })
+    onTestFinished(() => cluster.close())
+    await expect.poll(() => data.stats().format, { timeout: CALL.timeoutMs }).toBe(2)
+  })
+})
