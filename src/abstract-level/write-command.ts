@@ -31,6 +31,11 @@ export interface Batch {
   readonly writes: readonly Pair[]
 }
 
+interface Position {
+  readonly index: number
+  readonly hash: number
+}
+
 /** What a command does with its batches. Format 1 is a `write`. */
 export type Action =
   /** Applies the batches. Returns `Conflicts`. */
@@ -45,6 +50,11 @@ export type Action =
   | { readonly type: 'abort'; readonly id: number }
   /** Sets the size of a database's history. Unless `replaces` is set, an existing history keeps its size. */
   | { readonly type: 'retain'; readonly database: string; readonly sizeBytes: number; readonly replaces: boolean }
+  /**
+   * Extends a history backwards, if it still begins at the last of `positions`. Each batch has sealed values, and leads
+   * from one position to the next.
+   */
+  | { readonly type: 'backfill'; readonly database: string; readonly positions: readonly Position[] }
   /** Does one step of the work that is due. Returns whether more is due. */
   | { readonly type: 'tick' }
 
@@ -68,7 +78,7 @@ export interface WriteCommand {
 export type Conflicts = readonly (readonly [batch: number, condition: number])[]
 
 export const WRITE: Action = { type: 'write' }
-const ACTIONS: readonly Action['type'][] = ['write', 'stage', 'commit', 'abort', 'retain', 'tick']
+const ACTIONS: readonly Action['type'][] = ['write', 'stage', 'commit', 'abort', 'retain', 'backfill', 'tick']
 
 export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)

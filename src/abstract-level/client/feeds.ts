@@ -1,19 +1,15 @@
-// The change feeds of one database object, and the request to keep the history that they resume from.
-import { textOf } from '../../errors.js'
-import { checkCount, checkMethods, refuse, show } from '../../option-checks.js'
-import { hasCode } from '../../values.js'
+// The change feeds of one database object.
+import { checkMethods, refuse, show } from '../../option-checks.js'
 import { type Coder, coderOf } from '../encodings.js'
 import { notOpenError } from '../errors.js'
 import { ALL_KEYS, type KeySpace, type Range, successor } from '../keys.js'
-import { LEVEL_LIMITS } from '../limits.js'
 import type { MergedView } from '../state/merged-view.js'
 import type { ChangesOptions, LevelChange } from '../types.js'
-import { writeCommand } from '../write-command.js'
 import { changeFeed } from './change-feed.js'
 import { type Cursor, cursorOf, parseCursor } from './cursor.js'
 import { FeedProbe } from './feed-probe.js'
 import type { Link } from './link.js'
-import type { WriteQueue } from './write-queue.js'
+import type { Retention } from './retention.js'
 
 const BOUNDS = ['gt', 'gte', 'lt', 'lte'] as const
 /** The options of `changes` besides those that select a sublevel or encodings. */
@@ -29,28 +25,16 @@ export interface FeedScope {
 export class Feeds {
   readonly #link: Link
   readonly #space: KeySpace
-  readonly #writes: WriteQueue
-  readonly #retentionBytes: number | undefined
+  readonly #retention: Retention
   readonly #probe: FeedProbe
   /** Aborted when the database closes. */
   #opened = new AbortController()
-  #retaining: Promise<void> | null = null
-  /** Whether the option `retentionBytes` has taken effect. It does so once, so that two values don't alternate. */
-  #isApplied = false
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(link: Link, space: KeySpace, writes: WriteQueue, retentionBytes: number | undefined) {
-    if (retentionBytes !== undefined) checkCount('retentionBytes', retentionBytes, 0)
+  constructor(link: Link, space: KeySpace, retention: Retention) {
     this.#link = link
     this.#space = space
-    this.#writes = writes
-    this.#retentionBytes = retentionBytes
-    this.#probe = new FeedProbe(link, () => void this.#retain())
-  }
-
-  /** Applies the option `retentionBytes`. Call it when the database opens, and before each write. */
-  applyRetention(): void {
-    if (this.#retentionBytes !== undefined && !this.#isApplied) void this.#retain()
+    this.#retention = retention
+    this.#probe = new FeedProbe(link, () => void retention.require())
   }
 
   /** @throws LevelError; RaftError RAFT_INVALID_OPTION */
@@ -73,14 +57,14 @@ export class Feeds {
       signals: signal === undefined ? [this.#opened.signal] : [this.#opened.signal, signal],
       probe: this.#probe,
     })
-    void this.#retain()
+    void this.#retention.require(after.position)
     return feed
   }
 
   /** Resolves with the cursor of a view. @throws LevelError */
   async cursorOf(view: MergedView): Promise<string> {
     const head = await view.headOf(this.#space.prefix)
-    const retaining = this.#retain()
+    const retaining = this.#retention.require(view.summary)
     // Don't wait for an upgrade, or where reads promise not to wait for the cluster.
     if (this.#link.store.catalog.header !== null && this.#link.consistency !== 'local') await retaining
     return cursorOf(view.summary, head)
@@ -96,35 +80,6 @@ export class Feeds {
   #currentCursor(): Cursor {
     const { summary, catalog } = this.#link.store
     return { position: summary, anchor: catalog.infoOf(this.#space.prefix).history?.head ?? summary }
-  }
-
-  /** Starts the database's history, or gives it the configured size. Never rejects: the next call tries again. */
-  #retain(): Promise<void> {
-    const { store } = this.#link
-    const current = store.catalog.infoOf(this.#space.prefix).history?.retentionBytes ?? 0
-    const isDone = this.#retentionBytes === undefined ? current > 0 : this.#isApplied
-    if (isDone || !store.isOpen) return Promise.resolve()
-    this.#retaining ??= this.#send()
-      .catch((error: unknown) => {
-        if (!hasCode(error, 'LEVEL_DATABASE_NOT_OPEN'))
-          store.log({ reason: textOf(error) }, 'Start of a history for change feeds postponed')
-      })
-      .finally(() => (this.#retaining = null))
-    return this.#retaining
-  }
-
-  async #send(): Promise<void> {
-    const link = this.#link
-    if (link.store.catalog.header === null && (await link.upgrade()).length > 0) return
-    const [database, configured] = [this.#space.prefix, this.#retentionBytes]
-    const sizeBytes = configured ?? LEVEL_LIMITS.retentionBytes
-    const sent = link.propose(
-      writeCommand([], { type: 'retain', database, sizeBytes, replaces: configured !== undefined }),
-    )
-    // The history must include this object's next write.
-    this.#writes.holdUntil(sent)
-    await sent
-    this.#isApplied = true
   }
 }
 

@@ -37,6 +37,7 @@ import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator
 import { type Link, linkTo } from './link.js'
 import { PinnedView } from './pinned-view.js'
 import { ReadQueue } from './read-queue.js'
+import { Retention } from './retention.js'
 import { Snapshot } from './snapshot.js'
 import { Conflict, WriteQueue } from './write-queue.js'
 
@@ -102,6 +103,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   readonly #reads: ReadQueue
   readonly #writes: WriteQueue
   readonly #retries: ConflictRetries
+  readonly #retention: Retention
   readonly #feeds: Feeds
 
   /**
@@ -119,7 +121,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     this.#space = space
     this.#reads = new ReadQueue(link)
     this.#writes = new WriteQueue(link)
-    this.#feeds = new Feeds(link, space, this.#writes, retentionBytes)
+    this.#retention = new Retention(link, space.prefix, retentionBytes)
+    this.#feeds = new Feeds(link, space, this.#retention)
     this.#retries = new ConflictRetries(link.timeoutMs)
   }
 
@@ -307,7 +310,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   #write(writes: readonly Pair[], conditions: readonly Pair[]): Promise<void> {
-    this.#feeds.applyRetention()
+    this.#retention.applyOption()
     return this.#writes.add({ writes, conditions }, this.#reads.thatWouldSee(writes))
   }
 

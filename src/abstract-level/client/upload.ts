@@ -9,7 +9,7 @@ import type { Link } from './link.js'
 /** An upload is lost if its writer pauses, or if a history begins meanwhile. It is sent this many times at most. */
 const MAX_ATTEMPTS = 3
 /** An upper bound on what a command, its session and its part add to the pairs in a log entry. */
-const COMMAND_OVERHEAD_BYTES = 384
+export const COMMAND_OVERHEAD_BYTES = 384
 
 export interface LargeWrite {
   readonly conditions: readonly Pair[]

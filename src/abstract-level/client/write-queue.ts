@@ -2,7 +2,6 @@
 // arrive in the meantime are grouped into the next command, so the cost of a log entry is paid per group rather than
 // per call.
 import type { NodeId } from '../../core/types.js'
-import { ignore } from '../../node/platform/promises.js'
 import { Queue } from '../../node/platform/queue.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
@@ -70,7 +69,6 @@ export class WriteQueue {
   /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
   #draining: Promise<void> | null = null
-  #hold: Promise<void> | null = null
 
   constructor(link: Link) {
     this.#link = link
@@ -97,14 +95,6 @@ export class WriteQueue {
     })
   }
 
-  /** Sends no further write until `promise` has settled. */
-  holdUntil(promise: Promise<unknown>): void {
-    const hold = promise.then(ignore, ignore).then(() => {
-      if (this.#hold === hold) this.#hold = null
-    })
-    this.#hold = hold
-  }
-
   /** Resolves once every write so far has settled. */
   async idle(): Promise<void> {
     await this.#draining
@@ -115,7 +105,6 @@ export class WriteQueue {
       // Wait for the end of this event loop turn, so that all writes made in it share one log entry.
       await this.#link.nextTurn()
       await (this.#queued.first as Write).after?.done
-      if (this.#hold !== null) await this.#hold
       await this.#send(this.#nextGroup())
     } while (this.#queued.size > 0)
     this.#draining = null

@@ -4,7 +4,7 @@ import type { Action, Batch, Conflicts, DecodedCommand } from '../write-command.
 import type { Draft } from './draft.js'
 import { expireKeys } from './expiry.js'
 import { find, fingerprintOf } from './extended-values.js'
-import { retain, trim } from './history.js'
+import { backfill, retain, trim } from './history.js'
 import type { Summary } from './records.js'
 import {
   abortMismatched,
@@ -38,6 +38,9 @@ export function applyWrite({ format, action, batches }: DecodedCommand, draft: D
       if (action.replaces || draft.catalog.infoOf(action.database).history === null)
         retain(draft, action.database, action.sizeBytes, position)
       abortMismatched(draft, action.database)
+      return null
+    case 'backfill':
+      backfill(draft, action.database, action.positions, batches)
       return null
     case 'tick':
       return tick(draft)

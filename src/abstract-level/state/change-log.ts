@@ -69,6 +69,11 @@ export class ChangeLog {
     }
   }
 
+  /** Returns the changes in memory that follow `after`, up to and including `last`. */
+  between(after: LogIndex, last: LogIndex): readonly RecentChange[] {
+    return this.#changes.toArray().slice(this.#positionAfter(after), this.#positionAfter(last))
+  }
+
   #positionAfter(index: LogIndex): number {
     let [low, high] = [0, this.#changes.size]
     while (low < high) {

@@ -1,9 +1,9 @@
 // Keeps the changes of a watched database in the state, so that every member has them, also after a restart or a snapshot.
 // Each change is stored under the index of the previous one, so the oldest can be found without a range read.
-//   record: previous hash (4), index (binary64), hash (4), then a batch, or else an upload's id, part count and size
+//   record: previous hash (4), index (binary64), hash (4), then 0 and a batch, or 1 and an upload as JSON
 import type { LogIndex } from '../../core/types.js'
 import { databaseOf } from '../keys.js'
-import { encodeBatch, type Pair } from '../write-command.js'
+import { type Batch, encodeBatch, type Pair } from '../write-command.js'
 import type { History, Upload } from './catalog.js'
 import type { Draft } from './draft.js'
 import { corruptionError, type Sealed, type Summary, valueOf } from './records.js'
@@ -50,19 +50,26 @@ export function recordChanges(draft: Draft, databases: readonly string[], positi
   for (const database of databases) {
     const { history } = draft.catalog.infoOf(database)
     if (history === null) continue
-    const { head } = history
-    const { upload } = draft
-    const header = Buffer.allocUnsafe(HEADER_BYTES)
-    header.writeUInt32BE(position.hash, header.writeDoubleBE(position.index, header.writeUInt32BE(head.hash)))
-    header[HEADER_BYTES - 1] = upload === null ? 0 : 1
-    const body =
-      upload === null
-        ? encodeBatch({ conditions: [], writes: changesOf(draft, database, databases.length === 1) })
-        : Buffer.from(JSON.stringify({ id: upload.id, partCount: upload.partCount, sizeBytes: upload.sizeBytes }))
-    draft.set(historyKey(database, head.index), Buffer.concat([header, body]))
-    const sizeBytes = history.sizeBytes + OVERHEAD_BYTES + HEADER_BYTES + body.length + (upload?.sizeBytes ?? 0)
+    const content = draft.upload ?? changesOf(draft, database, databases.length === 1)
+    const sizeBytes = history.sizeBytes + storeChange(draft, database, [history.head, position], content)
     trim(draft, database, { ...history, sizeBytes, head: position })
   }
+}
+
+/** Applies the action `backfill`. */
+export function backfill(
+  draft: Draft,
+  database: string,
+  positions: readonly Summary[],
+  batches: readonly Batch[],
+): void {
+  const { history } = draft.catalog.infoOf(database)
+  const [first] = positions
+  if (history === null || first === undefined || positions[batches.length]?.index !== history.floor) return
+  let { sizeBytes } = history
+  for (const [at, { writes }] of batches.entries())
+    sizeBytes += storeChange(draft, database, positions.slice(at, at + 2) as [Summary, Summary], writes)
+  trim(draft, database, { ...history, sizeBytes, oldestBytes: 0, floor: first.index })
 }
 
 /**
@@ -93,6 +100,24 @@ export function trim(draft: Draft, database: string, history: History, maxCount:
 
 export function removeParts(draft: Draft, { id, partCount }: RecordedUpload): void {
   for (let part = 0; part < partCount; part += 1) draft.set(partKey(id, part), null)
+}
+
+/** Returns what the change counts toward the retention. */
+function storeChange(
+  draft: Draft,
+  database: string,
+  [previous, position]: readonly [Summary, Summary],
+  content: RecordedUpload | readonly Pair[],
+): number {
+  const header = Buffer.allocUnsafe(HEADER_BYTES)
+  header.writeUInt32BE(position.hash, header.writeDoubleBE(position.index, header.writeUInt32BE(previous.hash)))
+  header[HEADER_BYTES - 1] = 'id' in content ? 1 : 0
+  const body =
+    'id' in content
+      ? Buffer.from(JSON.stringify(content, ['id', 'partCount', 'sizeBytes']))
+      : encodeBatch({ conditions: [], writes: content })
+  draft.set(historyKey(database, previous.index), Buffer.concat([header, body]))
+  return OVERHEAD_BYTES + HEADER_BYTES + body.length + ('id' in content ? content.sizeBytes : 0)
 }
 
 function evict(draft: Draft, at: { database: string; previous: LogIndex }, { content }: HistoryRecord): void {

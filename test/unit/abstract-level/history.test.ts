@@ -78,6 +78,24 @@ describe('feeds with a history', () => {
     expect(await waiting).toBe('LEVEL_FEED_GAP')
   })
 
+  it("the first cursors of a database survive a restart, although writes came before its history's start", async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    await db.open()
+    const snapshot = db.snapshot()
+    await db.put('a', '')
+    await driver.level('other').put('between', '')
+    const after = await snapshot.cursor()
+    await db.put('b', '')
+    await driver.commit()
+    await driver.reopen()
+    const { cursor } = await next(db.changes({ after }))
+    expect([await keysOf(db.changes({ after }), 2), await keysOf(db.changes({ after: cursor }), 1)]).toEqual([
+      ['a', 'b'],
+      ['b'],
+    ])
+  })
+
   it('a waiting feed continues through a snapshot that its node installs', async () => {
     const [leader, follower] = [await smallDriver(), await Driver.open()]
     await cursorOf(leader)
