@@ -70,6 +70,6 @@ export interface Databases {
 
 /** The argument of a LevelState's `disk.open`. */
 export interface LevelOpenContext extends NodeOpenContext {
-  /** Set by the simulator. Returns the databases to use instead of LevelDB, in which case `folder` isn't read. */
+  /** Set by the test harness. Returns the databases to use instead of LevelDB, in which case `folder` isn't read. */
   readonly simulatedDatabases?: () => Databases
 }

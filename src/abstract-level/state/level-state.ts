@@ -20,7 +20,7 @@ import { decodeCommand, hasPuts, isWriteCommand } from '../write-command.js'
 import { applyWrite } from './apply-write.js'
 import { Draft } from './draft.js'
 import { LevelDatabases } from './level-databases.js'
-import { LevelStore, type LevelStoreOptions } from './level-store.js'
+import { LevelStore } from './level-store.js'
 import { Maintenance } from './maintenance.js'
 import { OutsideReads, recordingDisk } from './outside-reads.js'
 import { Transaction } from './transaction.js'
@@ -35,11 +35,6 @@ const ASYNC_VALIDATE =
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
 export const storeOfState: WeakMap<object, LevelStore> = new WeakMap()
-/**
- * Maps an options object to the databases that a LevelState constructed with it uses instead of LevelDB. Only the
- * simulator and tests use it.
- */
-export const databasesOfOptions: WeakMap<LevelStateOptions, LevelStoreOptions['databasesIn']> = new WeakMap()
 
 /**
  * A state machine that keeps sorted keys and values in LevelDB, in any number of named databases. Read and write them
@@ -81,7 +76,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     if ('apply' in new.target.prototype) refuse('a subclass of LevelState has a method `apply`: name it `execute`')
     const onDisk = (folder: string | undefined, reserveBytes?: number): LevelDatabases =>
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
-    this.#store = new LevelStore({ databasesIn: databasesOfOptions.get(options) ?? onDisk, feedBytes })
+    this.#store = new LevelStore({ databasesIn: onDisk, feedBytes })
     storeOfState.set(this, this.#store)
     hostListeners.set(this, (host) => void Maintenance.of(this.#store, host))
     const disk = recordingDisk(this.#store)

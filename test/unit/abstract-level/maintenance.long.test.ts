@@ -4,10 +4,10 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
-import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
+import type { Database, Databases, Tables } from '../../../src/abstract-level/state/database.js'
 import type { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
 import { LevelDatabases } from '../../../src/abstract-level/state/level-databases.js'
-import { databasesOfOptions, LevelState } from '../../../src/abstract-level/state/level-state.js'
+import { LevelState } from '../../../src/abstract-level/state/level-state.js'
 import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
 import { journalsAmong } from '../../../src/stores/level/file-names.js'
 import { keysInTable } from '../../../src/stores/level/table.js'
@@ -59,8 +59,7 @@ async function open({ reserveBytes = 0 } = {}) {
     databases.push(Object.assign(database, { tables }))
     return watchSnapshots(database, (problem) => violations.push(problem))
   }
-  const options = {}
-  databasesOfOptions.set(options, (folder) => {
+  const databasesIn = (folder: string | undefined): Databases => {
     const real = new LevelDatabases(folder, { cacheBytes: 0, verifiedBytes: 0, reserveBytes })
     return {
       openCurrent: (progress) => real.openCurrent(progress).then(observed),
@@ -68,11 +67,15 @@ async function open({ reserveBytes = 0 } = {}) {
       openScratch: () => real.openScratch().then(observed),
       makeCurrent: (database) => real.makeCurrent(database),
     }
-  })
-  const state = new LevelState(options)
+  }
+  const state = new LevelState()
   const openDisk = state.disk.open
   state.disk.open = (context) =>
-    openDisk({ ...context, logProgress: (_: object, text: string) => log.push(text) } as never)
+    openDisk({
+      ...context,
+      simulatedDatabases: () => databasesIn(context.folder),
+      logProgress: (_: object, text: string) => log.push(text),
+    } as never)
   const driver = await Driver.open(state)
   onTestFinished(() => expect(violations).toEqual([]))
   driver.commandBytes = Number.POSITIVE_INFINITY

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import type { ReplicatedLevel } from '../../../src/abstract-level/client/replicated-level.js'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
 import type { Database } from '../../../src/abstract-level/state/database.js'
-import { databasesOfOptions, LevelState } from '../../../src/abstract-level/state/level-state.js'
+import { LevelState } from '../../../src/abstract-level/state/level-state.js'
 import { REPLACED_VALUES } from '../../../src/abstract-level/state/records.js'
 import { Driver, gate, turn } from '../../support/level-driver.js'
 import {
@@ -27,8 +27,7 @@ const BYTES = { valueEncoding: 'buffer' }
 async function openExposed() {
   const levels: SmallLevel[] = []
   const hooks = { beforeWrite: async (_level: SmallLevel): Promise<unknown> => undefined }
-  const options = {}
-  databasesOfOptions.set(options, (folder) => {
+  const databasesIn = (folder: string | undefined) => {
     const open = async (): Promise<Database> => {
       const level = await openSmallLevel(join(folder!, `db-${levels.length}`))
       levels.push(level)
@@ -39,8 +38,12 @@ async function openExposed() {
       return { reader: level, write, close: () => level.close(), destroy: () => level.close() }
     }
     return { openCurrent: open, openNext: open, openScratch: open, makeCurrent: async () => undefined }
-  })
-  const driver = await Driver.open(new LevelState(options))
+  }
+  const state = new LevelState()
+  const openDisk = state.disk.open
+  state.disk.open = (context) =>
+    openDisk({ ...context, simulatedDatabases: () => databasesIn(context.folder) } as never)
+  const driver = await Driver.open(state)
   driver.commandBytes = Number.POSITIVE_INFINITY
   const db = driver.level('db', { consistency: 'local' })
   await db.open()
