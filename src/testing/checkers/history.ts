@@ -1,6 +1,7 @@
 // Records every client call: its start time, the commit index known at that time, and its outcome. Checks each result
 // as it arrives, and all results against the committed log at the end. A call must settle exactly once, with a correct
 // outcome.
+import { isDeepStrictEqual } from 'node:util'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Check } from './checks.js'
@@ -63,6 +64,8 @@ const UNEXPECTED_CODES: readonly string[] = [
 export class History {
   readonly #invariants: Invariants
   readonly #records: CallRecord[] = []
+  /** The calls with several encodings, none of which their node has submitted yet. */
+  readonly #undecided = new Map<CallRecord, readonly (readonly Uint8Array[])[]>()
   #knownIndex: LogIndex = 0
 
   constructor(invariants: Invariants) {
@@ -102,6 +105,37 @@ export class History {
     }
     this.#records.push(record)
     return record
+  }
+
+  /**
+   * Records what `beforePropose` returned during a call. A node that isn't ready yet prepares the commands for several
+   * versions, and chooses later.
+   */
+  prepared(record: CallRecord, prepared: readonly Uint8Array[]): void {
+    const { length } = record.commands
+    if (prepared.length < length) return
+    record.commands = prepared.slice(-length)
+    if (prepared.length > length) this.#undecided.set(record, [prepared.slice(0, length), record.commands])
+  }
+
+  /** Records which encodings a node has chosen. It submits its calls to its core in call order. */
+  submitted(node: NodeId, commands: readonly Uint8Array[]): void {
+    let from = 0
+    for (const [record, encodings] of this.#undecided) {
+      if (record.outcome !== 'open') this.#undecided.delete(record)
+      else if (record.node === node) {
+        const rest = commands.slice(from)
+        const chosenAt = (at: number): readonly Uint8Array[] | undefined =>
+          encodings.find((encoding) =>
+            isDeepStrictEqual(encoding.map(keyOf), rest.slice(at, at + encoding.length).map(keyOf)),
+          )
+        const at = rest.findIndex((_, each) => chosenAt(each) !== undefined)
+        if (at < 0) continue
+        record.commands = chosenAt(at) ?? []
+        from += at + record.commands.length
+        this.#undecided.delete(record)
+      }
+    }
   }
 
   /** Records and checks a proposal that was applied on its node. */
@@ -189,11 +223,8 @@ export class History {
       if (record.isRead || record.isOnce === true || record.outcome !== 'ok') continue
       record.indexes.forEach((index, at) => {
         const entry = committed.at(index)?.entry
-        // A node that isn't ready yet prepares the commands for two versions, and logs one of the results.
-        const candidates =
-          record.commands.length > record.indexes.length ? record.commands : record.commands.slice(at, at + 1)
-        const isThere = entry?.term === record.term && candidates.some((each) => keyOf(each) === keyOf(entry.data))
-        if (!isThere)
+        const command = record.commands[at]
+        if (entry?.term !== record.term || command === undefined || keyOf(command) !== keyOf(entry.data))
           this.#fail(
             'call-place',
             record,
@@ -213,13 +244,12 @@ export class History {
   #checkCounts(): void {
     const counts = countCommands(this.#invariants.committed)
     const bounds = new Map<string, { least: number; most: number }>()
-    for (const { commands, indexes, outcome, isOnce } of this.#records) {
+    for (const { commands, outcome, isOnce } of this.#records) {
       if (isOnce === true) continue
       for (const command of commands) {
         const key = keyOf(command)
         const bound = bounds.get(key) ?? { least: 0, most: 0 }
-        // If `beforePropose` prepared a command for two versions, only one of the results is logged.
-        bound.least += outcome === 'ok' && commands.length === indexes.length ? 1 : 0
+        bound.least += outcome === 'ok' ? 1 : 0
         bound.most += outcome === 'rejected' ? 0 : 1
         bounds.set(key, bound)
       }

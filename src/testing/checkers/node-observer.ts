@@ -197,7 +197,8 @@ export class NodeObserver {
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
     // A report needs no durable term, because no node adopts its term and it acknowledges nothing.
-    const isExempt = asksAhead || message.type.endsWith('Report') || isJoinRequest(this.id, message)
+    const isReport = message.type === 'spaceReport' || message.type === 'supportReport'
+    const isExempt = asksAhead || isReport || isJoinRequest(this.id, message)
     if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',

@@ -135,7 +135,7 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
           ? this.#proposeOnce(incarnation, client, commands[0] as Command, timeoutMs)
           : node.propose(given[0] as Command, { timeoutMs })
         ).then((one) => [one])
-    if (prepared.length > 0) record.commands = prepared.map(encode)
+    history.prepared(record, prepared.map(encode))
     if (lend !== undefined) for (const command of given) lend.scribble(command)
     placed.then(
       (results) => end(() => history.proposed(record, results, timeline.nowMs)),

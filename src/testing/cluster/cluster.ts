@@ -334,6 +334,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       onRole: (id, role) => this.#onRole(id, role),
       onStep: (id, event, state) => {
         this.onStep?.(id, event, state)
+        if (event.type === 'propose') this.history.submitted(id, event.commands)
         if (event.type === 'found' && this.wasBootstrapped)
           invariants.fail('one-cluster', `${id} creates a second cluster (H49)`)
         if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
