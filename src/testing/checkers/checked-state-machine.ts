@@ -12,6 +12,8 @@ import type {
 } from '../../interfaces/state-machine.js'
 import { diskOfParts, type NamedDiskStates } from '../../node/disks/find-disks.js'
 import { isThenable } from '../../node/platform/promises.js'
+import { partVersionsOf } from '../../node/replicated/part-versions.js'
+import { print } from '../states/difference.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
@@ -26,7 +28,7 @@ interface CheckedStateMachineOptions<Command, Result> {
   /** Called before each apply. */
   readonly onCommand?: ((command: Command, context: ApplyContext) => void) | undefined
   /** Called after each apply, unless a state on disk is ahead of it. */
-  readonly onApplied: (context: ApplyContext, command: Command) => void
+  readonly onApplied: (context: ApplyContext) => void
 }
 
 /** Wraps a running node's state machine and reports its applies, snapshots and restores to the checkers. */
@@ -41,6 +43,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
   /** The errors with which `beforePropose` has refused commands. */
   readonly refusals: Set<unknown> = new Set()
   #lastApplied: LogIndex = 0
+  #last: { readonly command: Command; readonly version: number } | null = null
   /** The entry with several commands that is being applied; null if there is none. */
   #batch: { readonly size: number; readonly results: Result[] } | null = null
 
@@ -74,6 +77,14 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     return this.#options.inner.addsData?.(command) !== false
   }
 
+  /** Describes the command that was last passed to `apply`, with the version in force. */
+  readonly describeCommand = (): string => {
+    if (this.#last === null) return 'none'
+    const { command, version } = this.#last
+    const parts = partVersionsOf(this.#options.inner, version).map(({ name, inForce }) => `${inForce} of '${name}'`)
+    return `${print(command)} at version ${parts.join(', ') || version}`
+  }
+
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate, onCommand } = this.#options
     onCommand?.(command, context)
@@ -88,13 +99,14 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
         invariants.fail('applied-in-order', `${id}: did not apply all commands at ${this.#lastApplied}`)
     }
     this.#lastApplied = context.index
+    this.#last = { command, version: context.version ?? 1 }
     const result = inner.apply(command, context)
     if (!isThenable(result)) {
-      this.#settle(command, context, result)
+      this.#settle(context, result)
       return result
     }
     return result.then((value) => {
-      this.#settle(command, context, value)
+      this.#settle(context, value)
       return value
     })
   }
@@ -123,7 +135,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (!gate.isDead && this.disk === undefined) invariants.snapshots.checkStateDigest(id, index, digest)
   }
 
-  #settle(command: Command, context: ApplyContext, result: Result): void {
+  #settle(context: ApplyContext, result: Result): void {
     const { id, invariants, gate, onApplied } = this.#options
     // Don't check results computed after the simulated process crashed, because no client can see them.
     if (gate.isDead) return
@@ -132,8 +144,9 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     this.#batch = null
     // After a restart, a state on disk skips the commands that it holds, which then have no result.
     const isReplay = this.#isHeldOnDisk(context.index)
-    if (!isReplay || result !== undefined) invariants.applied(id, context.index, batch?.results ?? result)
-    if (!isReplay) onApplied(context, command)
+    if (!isReplay || result !== undefined)
+      invariants.applied(id, context.index, batch?.results ?? result, this.describeCommand)
+    if (!isReplay) onApplied(context)
   }
 
   #isHeldOnDisk(index: LogIndex): boolean {

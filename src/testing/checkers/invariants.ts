@@ -9,6 +9,7 @@ import type { Check, Violation } from './checks.js'
 import { CommittedLog, type ChainedEntry } from './committed-log.js'
 import { ConfigurationChecker, describe, isQuorumOf } from './configuration-checker.js'
 import type { DurableStore } from '../disk/durable-store.js'
+import { printPair } from '../states/difference.js'
 import { SnapshotChecker } from './snapshot-checker.js'
 import { TransferHistory } from './transfer-history.js'
 import type { Timeline } from '../world/timeline.js'
@@ -243,16 +244,18 @@ export class Invariants {
     }
   }
 
-  /** Called after an entry is applied. An entry must give the same result on every node and after every restart. */
-  applied(id: NodeId, index: LogIndex, result: unknown): void {
+  /**
+   * Called after an entry is applied. An entry must give the same result on every node and after every restart.
+   * @param describeCommand - returns the entry's command and version, for the message
+   */
+  applied(id: NodeId, index: LogIndex, result: unknown, describeCommand = (): string => 'it'): void {
     const first = this.#results.get(index)
     if (first === undefined) this.#results.set(index, { result, by: id })
     else if (!isDeepStrictEqual(first.result, result)) {
       const before = first.by === id ? 'before it was applied again' : `on ${first.by}`
-      this.fail(
-        'same-results',
-        `the command at ${index} gave another result on ${id} than ${before}: the state machines differ`,
-      )
+      const results = `${describeCommand()} gave ${printPair([result, first.result]).join(' instead of ')}`
+      const problem = `the command at ${index} gave another result on ${id} than ${before} (${results})`
+      this.fail('same-results', `${problem}: the state machines differ`)
     }
   }
 

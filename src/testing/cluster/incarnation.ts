@@ -14,6 +14,8 @@ export interface Incarnation<Command, Result, SM> {
   readonly prepared: Command[]
   /** The errors with which `beforePropose` has refused commands. */
   readonly refusals: Set<unknown>
+  /** Describes the command that the state machine was last given. Omitted if the state machine isn't checked. */
+  readonly describeCommand?: (() => string) | undefined
   readonly gate: ProcessGate
   readonly transport: VirtualTransport
   readonly clock: VirtualClock

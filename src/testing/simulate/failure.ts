@@ -1,5 +1,8 @@
-// The error that a simulation rejects with. When printed, it shows the description first and the call that reproduces
-// it last. The long parts are non-enumerable, because hundreds of kilobytes of trace would bury the description.
+// The error that a simulation rejects with. Its message holds the description and the smallest call that reproduces
+// it. The long parts are non-enumerable, because hundreds of kilobytes of trace would bury the description.
+
+/** Limits on how much of `script` the message shows. */
+const MAX_SHOWN = { lineCount: 40, lineLength: 400 }
 
 /** The error thrown when a simulation violates an invariant. */
 export class SimulationFailure extends Error {
@@ -15,8 +18,8 @@ export class SimulationFailure extends Error {
   /** The call that reproduces the failure. */
   readonly command: string
   /**
-   * The smallest failing input found, as a `simulate` call to paste; otherwise the same as `command`. Not printed with
-   * the error.
+   * The smallest failing input found, as a `simulate` call to paste; otherwise the same as `command`. The message
+   * shows up to 40 of its lines.
    */
   declare readonly script: string
 
@@ -39,8 +42,8 @@ export class SimulationFailure extends Error {
     const undecided = isDecided
       ? ''
       : '; a second run of this seed ended differently, so something other than the seed has an effect'
-    const smaller = script === command ? '' : '; `script` of this error is the smallest failing call that was found'
-    super(`${violation} (replay: ${command}${undecided}${smaller})`, cause === undefined ? undefined : { cause })
+    const smaller = script === command ? '' : `\nThe smallest failing call found:\n${excerptOf(script)}`
+    super(`${violation} (replay: ${command}${undecided})${smaller}`, cause === undefined ? undefined : { cause })
     this.name = 'SimulationFailure'
     this.seed = seed
     this.command = command
@@ -55,4 +58,16 @@ export class SimulationFailure extends Error {
   toJSON(): object {
     return { seed: String(this.seed), command: this.command }
   }
+}
+
+/** Returns the first and the last lines of a long script, because it ends with the step that fails. */
+function excerptOf(script: string): string {
+  const { lineCount, lineLength } = MAX_SHOWN
+  const lines = script
+    .trimEnd()
+    .split('\n')
+    .map((line) => (line.length > lineLength ? `${line.slice(0, lineLength)}…` : line))
+  const cutCount = lines.length - lineCount
+  if (cutCount > 0) lines.splice(lineCount / 2, cutCount, `    // … ${cutCount} more lines in \`script\` of this error`)
+  return lines.join('\n')
 }

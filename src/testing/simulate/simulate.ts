@@ -8,7 +8,6 @@ import { Caller, type CallerAction } from '../cluster/caller.js'
 import { Cluster } from '../cluster/cluster.js'
 import { expectAgreement, settleCalls } from '../liveness/final-checks.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
-import type { Check } from '../checkers/checks.js'
 import type { CallRecord } from '../checkers/history.js'
 import { withDeprecatedReport } from './deprecated.js'
 import { checkHistory } from './history-checker.js'
@@ -21,7 +20,7 @@ import type { AnyStateMachine, CommandOf, ResultOf } from '../../interfaces/stat
 import type { Operation } from '../linearizability/operation.js'
 import { resolveSeed } from '../base/seed.js'
 import { checkSimulationOptions, watched } from './simulation-options.js'
-import { explainFailure, type RunViolation } from './simulation-failure.js'
+import { explainFailure, isDivergenceCheck, type RunViolation } from './simulation-failure.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { CommandRecorder } from '../states/command-recorder.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
@@ -195,6 +194,9 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     await this.#runUntil(beganAtMs + lastMs, () => cluster.eventCount >= maxEvents)
     isOver = true
     cluster.changes.end()
+    // Let the last steps take effect before the liveness check breaks nodes.
+    const isIdle = (): boolean => cluster.history.records.every(({ outcome }) => outcome !== 'open')
+    await this.#runUntil(cluster.nowMs + CALL_TIMEOUT_MS, () => isIdle() || cluster.eventCount >= maxEvents)
     if (liveness) await this.#expectLiveness(electionTimeoutMs)
     await settleCalls(cluster, 2 * CALL_TIMEOUT_MS)
     if (liveness) {
@@ -337,11 +339,6 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     this.#wrongOption ??= new RaftError('RAFT_INVALID_OPTION', message)
     throw this.#wrongOption
   }
-}
-
-/** Returns whether the check is one that detects diverging state machines. */
-function isDivergenceCheck(check: Check): boolean {
-  return check === 'same-results' || check === 'same-states'
 }
 
 function operationOf<SM extends AnyStateMachine, Query, Answer>(

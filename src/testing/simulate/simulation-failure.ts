@@ -10,7 +10,7 @@ import { TraceBuffer } from '../trace/trace-buffer.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 
 /** Maximum number of runs spent on shrinking. */
-const MAX_SHRINK_RUNS = 100
+const MAX_SHRINK_RUNS = 200
 
 /**
  * Maximum number of events across all shrinking runs, which take about a second in total. Shrinking must finish well
@@ -53,36 +53,41 @@ export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   const { first, seed, options, calledBy, run } = failed
   const trace = new TraceBuffer({ seed, cluster: options.cluster })
   const { found: second } = await run(options, trace.writer)
-  const isDecided = second !== null && withoutValues(second) === withoutValues(first)
-  const small = isDecided && options.shrink !== false ? await shrink(failed) : options
+  const isDecided =
+    second !== null && (isDivergenceCheck(first.check) ? isAlike(first, second) : second.violation === first.violation)
+  const small = isDecided && options.shrink !== false ? await shrink(failed) : { options, found: first }
   const { violation, cause } = first
-  const script = scriptOf(violation, seed, small)
+  const script = scriptOf(small.found.violation, seed, small.options)
   const failure = new SimulationFailure({ violation, cause, seed, trace: trace.text, script, isDecided })
   // Start the stack trace at the user's call, because Node shows the top frame's source for an uncaught error.
   Error.captureStackTrace(failure, calledBy)
   return failure
 }
 
-/**
- * Returns the violation message in a form that can be compared across runs. If the nodes' states diverged, its numbers
- * are masked: they may come from a clock or random source, which the message already names.
- */
-function withoutValues({ violation, check }: RunViolation): string {
-  return check === 'same-states' ? violation.replaceAll(/\d+/g, '0') : violation
+/** Returns whether the check is one that detects diverging state machines. */
+export function isDivergenceCheck(check: Check): boolean {
+  return check === 'same-results' || check === 'same-states'
+}
+
+/** Returns whether two violations are of one kind. Chance decides which of its checks notices a divergence. */
+function isAlike(one: RunViolation, other: RunViolation): boolean {
+  return one.check === other.check || (isDivergenceCheck(one.check) && isDivergenceCheck(other.check))
 }
 
 /**
- * Reproduces the failure with fewer faults and steps. Short excerpts of the workload come first, because a few runs of
- * a long one would use up the events. Then it removes large chunks and single items, until nothing more can be removed.
+ * Reproduces the failure with fewer nodes, faults and steps. A single node and short excerpts of the workload come
+ * first, because a few runs of the whole would use up the events. Then it removes large chunks and single items, until
+ * nothing more can be removed.
  */
 async function shrink<SM extends AnyStateMachine, Query, Answer>({
   first,
   dueSteps,
   options,
   run,
-}: FailedRun<SM, Query, Answer>): Promise<SimulationOptions<SM, Query, Answer>> {
+}: FailedRun<SM, Query, Answer>): Promise<{ options: SimulationOptions<SM, Query, Answer>; found: RunViolation }> {
   const maxEvents = first.check === 'same-states' ? MAX_SHRINK_EVENTS.ofStates : MAX_SHRINK_EVENTS.ofOthers
   let small = options
+  let found = first
   let runs = 0
   let events = 0
   const fails = async (like: SimulationOptions<SM, Query, Answer>): Promise<boolean> => {
@@ -90,20 +95,36 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
     runs += 1
     const outcome = await run(like, null)
     events += outcome.events
-    if (outcome.found?.check !== first.check) return false
+    if (outcome.found === null || !isAlike(first, outcome.found)) return false
     small = like
+    found = outcome.found
     return true
   }
-  for (const workload of excerptsOf(options.workload ?? [], dueSteps)) if (await fails({ ...options, workload })) break
+  await fails(onOneNode(options))
+  for (const workload of excerptsOf(small.workload ?? [], dueSteps)) if (await fails({ ...small, workload })) break
   const sizeOf = ({ faults, workload }: typeof small): number => (faults?.faults.length ?? 0) + (workload?.length ?? 0)
-  for (let divisor = 1, before = -1; runs < MAX_SHRINK_RUNS && before !== sizeOf(small); divisor *= 4) {
+  for (let divisor = 1, before = -1; runs < MAX_SHRINK_RUNS && before !== sizeOf(small); divisor *= 2) {
     if (divisor >= sizeOf(small)) before = sizeOf(small)
     const faults = small.faults?.faults ?? []
     await shrinkPass({ items: faults, divisor, failsWith: (kept) => fails({ ...small, faults: { faults: kept } }) })
     const workload = small.workload ?? []
     await shrinkPass({ items: workload, divisor, failsWith: (kept) => fails({ ...small, workload: kept }) })
   }
-  return small
+  return { options: small, found }
+}
+
+/** Returns the same workload for one node without faults, which is enough for most bugs of a state machine. */
+function onOneNode<SM extends AnyStateMachine, Query, Answer>(
+  options: SimulationOptions<SM, Query, Answer>,
+): SimulationOptions<SM, Query, Answer> {
+  const { cluster, faults, workload = [] } = options
+  return {
+    ...options,
+    cluster: { voters: 1, options: cluster?.options ?? {} },
+    liveness: false,
+    faults: { faults: faults?.faults.filter(({ type }) => type === 'upgrade' || type === 'wallClock') ?? [] },
+    workload: workload.map((step) => ({ ...step, on: 'any' })),
+  }
 }
 
 /** Returns excerpts from the end of the steps that were due, and from their start if all were. Short ones come first. */

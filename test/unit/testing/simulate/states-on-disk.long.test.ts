@@ -81,8 +81,6 @@ describe('simulate with a LevelState', () => {
     const { history } = await simulate({
       stateMachine: () => new Bank(),
       workload: workloadOf((at) => ({ account: 'ann', cents: at })).slice(0, 2),
-      // The liveness check crashes nodes right after the last call, which could leave its outcome unknown.
-      liveness: false,
       seed: 1,
     })
     expect(history.map(({ outcome }) => outcome)).toEqual(['rejected', 'ok'])
@@ -109,7 +107,7 @@ describe('simulate with a LevelState', () => {
       }
     }
     const message = /database 'accounts'.*an `await` is missing/
-    const oneCommand = { workload: workload.slice(0, 1), liveness: false }
+    const oneCommand = { workload: workload.slice(0, 1) }
     expect((await failureOf(() => new Hasty(), oneCommand)).violation).toMatch(message)
     const simulated = new SimulatedCluster({ stateMachine: () => new Hasty(), seed: 1 })
     await simulated.advance(3_000)
