@@ -57,10 +57,11 @@ export function withOperations(records: Records, operations: readonly Operation[
   return new Map([...next].sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
-/** Returns the databases of a LevelState that is opened only once. Their writes take no time. */
+/** Returns the databases of a LevelState, which may be reopened. Their writes take no time. */
 export function memoryDatabases(): Databases {
-  const open = async (): Promise<Database> => {
-    const level = new MemoryLevel(new Map())
+  let current: MemoryLevel | undefined
+  const open = async (records: Records = new Map()): Promise<Database> => {
+    const level = new MemoryLevel(records)
     await level.open()
     const close = (): Promise<void> => level.close()
     const write = async (operations: readonly Operation[]): Promise<void> => {
@@ -68,7 +69,15 @@ export function memoryDatabases(): Databases {
     }
     return { reader: level, write, close, destroy: close }
   }
-  return { openCurrent: open, openNext: open, openScratch: open, makeCurrent: async () => {} }
+  const makeCurrent = async ({ reader }: Database): Promise<void> => {
+    current = reader as MemoryLevel
+  }
+  const openCurrent = async (): Promise<Database> => {
+    const database = await open(current?.records)
+    await makeCurrent(database)
+    return database
+  }
+  return { openCurrent, openNext: () => open(), openScratch: () => open(), makeCurrent }
 }
 
 /** The declarations of abstract-level omit the constructor's parameter. */

@@ -3,14 +3,17 @@
 // whenever the state is opened. It never decides when to commit.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Databases, LevelOpenContext } from '../../abstract-level/state/database.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
+import type { StateOpenContext } from '../../interfaces/state-disk.js'
 import type { DiskOwner, DiskState } from '../../node/disks/disk-state.js'
 import type { NamedDiskStates } from '../../node/disks/find-disks.js'
 import type { Receipt } from '../../node/disks/receipt.js'
 import { ignore } from '../../node/platform/promises.js'
 import { DISK_RULES, type DiskRules } from '../../node/rules/disk-rules.js'
 import { causesOf } from '../../node/failures/failures.js'
+import { memoryDatabases } from '../disk/memory-level.js'
 
 /** The guide to which failure messages refer the user. */
 export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'
@@ -42,8 +45,7 @@ export interface ExpiredReceipts {
 }
 
 export class DiskDriver implements DiskOwner {
-  /** The states on disk of the current state machine object. Replace them only while they are closed. */
-  states: NamedDiskStates = new Map()
+  #states: NamedDiskStates = new Map()
   expiredReceipts: readonly ExpiredReceipts[] = []
   /** Index of the last command that was skipped because a state on disk already held it. */
   skippedIndex: LogIndex = 0
@@ -56,6 +58,8 @@ export class DiskDriver implements DiskOwner {
     },
   }
   readonly #root: () => string
+  /** The databases of each LevelState. They are in memory, because LevelDB would only test the library, and slowly. */
+  readonly #databases = new Map<string, Databases>()
   readonly #histories = new Map<string, History>()
   /** Resolves when the commits in progress have ended. Never rejects. */
   #committing: Promise<unknown> = Promise.resolve()
@@ -65,6 +69,17 @@ export class DiskDriver implements DiskOwner {
   /** @param root - returns the instance's folder */
   constructor(root: () => string) {
     this.#root = root
+  }
+
+  /** Takes over the states on disk of a new state machine object. Call it only while the previous ones are closed. */
+  attach(states: NamedDiskStates): void {
+    this.#states = states
+    for (const [name, state] of states)
+      state.wrapDisk((disk) => ({
+        open: (given) => disk.open(given.folder === undefined ? this.#contextOf(name, given) : given),
+        commit: (commit) => disk.commit(commit),
+        close: () => disk.close(),
+      }))
   }
 
   omitsFrom(): boolean {
@@ -83,12 +98,10 @@ export class DiskDriver implements DiskOwner {
    */
   async open(): Promise<void> {
     const expired: ExpiredReceipts[] = []
-    for (const [name, state] of this.states) {
-      const folder = join(this.#root(), 'states', name)
-      mkdirSync(folder, { recursive: true })
+    for (const [name, state] of this.#states) {
       const history = this.#historyOf(name)
       const owner = this.#ownerOf(name)
-      const receipts = await state.open(name, folder, this).catch((error: unknown) => {
+      const receipts = await state.open(name, undefined, this).catch((error: unknown) => {
         throw new DiskViolation(`disk.open${owner} ${openProblemOf(error)}`, { cause: error })
       })
       const problem = receiptProblemOf(receipts, history)
@@ -106,7 +119,7 @@ export class DiskDriver implements DiskOwner {
   async failToOpen(): Promise<void> {
     const file = join(this.#root(), 'not-a-folder')
     writeFileSync(file, '')
-    for (const [name, state] of this.states) {
+    for (const [name, state] of this.#states) {
       const hasFailed = await state.open(name, file, this).then(
         () => false,
         () => true,
@@ -124,12 +137,12 @@ export class DiskDriver implements DiskOwner {
    */
   keepResult(index: LogIndex): void {
     if (this.skippedIndex === index) return
-    for (const state of this.states.values()) state.keep({ index, type: 'value', data: RESULT })
+    for (const state of this.#states.values()) state.keep({ index, type: 'value', data: RESULT })
   }
 
   /** Commits the states that have changed. Each `disk.commit` is called before this method returns. */
   commit({ index, keepAfter }: { readonly index: LogIndex; readonly keepAfter: LogIndex }): Promise<void> {
-    const due = [...this.states].filter(([, state]) => state.isDirty)
+    const due = [...this.#states].filter(([, state]) => state.isDirty)
     const commits = due.map(async ([name, state]) => {
       const history = this.#historyOf(name)
       history.indexes.push(index)
@@ -159,9 +172,9 @@ export class DiskDriver implements DiskOwner {
 
   /** Waits for the commits in progress, and closes every open state even if one fails. */
   async close(): Promise<void> {
-    if (this.states.size === 0) return
+    if (this.#states.size === 0) return
     await this.#committing
-    const results = await Promise.allSettled([...this.states].map(([name, state]) => this.#close(name, state)))
+    const results = await Promise.allSettled([...this.#states].map(([name, state]) => this.#close(name, state)))
     for (const result of results) if (result.status === 'rejected') throw result.reason
     if (this.#corruption !== null) throw this.#corruption
   }
@@ -178,6 +191,22 @@ export class DiskDriver implements DiskOwner {
     }
   }
 
+  /** Creates the folder only if the state asks for it. */
+  #contextOf(name: string, given: StateOpenContext): LevelOpenContext {
+    const root = this.#root
+    const databases = this.#databases.get(name) ?? memoryDatabases()
+    this.#databases.set(name, databases)
+    return {
+      ...given,
+      get folder() {
+        const folder = join(root(), 'states', name)
+        mkdirSync(folder, { recursive: true })
+        return folder
+      },
+      simulatedDatabases: () => databases,
+    }
+  }
+
   #historyOf(name: string): History {
     const history = this.#histories.get(name) ?? { indexes: [], keepAfter: 0 }
     this.#histories.set(name, history)
@@ -189,7 +218,7 @@ export class DiskDriver implements DiskOwner {
    * state machine that isn't combined.
    */
   #ownerOf(name: string): string {
-    return this.states.size === 1 && name === 'main' ? '' : ` of the part '${name}'`
+    return this.#states.size === 1 && name === 'main' ? '' : ` of the part '${name}'`
   }
 }
 

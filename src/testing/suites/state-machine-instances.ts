@@ -117,7 +117,7 @@ export class Instance {
     this.#unreleased = given as Machine
     this.#current = null
     this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }
-    this.disks.states = this.#current.states
+    this.disks.attach(this.#current.states)
     this.#watch?.add(this.#unreleased)
   }
 

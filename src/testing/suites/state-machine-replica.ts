@@ -325,7 +325,7 @@ export function expectChunk(chunk: unknown): asserts chunk is Uint8Array {
 }
 
 export function concat(chunks: readonly Uint8Array[]): Uint8Array {
-  return Uint8Array.from(chunks.flatMap((chunk) => [...chunk]))
+  return new Uint8Array(Buffer.concat(chunks))
 }
 
 export async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
