@@ -113,7 +113,7 @@ export class History {
    */
   prepared(record: CallRecord, prepared: readonly Uint8Array[]): void {
     const { length } = record.commands
-    if (prepared.length < length) return
+    if (record.isOnce === true || prepared.length < length) return
     record.commands = prepared.slice(-length)
     if (prepared.length > length) this.#undecided.set(record, [prepared.slice(0, length), record.commands])
   }

@@ -13,11 +13,11 @@ import type { TraceWriter } from '../trace/trace-writer.js'
 const MAX_SHRINK_RUNS = 200
 
 /**
- * Maximum number of events across all shrinking runs, which take about a second in total. Shrinking must finish well
+ * Maximum number of events across all shrinking runs, which take a second or two in total. Shrinking must finish well
  * within a test runner's five-second timeout, even on a busy machine, or the failure is never shown. The limit is lower
  * for diverging state machines, whose error message is already specific.
  */
-const MAX_SHRINK_EVENTS = { ofStates: 8_000, ofOthers: 15_000 }
+const MAX_SHRINK_EVENTS = { ofStates: 8_000, ofOthers: 30_000 }
 
 /** The lengths of the excerpts of a workload that are tried first, in steps. */
 const EXCERPT_LENGTHS = [2, 8, 32]
@@ -149,7 +149,7 @@ function scriptOf<SM extends AnyStateMachine, Query, Answer>(
     return items.length === 0 ? '[]' : `[\n${items.map((item) => `    ${literalOf(item)},`).join('\n')}\n  ]`
   }
   return [
-    ...violation.split('\n').map((line) => `// ${line}`),
+    ...violation.split('\n').map((line) => `// ${line}`.trimEnd()),
     'await simulate({',
     '  ...yours, // stateMachine, codec, query, invariant, model',
     ...field('seed', seed),

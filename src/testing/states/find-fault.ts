@@ -3,10 +3,11 @@
 // its name in the user's program.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
+import { isThenable } from '../../node/platform/promises.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type Contrast, differenceOf, exactDifferenceOf, Printed, print, printPair } from './difference.js'
-import { detectImpurity } from './impurity-detector.js'
+import { adviceFor, detectImpurity, inOtherTimeZone } from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 import { hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
@@ -17,12 +18,11 @@ import { hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
  */
 const MAX_COMMANDS = 300
 
-/** How far the second state machine's clock is set ahead when two are compared, in ms. */
-const OTHER_CLOCK_MS = 100_000_000
-
 const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${other} on another`
 const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one} and is ${other}`
 const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restore and ${other} with it`
+const WITH_PAUSES_AND_WITHOUT: Contrast = (one, other) =>
+  `is ${one} with a pause after each command and ${other} without`
 
 /** Hint added to the error message when a field differs but the snapshots don't. */
 const UNSEEN = ' (if this field is not state, use the `digest` option to define what is)'
@@ -125,28 +125,59 @@ class Trial {
     this.#tried = tried
   }
 
-  /** Applies the log to two state machines with different clocks, and compares them. */
+  /** Applies the log to two state machines on different machines, and compares them. */
   async compareTwins(): Promise<string | null> {
     const { log, method = 'apply' } = this.#tried
     const [one, other] = [await this.#create(), await this.#create()]
     const read = new Set<string>()
     const answers = await detectImpurity(read, () => resultsOf(one, log))
-    const others = await detectImpurity(new Set(), () => resultsOf(other, log), OTHER_CLOCK_MS)
+    const elsewhere = (): Promise<unknown[]> => detectImpurity(new Set(), () => resultsOf(other, log), true)
+    // Changing the time zone is slow and affects the whole process, so it needs a reason.
+    const others = await (read.size > 0 ? inOtherTimeZone(elsewhere) : elsewhere())
     const error = answers.at(-1)
     if (error instanceof Thrown)
-      return `\`${method}\` threw '${error.message}', which stops the node: to refuse a command, return a value`
-    const difference =
-      resultThatDiffers(log, [answers, others], ON_TWO_NODES) ??
-      (await this.stateThatDiffers([one, other], ON_TWO_NODES))
+      return `\`${method}\` threw '${error.message}', which stops the node: to refuse a command, return a value. The command was ${describe(log[answers.length - 1])}`
+    let difference = resultThatDiffers(log, [answers, others], ON_TWO_NODES)
+    // This comes before the states are compared, which runs the queries.
+    if (difference === null) await this.#expectPureQueries(one)
+    difference ??= await this.stateThatDiffers([one, other], ON_TWO_NODES)
     await this.#release(one, other)
-    if (difference === null) return null
+    if (difference === null) return await this.#lateChange(answers)
     if (read.size === 0)
-      return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable?`
-    const sources = [...read].join(' and ')
-    const advice = sources.includes('clock')
-      ? 'use `context.timestamp`'
-      : 'draw them before you propose, and put them into the command'
-    return `\`${method}\` reads ${sources}, so nodes that applied the same commands differ: ${difference}. Instead, ${advice}`
+      return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable, or does the factory read a clock or random numbers?`
+    return `\`${method}\` reads ${[...read].join(' and ')}, so nodes that applied the same commands differ: ${difference}. Instead, ${adviceFor(read)}`
+  }
+
+  /** @throws ContractViolation if a query changes the snapshot */
+  async #expectPureQueries(replica: Replica): Promise<void> {
+    const { questions = new Map(), takesSnapshots } = this.#tried
+    if (questions.size === 0 || takesSnapshots === false) return
+    const before = await replica.snapshot()
+    // A snapshot may hold the time, or a counter.
+    if (!isDeepStrictEqual(before, await laterSnapshot(replica))) return
+    for (const [name, ask] of questions) {
+      ask(replica.stateMachine)
+      const change = await snapshotDifferenceOf('the snapshot', [before, await replica.snapshot()], BEFORE_AND_AFTER)
+      if (change !== null)
+        throw new ContractViolation(`\`${name}\` changes the state, but runs on one node only: ${change}`)
+    }
+  }
+
+  /** Applies the log without pauses, as a node applies a batch, and reports a result that differs from `answers`. */
+  async #lateChange(answers: readonly unknown[]): Promise<string | null> {
+    const { log } = this.#tried
+    const replica = await this.#create()
+    const results: unknown[] = []
+    for (const { context, decode } of log) {
+      const result = replica.applyIn(context, decode())
+      results.push(isThenable(result) ? await result : result)
+    }
+    await this.#release(replica)
+    const difference = resultThatDiffers(log, [answers, results], WITH_PAUSES_AND_WITHOUT)
+    return (
+      difference &&
+      `${difference}: does \`apply\` change the state after it has returned, because an \`await\` is missing?`
+    )
   }
 
   /** Tests `restore` as on a restarting node, and as on a lagging node that installs a snapshot. */
@@ -314,7 +345,12 @@ function resultThatDiffers(
 ): string | null {
   const at = answers.findIndex((answer, number) => !isDeepStrictEqual(answer, others[number]))
   if (at < 0) return null
-  return `the answer to ${print(log[at]?.decode())} ${contrast(...printPair([answers[at], others[at]]))}`
+  return `the answer to ${describe(log[at])} ${contrast(...printPair([answers[at], others[at]]))}`
+}
+
+function describe(command: LoggedCommand | undefined): string {
+  const version = command?.context.version ?? 1
+  return print(command?.decode()) + (version > 1 ? ` at version ${version}` : '')
 }
 
 /**
@@ -339,5 +375,5 @@ function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
 }
 
 function laterSnapshot(replica: Replica): Promise<Uint8Array> {
-  return detectImpurity(new Set(), () => replica.snapshot(), OTHER_CLOCK_MS)
+  return detectImpurity(new Set(), () => replica.snapshot(), true)
 }

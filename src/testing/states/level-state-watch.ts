@@ -25,12 +25,18 @@ export class LevelStateWatch {
   readonly #watched: WatchedState[] = []
   #hasEnded = false
 
+  get isWatching(): boolean {
+    return this.#watched.length > 0
+  }
+
   /** Watches a new state machine, if it is a `LevelState` or has any among its parts. */
   add(machine: object): void {
     for (const [path, state] of partsByPath(machine)) {
       const store = storeOfState.get(state)
       if (store === undefined) continue
-      this.#watched.push({ path, state, fields: textsOf(state) })
+      // Reading private fields is slow, and new instances are alike.
+      const twin = this.#watched.find((each) => each.path === path && each.state.constructor === state.constructor)
+      this.#watched.push({ path, state, fields: twin?.fields ?? textsOf(state) })
       missingAwaitListeners.set(store, (text) => {
         if (this.#hasEnded) warnOnce([inPart(path, text)])
         else this.missingAwait ??= inPart(path, text)

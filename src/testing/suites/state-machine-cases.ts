@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { Printed, printPair } from '../states/difference.js'
 import { findFault } from '../states/find-fault.js'
+import { adviceFor, isForbidden } from '../states/impurity-detector.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
@@ -24,7 +25,8 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'all nodes hold the same state',
     contract: 'apply depends only on its commands, and a snapshot holds the whole state',
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
+    upgradeAfter: (log) => Math.floor(log.length / 2),
     body: async (fixture, log) => {
       const { fault, warnings } = await findFault(await fixture.underTest(log))
       if (fault !== null) throw new Error(fault)
@@ -38,8 +40,12 @@ const applying: readonly StateMachineCase[] = [
     input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
       const { impurities } = await fixture.applied(log, MANUAL)
-      if (impurities.size > 0)
-        throw new Error(`${(await fixture.traits()).method} read ${[...impurities].join(' and ')}`)
+      const { method } = await fixture.traits()
+      const forbidden = [...impurities].filter(isForbidden)
+      if (forbidden.length > 0) throw new Error(`${method} read ${forbidden.join(' and ')}: ${adviceFor(forbidden)}`)
+      const warningOf = (source: string): string =>
+        `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${adviceFor([source])}`
+      warnOnce([...impurities].map(warningOf))
     },
   }),
   rule({
@@ -74,7 +80,7 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'apply does not retain the buffers of its command',
     contract: `${KEEPS_NOTHING}: the buffer that a command was decoded from may be used again`,
-    input: (fixture) => fixture.fc.record({ log: fixture.log(), next: fixture.log(4) }),
+    input: (fixture) => fixture.fc.record({ log: fixture.longLog(), next: fixture.log(4) }),
     body: async (fixture, { log, next }) => {
       const [replica, twin] = [await fixture.create(), await fixture.applied(log)]
       for (const command of log) {

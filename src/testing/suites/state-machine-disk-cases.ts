@@ -67,7 +67,7 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
   diskRule({
     name: 'commands applied during a commit see all changes, and are part of the next commit',
     contract: UP_TO_THE_CALL,
-    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.log(6), during: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.longLog(), during: fixture.log() }),
     body: async (fixture, { log, during, next, isSameObject }) => {
       const [replica, twin] = [await fixture.applied(log, MANUAL), await fixture.applied(log, MANUAL)]
       const results = await applyDuringCommit(replica, during)
@@ -93,7 +93,7 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
   diskRule({
     name: 'commands applied during a commit are not part of it',
     contract: UP_TO_THE_CALL,
-    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.log(6), during: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.longLog(), during: fixture.log() }),
     body: async (fixture, { log, during, next, isSameObject }) => {
       const replica = await fixture.applied(log, MANUAL)
       await applyDuringCommit(replica, during)
@@ -179,7 +179,7 @@ export const DISK_SNAPSHOT_CASES: readonly StateMachineCase[] = [
   diskRule({
     name: 'a snapshot is unaffected by later commands and commits',
     contract: 'snapshot streams the state as of the call; while the chunks are pulled, apply and commit continue',
-    input: (fixture) => fixture.fc.record({ log: fixture.log(), during: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ log: fixture.longLog(), during: fixture.log() }),
     body: async (fixture, { log, during }) => {
       const replica = await fixture.applied(log, MANUAL)
       const { position } = replica
@@ -221,7 +221,7 @@ interface Restore {
 }
 
 function arbRestore(fixture: Fixture): Arbitrary<Restore> {
-  return fixture.fc.record({ ...restartOf(fixture), old: fixture.log(6), lost: fixture.log(4), log: fixture.log(6) })
+  return fixture.fc.record({ ...restartOf(fixture), old: fixture.log(), lost: fixture.log(4), log: fixture.log() })
 }
 
 async function committed(fixture: Fixture, log: Log, options: typeof MANUAL = MANUAL): Promise<Replica> {

@@ -11,7 +11,15 @@ import { LevelStateWatch } from '../states/level-state-watch.js'
 import type { LoggedCommand } from '../states/replica.js'
 import { snapshotDifferenceOf } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
-import { arbUpgrades, describeUpgrades, History, type Position, type Upgrade } from './state-machine-history.js'
+import {
+  arbStepMs,
+  arbUpgrades,
+  DEFAULT_STEP_MS,
+  describeUpgrades,
+  History,
+  movedTo,
+  type Position,
+} from './state-machine-history.js'
 import {
   findTraits,
   Instance,
@@ -21,7 +29,7 @@ import {
   type Traits,
 } from './state-machine-instances.js'
 import type { Proposer } from './state-machine-proposals.js'
-import { contextOf, type Observation, Replica } from './state-machine-replica.js'
+import { type Observation, Replica } from './state-machine-replica.js'
 
 /** The default number of inputs for each case (`numRuns`). */
 const DEFAULT_RUNS = 100
@@ -48,6 +56,9 @@ const LONG_LOG = 80
  */
 const FIRST_INDEX = 1_001
 
+/** Saved, because the user's test may install fake timers. */
+const realSetTimeout = setTimeout
+
 const AWAITS_ALL = 'the transaction ends when `execute` returns, or when its promise settles'
 
 const MUST_BE: Contrast = (actual, expected) => `is ${actual}, it must be ${expected}`
@@ -65,6 +76,20 @@ export interface FixtureOptions extends InstanceOptions {
   readonly seed: number
   /** The number of inputs for each case; null for the default. */
   readonly numRuns: number | null
+}
+
+export interface CheckOptions<Input> {
+  /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
+  readonly contract: string
+  /** Limits `numRuns` for a case whose outcome hardly depends on its input. */
+  readonly maxRuns?: number
+  /** @defaultValue true */
+  readonly hasUpgrades?: boolean
+  /**
+   * Returns after how many commands most upgrades take place. A late one must follow the input, or it would keep the
+   * log from shrinking. @defaultValue after a few
+   */
+  readonly upgradeAfter?: (input: Input) => number
 }
 
 /** Options for creating a replica. */
@@ -99,7 +124,7 @@ export class StateMachineFixture {
   constructor(options: FixtureOptions) {
     this.#options = options
     this.fc = options.fc
-    this.#history = new History(options.proposer, [])
+    this.#history = new History(options.proposer, [], DEFAULT_STEP_MS)
   }
 
   traits(): Promise<Traits> {
@@ -121,11 +146,12 @@ export class StateMachineFixture {
   }
 
   /**
-   * Returns an arbitrary for logs that are long enough to reach a rule that needs several particular commands first.
-   * Use it where a command costs no commit, snapshot or instance.
+   * Returns an arbitrary for logs of which most are long enough to reach a rule that needs several particular commands
+   * first. The others stay near the initial state. Use it where a command costs no snapshot or instance.
    */
   longLog(): Arbitrary<unknown[]> {
-    return this.fc.array(this.#options.command, { maxLength: LONG_LOG, size: 'max' })
+    const long = this.fc.array(this.#options.command, { maxLength: LONG_LOG, size: 'max' })
+    return this.fc.oneof(this.log(6), { arbitrary: long, weight: 2 })
   }
 
   /** Proposes the commands, and bundles the accepted ones with the state machine factory, as `findFault` takes them. */
@@ -135,7 +161,7 @@ export class StateMachineFixture {
     for (const command of commands) {
       const { index, version } = proposer.position
       const { decode } = proposer.propose(command)
-      if (decode !== null) log.push({ decode, context: contextOf({ index: index + 1, version }) })
+      if (decode !== null) log.push({ decode, context: this.#history.contextOf({ index: index + 1, version }) })
       await proposer.apply(command)
     }
     await this.release(proposer)
@@ -205,11 +231,7 @@ export class StateMachineFixture {
 
   /** Throws unless `body` resolves for every value of `input`. */
   async check<Input>(
-    {
-      contract,
-      maxRuns = Number.POSITIVE_INFINITY,
-      hasUpgrades = true,
-    }: { readonly contract: string; readonly maxRuns?: number; readonly hasUpgrades?: boolean },
+    { contract, maxRuns = Number.POSITIVE_INFINITY, hasUpgrades = true, upgradeAfter }: CheckOptions<Input>,
     input: Arbitrary<Input>,
     body: (input: Input) => Promise<void>,
   ): Promise<void> {
@@ -219,21 +241,27 @@ export class StateMachineFixture {
     const { hasDisk, readsFolder, ignoredDisks } = traits
     const olderVersions = hasUpgrades ? traits.olderVersions : []
     const wantedRuns = this.#options.numRuns ?? (hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS)
-    const property = fc.asyncProperty(input, arbUpgrades(fc, { ...traits, olderVersions }), (value, upgrades) =>
-      this.#run(() => body(value), upgrades),
+    const runs = fc
+      .tuple(input, arbUpgrades(fc, { ...traits, olderVersions }), arbStepMs(fc))
+      .map(([value, drawn, stepMs]) => {
+        const upgrades = upgradeAfter === undefined ? drawn : movedTo(upgradeAfter(value), drawn)
+        return { value, upgrades, stepMs }
+      })
+    const property = fc.asyncProperty(runs, ({ value, upgrades, stepMs }) =>
+      this.#run(() => body(value), new History(proposer, upgrades, stepMs)),
     )
     const details = await withPatchedSources(() => fc.check(property, { seed, numRuns: Math.min(wantedRuns, maxRuns) }))
     warnOnce(proposer.takeWarnings())
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
+    const { value, upgrades = [], stepMs } = counterexample?.[0] ?? {}
     const lines = [
       textOf(errorInstance),
       ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
       `  contract: ${errorInstance instanceof MissingAwait ? AWAITS_ALL : contract}`,
-      `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(counterexample?.[0]))}`,
-      ...(olderVersions.length > 0
-        ? [`  members support: ${describeUpgrades(counterexample?.[1] ?? [], traits)}`]
-        : []),
+      `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(value))}`,
+      ...(olderVersions.length > 0 ? [`  members support: ${describeUpgrades(upgrades, traits)}`] : []),
+      ...(stepMs === DEFAULT_STEP_MS ? [] : [`  log time between commands: ${stepMs} ms`]),
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
     ]
     throw new Error(lines.join('\n'), { cause: errorInstance })
@@ -280,12 +308,16 @@ export class StateMachineFixture {
   }
 
   /** Runs a case on one input, and releases its replicas. */
-  async #run(body: () => Promise<void>, upgrades: readonly Upgrade[]): Promise<void> {
+  async #run(body: () => Promise<void>, history: History): Promise<void> {
     const watch = new LevelStateWatch()
     this.#watch = watch
-    this.#history = new History(this.#options.proposer, upgrades)
+    this.#history = history
     const releaseAll = (): Promise<void> => runAll([...this.#replicas].map((replica) => () => this.release(replica)))
-    const [outcome] = await Promise.allSettled([runAll([body, releaseAll])])
+    // A LevelState in memory never yields to the event loop, where work without an `await` may be waiting.
+    const yieldOnce = async (): Promise<void> => {
+      if (watch.isWatching) await new Promise((resolve) => realSetTimeout(resolve, 0))
+    }
+    const [outcome] = await Promise.allSettled([runAll([body, yieldOnce, releaseAll])])
     watch.end()
     // Any other failure may be a consequence of the missing `await`.
     if (watch.missingAwait !== null) throw new MissingAwait(watch.missingAwait)

@@ -2,12 +2,22 @@
 // and the others follow the log. Likewise, the first replica to reach a position decides what comes next, and the
 // others reuse that. So `beforePropose` may read a clock or draw random numbers.
 import type { LogIndex } from '../../core/types.js'
+import type { ApplyContext } from '../../interfaces/state-machine.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import type { Machine, Traits } from './state-machine-instances.js'
 import type { Proposal, Proposer } from './state-machine-proposals.js'
 
 /** The latest command after which a generated upgrade takes place. It is early, so that most commands follow it. */
 const LAST_UPGRADE = 6
+
+/** Timestamp of the first entry of each log, in ms since the Unix epoch. */
+const FIRST_TIMESTAMP = 1_700_000_000_000
+
+/** The log time between two commands in half of the runs. */
+export const DEFAULT_STEP_MS = 1_000
+
+/** The log time between two commands in the other runs, so that timestamps tie, and deadlines pass. */
+const OTHER_STEPS_MS = [0, 60_000, 7 * 3_600_000]
 
 /** Holds the cluster at an older state machine version for its first commands, as an outdated member would. */
 export interface Upgrade {
@@ -42,11 +52,17 @@ export interface Start {
 export class History {
   readonly #proposer: Proposer
   readonly #upgrades: readonly Upgrade[]
+  readonly #stepMs: number
   readonly #starts = new Map<string, Position>()
 
-  constructor(proposer: Proposer, upgrades: readonly Upgrade[]) {
+  constructor(proposer: Proposer, upgrades: readonly Upgrade[], stepMs: number) {
     this.#proposer = proposer
     this.#upgrades = upgrades
+    this.#stepMs = stepMs
+  }
+
+  contextOf({ index, version }: Pick<Position, 'index' | 'version'>): ApplyContext {
+    return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * this.#stepMs, version }
   }
 
   /** Returns the position of a new state machine. */
@@ -97,6 +113,18 @@ export function arbUpgrades(fc: FastCheck, { olderVersions }: Traits): Arbitrary
   return fc.oneof({ withCrossShrink: true }, fc.constant([]), some)
 }
 
+/** Moves the first upgrade to after `count` commands, or one more. A third of them stay early. */
+export function movedTo(count: number, upgrades: readonly Upgrade[]): readonly Upgrade[] {
+  return upgrades.map(({ from, afterCount }, at) => {
+    return { from, afterCount: at > 0 || afterCount <= LAST_UPGRADE / 3 ? afterCount : count + (afterCount % 2) }
+  })
+}
+
+/** Returns an arbitrary for the log time between two commands. */
+export function arbStepMs(fc: FastCheck): Arbitrary<number> {
+  return fc.oneof({ withCrossShrink: true }, fc.constant(DEFAULT_STEP_MS), fc.constantFrom(...OTHER_STEPS_MS))
+}
+
 /** Describes the versions of a run, such as `version 1 up to command 3, then version 2`. */
 export function describeUpgrades(upgrades: readonly Upgrade[], { newestVersion, isCombined }: Traits): string {
   const nameOf = (version: number): string => {
@@ -104,7 +132,7 @@ export function describeUpgrades(upgrades: readonly Upgrade[], { newestVersion, 
     return version === newestVersion ? 'the newest version of each part' : 'version 1 of each part'
   }
   const stages: string[] = []
-  for (let count = 1; count <= LAST_UPGRADE; count++) {
+  for (let count = 1; upgrades.some(({ afterCount }) => count <= afterCount); count++) {
     const version = supportedVersion(upgrades, count - 1)
     if (version < supportedVersion(upgrades, count)) stages.push(`${nameOf(version)} up to command ${count}`)
   }

@@ -18,7 +18,7 @@ export const HOOK_CASES: readonly StateMachineCase[] = [
     contract:
       'beforePropose, which calls the validate of a LevelState, runs only on the node that proposes the command',
     appliesTo: ({ hasBeforePropose }) => hasBeforePropose,
-    input: (fixture) => fixture.log(),
+    input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
       // The first replica to apply a log is the one that proposes it.
       await expectUnaffected(fixture, 'on the node that proposed the commands', [await fixture.applied(log), log])
@@ -28,7 +28,7 @@ export const HOOK_CASES: readonly StateMachineCase[] = [
     name: 'beforePropose, if present: apply takes the commands that it accepted at an earlier state or version',
     contract: 'concurrent commands all pass beforePropose before the first is applied, and an upgrade may come between',
     appliesTo: ({ hasBeforePropose }) => hasBeforePropose,
-    input: (fixture) => fixture.fc.record({ log: fixture.log(6), concurrent: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ log: fixture.longLog(), concurrent: fixture.log() }),
     body: async (fixture, { log, concurrent }) => {
       const replica = await fixture.applied(log)
       for (const proposal of concurrent.map((command) => replica.propose(command))) {
@@ -126,7 +126,7 @@ async function warnOfIdleVersion(fixture: Fixture): Promise<void> {
   const [version] = olderVersions
   if (version === undefined) return
   const found = { isReached: false, differs: false }
-  await fixture.check({ contract: 'apply keeps the rules of older versions' }, fixture.log(), async (log) => {
+  await fixture.check({ contract: 'apply keeps the rules of older versions' }, fixture.longLog(), async (log) => {
     if (found.isReached && found.differs) return
     const [older, newer] = [await fixture.create({ version }), await fixture.create({ version: newestVersion })]
     if (!isDeepStrictEqual(await behaviourOf(older, log), await behaviourOf(newer, log))) found.differs = true

@@ -2,29 +2,35 @@
 // cluster, and only the previous release can tell what the rules and the snapshot format of its version were.
 import { textOf } from '../../errors.js'
 import { refuse } from '../../option-checks.js'
-import { streamOf } from './state-machine-replica.js'
+import { isBytes } from '../../values.js'
+import { type Contrast, print } from '../states/difference.js'
+import { hasSameBytes } from '../states/snapshot-difference.js'
+import { type Replica, streamOf } from './state-machine-replica.js'
 import { type Fixture, MANUAL, type StateMachineCase } from './state-machine-rule.js'
 
 type Log = readonly unknown[]
 
 const CONTRACT = 'until the version rises, nodes of both releases apply one log and send each other snapshots'
-const KEEP_RULE = 'raise `version` for a new rule, and keep the old one for a lower `context.version`'
+const KEEP_RULE =
+  'raise `version` for a new rule, and keep the old one for a lower `context.version`; refuse a new command with `sinceVersion`'
 const WRITE_OLD = '`snapshot({ version })` must write the old format until the version rises'
 const READ_OLD = '`restore` must read the old format too'
+const BY_THIS_AND_PREVIOUS: Contrast = (one, other) =>
+  `is ${one} if this release applies the log, and ${other} if the previous one does`
 
 export const RELEASE_CASES: readonly StateMachineCase[] = [
   releaseCase('both releases give the same results and digests', async (fixture, { log }, version) => {
     const current = await fixture.create({ ...MANUAL, version })
     const previous = await fixture.create({ ...MANUAL, version, isPrevious: true })
-    for (const [at, command] of log.entries()) {
+    for (const command of log) {
       const results = [await current.apply(command), await previous.apply(command)] as const
       await withAdvice(`, as in the previous release: ${KEEP_RULE}`, async () => {
-        fixture.expectEqual(`at version ${version}, the result of command ${at + 1}`, ...results)
+        fixture.expectEqual(`at version ${version}, the result of ${print(command)}`, ...results)
       })
     }
     const digests = [await current.digest(), await previous.digest()] as const
     if (digests.includes(undefined)) return
-    await withAdvice(`, as in the previous release: ${KEEP_RULE}, also in \`digest\``, async () => {
+    await withAdvice(`, as in the previous release: ${KEEP_RULE}; keep the old \`digest\` too`, async () => {
       fixture.expectEqual(`at version ${version}, the digest`, ...digests)
     })
   }),
@@ -42,10 +48,42 @@ export const RELEASE_CASES: readonly StateMachineCase[] = [
         fixture.expectEqual('the list of later results', await target.applyAll(next), results)
       })
       await fixture.release(source)
+      if (isFromPrevious) await expectSameAsReplay(fixture, target, [[...log, ...next], version])
       await fixture.release(target)
     }
   }),
 ]
+
+/**
+ * Compares a replica that restored the previous release's snapshot with one that replays the log. This finds a new
+ * rule that shows in no result.
+ */
+async function expectSameAsReplay(
+  fixture: Fixture,
+  restored: Replica,
+  [log, version]: readonly [Log, number],
+): Promise<void> {
+  const replayed = await fixture.applied(log, { ...MANUAL, version })
+  const states = [await replayed.state(), await restored.state()] as const
+  // The order of the data may depend on the release that wrote it.
+  if (isBytes(states[0]) && isBytes(states[1]) && hasSameBytes(states[0], states[1])) return
+  const difference = await fixture.stateDifference(states, BY_THIS_AND_PREVIOUS)
+  if (difference !== null) throw new Error(`at version ${version}, ${difference}: ${KEEP_RULE}; ${READ_OLD}`)
+}
+
+/**
+ * Lets a previous release that is combined propose the first command, which activates the versions of its parts, as in
+ * a running cluster. Returns the log from that command on, which is the first that both releases accept.
+ */
+async function openedByPrevious(fixture: Fixture, log: Log, version: number): Promise<Log> {
+  // Another base index gives this replica a log of its own.
+  const filter = await fixture.create({ version: 1, baseIndex: 1 })
+  const current = await fixture.create({ version })
+  const previous = await fixture.create({ version, isPrevious: true })
+  const at = log.findIndex((each) => filter.propose(each).decode !== null && previous.propose(each).decode !== null)
+  for (const replica of [filter, current, previous]) await fixture.release(replica)
+  return at < 0 ? [] : log.slice(at)
+}
 
 function releaseCase(
   name: string,
@@ -56,13 +94,18 @@ function releaseCase(
     body: async (fixture) => {
       const previous = await fixture.previousTraits()
       if (previous === null) return
-      const { newestVersion, isCombined } = await fixture.traits()
-      if (isCombined || previous.isCombined) refuse("`previous` doesn't work with `combine`: test each part alone")
+      const { newestVersion } = await fixture.traits()
       const version = previous.newestVersion
       if (version > newestVersion)
         refuse(`\`previous\` has version ${version}, which is newer than ${newestVersion}: swap the two factories`)
       const input = fixture.fc.record({ log: fixture.longLog(), next: fixture.log() })
-      await fixture.check({ contract: CONTRACT, hasUpgrades: false }, input, (logs) => body(fixture, logs, version))
+      await fixture.check({ contract: CONTRACT, hasUpgrades: false }, input, async ({ log, next }) => {
+        await body(
+          fixture,
+          { log: previous.isCombined ? await openedByPrevious(fixture, log, version) : log, next },
+          version,
+        )
+      })
     },
   }
 }

@@ -12,9 +12,6 @@ import { type History, type Position, type Start, wantedVersionOf } from './stat
 import type { Instance, Machine } from './state-machine-instances.js'
 import type { Proposal } from './state-machine-proposals.js'
 
-/** Timestamp of the first entry of each log, in ms since the Unix epoch. */
-const FIRST_TIMESTAMP = 1_700_000_000_000
-
 /**
  * At each commit, a state on disk may delete its records of earlier commits (receipts) that are this many entries old,
  * or older.
@@ -174,7 +171,7 @@ export class Replica {
     const meta: SnapshotMeta = {
       lastIncludedIndex: position.index,
       lastIncludedTerm: 1,
-      lastIncludedTimestamp: contextOf(position).timestamp,
+      lastIncludedTimestamp: this.#options.history.contextOf(position).timestamp,
       configuration: {
         members: [],
         votersOutgoing: [],
@@ -279,7 +276,7 @@ export class Replica {
   async #advance(proposal: Proposal, command: unknown): Promise<unknown> {
     const { position } = this
     const { history, method } = this.#options
-    const context = contextOf({ index: position.index + 1, version: position.version })
+    const context = history.contextOf({ index: position.index + 1, version: position.version })
     let result: unknown = REFUSED
     try {
       if (proposal.decode !== null)
@@ -312,10 +309,6 @@ export class Replica {
     this.#base = { position: this.position, chunks: this.instance.hasDiskParts ? await this.snapshot() : [] }
     this.#log = []
   }
-}
-
-export function contextOf({ index, version }: Pick<Position, 'index' | 'version'>): ApplyContext {
-  return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * 1_000, version }
 }
 
 /** Throws unless the value is a valid snapshot chunk. */

@@ -2,7 +2,7 @@
 // to falsify.
 import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
-import type { StateMachineFixture } from './state-machine-fixture.js'
+import type { CheckOptions, StateMachineFixture } from './state-machine-fixture.js'
 import type { Traits } from './state-machine-instances.js'
 
 export type Fixture = StateMachineFixture
@@ -11,17 +11,13 @@ export type StateMachineCase = ConformanceCase<Fixture>
 /** Replicas with these options commit to disk only when a test case or a snapshot requires it. */
 export const MANUAL: { readonly commitEvery: number } = { commitEvery: Number.POSITIVE_INFINITY }
 
-export interface Rule<Input> {
+export interface Rule<Input> extends CheckOptions<Input> {
   readonly name: string
-  /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
-  readonly contract: string
   /**
    * Whether the case applies to the state machine; if not, it passes without running. A function, because cases are
    * registered before any instance exists.
    */
   readonly appliesTo?: (traits: Traits) => boolean
-  /** Limits `numRuns` for a case whose outcome hardly depends on its input. */
-  readonly maxRuns?: number
   readonly input: (fixture: Fixture) => Arbitrary<Input>
   /** Checks the property for one generated input, and rejects if it doesn't hold. */
   readonly body: (fixture: Fixture, input: Input) => Promise<void>

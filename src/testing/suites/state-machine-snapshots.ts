@@ -1,7 +1,6 @@
 // Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
 // of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
 // nothing.
-import type { Arbitrary } from '../base/fast-check.js'
 import type { Position } from './state-machine-history.js'
 import { type Replica, concat, expectChunk, streamOf } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -30,7 +29,7 @@ const snapshots: readonly StateMachineCase[] = [
   rule({
     name: 'a snapshot holds the state at the time of the call, even if commands are applied while it streams',
     contract: `${AS_OF_THE_CALL}. The first chunk is pulled in the same turn in which the iterable is obtained`,
-    input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
+    input: (fixture) => fixture.fc.record({ before: fixture.longLog(), during: fixture.log() }),
     body: async (fixture, { before, during }) => {
       const replica = await fixture.applied(before)
       const { position } = replica
@@ -84,7 +83,9 @@ const restores: readonly StateMachineCase[] = [
   rule({
     name: 'restoring a snapshot of any moment gives the state of that moment, and behaves the same afterwards',
     contract: WHOLE,
-    input: (fixture) => fixture.fc.record({ before: fixture.log(), after: fixture.log() }),
+    input: (fixture) => fixture.fc.record({ before: fixture.longLog(), after: fixture.longLog() }),
+    // The new rules then meet a large state in the old form.
+    upgradeAfter: ({ before }) => before.length,
     body: async (fixture, { before, after }) => {
       const restored = await restoredFrom(fixture, before)
       const straight = await fixture.applied(before)
@@ -111,49 +112,15 @@ const restores: readonly StateMachineCase[] = [
   rule({
     name: 'restore replaces the existing state',
     contract: WHOLE,
-    input: (fixture) => fixture.fc.record({ old: fixture.log(), log: fixture.log(), next: fixture.log(4) }),
+    input: (fixture) => fixture.fc.record({ old: fixture.longLog(), log: fixture.longLog(), next: fixture.log() }),
     body: async (fixture, { old, log, next }) => {
       const restored = await restoredFrom(fixture, log, await fixture.applied(old, LAGGING))
       const straight = await fixture.applied(log)
       await fixture.expectSame('what was restored over another state', restored, { replica: straight, next })
     },
   }),
-  rule({
-    name: 'a restore whose stream fails midway rejects and leaves the state unchanged',
-    contract: ALL_OR_NOTHING,
-    input: arbBrokenRestore,
-    body: async (fixture, { old, log, share, next }) => {
-      const replica = await fixture.applied(old, LAGGING)
-      const { chunks, position } = await fixture.snapshotOf(log)
-      const stream = new BrokenStream(part(concat(chunks), share), new Error('the stream broke'))
-      const isRejected = await rejectsRestore(replica, stream, position)
-      // `restore` may legitimately succeed if it had all the data it needed and stopped reading before the stream
-      // threw.
-      if (!isRejected && !stream.hasThrown) return
-      if (!isRejected) throw new Error('restore resolved although its chunks failed')
-      await fixture.expectSame('after a restore that rejected', replica, {
-        replica: await fixture.applied(old, LAGGING),
-        next,
-      })
-    },
-  }),
-  rule({
-    name: 'a restore that rejects a truncated stream leaves the state unchanged',
-    contract: ALL_OR_NOTHING,
-    input: arbBrokenRestore,
-    body: async (fixture, { old, log, share, next }) => {
-      const replica = await fixture.applied(old, LAGGING)
-      const { chunks, position } = await fixture.snapshotOf(log)
-      const stream = new BrokenStream(part(concat(chunks), share), null)
-      // `restore` may accept a truncated snapshot, because the remaining bytes may still be a valid state. Detecting
-      // truncation is the job of the snapshot stores, which check the length.
-      if (!(await rejectsRestore(replica, stream, position))) return
-      await fixture.expectSame('after a restore that rejected', replica, {
-        replica: await fixture.applied(old, LAGGING),
-        next,
-      })
-    },
-  }),
+  brokenRestoreCase('a restore whose stream fails midway rejects and leaves the state unchanged', 'the stream broke'),
+  brokenRestoreCase('a restore that rejects a truncated stream leaves the state unchanged', null),
   rule({
     name: 'the snapshot of a new state machine can be restored',
     contract: WHOLE,
@@ -173,17 +140,26 @@ const restores: readonly StateMachineCase[] = [
  */
 export const SNAPSHOT_CASES: readonly StateMachineCase[] = [...restores, ...snapshots]
 
-interface BrokenRestore {
-  readonly old: readonly unknown[]
-  readonly log: readonly unknown[]
-  /** How much of the snapshot arrives, in percent. */
-  readonly share: number
-  readonly next: readonly unknown[]
-}
-
-function arbBrokenRestore(fixture: Fixture): Arbitrary<BrokenRestore> {
-  const { fc } = fixture
-  return fc.record({ old: fixture.log(), log: fixture.log(), share: fc.nat(100), next: fixture.log(4) })
+/** @param failure - the message with which the stream fails after a `share` of the snapshot, in percent; null if it ends */
+function brokenRestoreCase(name: string, failure: string | null): StateMachineCase {
+  return rule({
+    name,
+    contract: ALL_OR_NOTHING,
+    input: (fixture) =>
+      fixture.fc.record({ old: fixture.log(), log: fixture.log(), share: fixture.fc.nat(100), next: fixture.log(4) }),
+    body: async (fixture, { old, log, share, next }) => {
+      const replica = await fixture.applied(old, LAGGING)
+      const { chunks, position } = await fixture.snapshotOf(log)
+      const stream = new BrokenStream(part(concat(chunks), share), failure === null ? null : new Error(failure))
+      if (await rejectsRestore(replica, stream, position))
+        await fixture.expectSame('after a restore that rejected', replica, {
+          replica: await fixture.applied(old, LAGGING),
+          next,
+        })
+      // `restore` may stop reading once it has enough, and may accept a truncated snapshot, which the stores detect.
+      else if (stream.hasThrown) throw new Error('restore resolved although its chunks failed')
+    },
+  })
 }
 
 /** Restores a snapshot of the state after `log`, on a new state machine or on `target`. */

@@ -28,7 +28,7 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /**
    * Creates the state machine of the release that is deployed now. At that release's `version`, both must give the same
-   * results and digests, and restore each other's snapshots. Not for `combine`: test each part alone.
+   * results and digests, and restore each other's snapshots.
    */
   previous?: ((context: { readonly folder: string }) => AnyStateMachine | Promise<AnyStateMachine>) | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */

@@ -216,7 +216,7 @@ describe('findFault on faulty state machines', () => {
     [
       'shares a module variable between instances',
       () => new Shared(),
-      /^two state machines that applied the same commands differ: .*a module-level variable\?$/,
+      /^two state machines that applied the same commands differ: .*a module-level variable, or does the factory read a clock or random numbers\?$/,
     ],
     [
       'reads the clock',

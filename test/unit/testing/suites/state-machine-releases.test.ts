@@ -1,6 +1,6 @@
 // Checks that testStateMachine compares a state machine with its previous release.
 import fc from 'fast-check'
-import type { ApplyContext, SnapshotContext } from 'helios-raft'
+import { type ApplyContext, combine, createStateMachine, type SnapshotContext } from 'helios-raft'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { outcomeOf } from './disk-machines.js'
@@ -52,10 +52,45 @@ describe('the option `previous`', () => {
   })
 
   it.each([
-    ['rule', RESULTS, 'at version 1, the result of command 1 is 2, it must be 1, as in the previous release'],
+    ['rule', RESULTS, 'at version 1, the result of 1 is 2, it must be 1, as in the previous release'],
     ['write', SNAPSHOTS, 'must write the old format'],
     ['read', SNAPSHOTS, 'must read the old format'],
   ])('testStateMachine finds the fault "%s" by comparing releases', async (fault, name, message) => {
     expect(await outcome(name, () => new Doubled(fault), { previous })).toContain(message)
+  })
+
+  it('testStateMachine finds a new rule that changes the state too early, although no result shows it', async () => {
+    const fees = (version: number, fee: number) => () =>
+      createStateMachine({ version, initialState: { fees: 0 }, apply: (state) => void (state.fees += fee) })
+    expect(await outcome(SNAPSHOTS, fees(2, 5), { previous: fees(1, 3) })).toMatch(/if this release applies the log/)
+  })
+})
+
+describe('the option `previous` with `combine`', () => {
+  /** Version 3 triples each amount. */
+  const tripled = (since: number) => () =>
+    combine({
+      sum: Object.assign(new Doubled(), {
+        version: 3,
+        apply(this: Sum, by: number, { version = 1 }: ApplyContext): number {
+          return (this.total += (version >= since ? 3 : version) * by)
+        },
+      }),
+      added: new Sum(),
+    })
+  const command = fc.record({ part: fc.constantFrom('sum', 'added'), command: fc.constant(1) })
+  const options = { command, previous: () => combine({ sum: new Doubled() }) }
+
+  it.each([RESULTS, SNAPSHOTS])('a release with a new version and a new part passes "%s"', async (name) => {
+    expect(await outcome(name, tripled(3), options)).toBe('passed')
+  })
+
+  it("testStateMachine finds a part's new rule that applies at the previous release's version of that part", async () => {
+    expect(await outcome(RESULTS, tripled(2), options)).toContain("{ part: 'sum', command: 1 } is 3, it must be 2")
+  })
+
+  it.each([RESULTS, SNAPSHOTS])('a release that adopts the previous state machine passes "%s"', async (name) => {
+    const create = () => combine({ sum: new Sum(), added: new Sum() }, { adopt: 'sum' })
+    expect(await outcome(name, create, { command, previous: () => new Sum() })).toBe('passed')
   })
 })

@@ -1,4 +1,5 @@
 // Checks that testStateMachine reaches faults that need a sequence of commands, and names their real cause.
+import { hostname } from 'node:os'
 import fc from 'fast-check'
 import { combine, createStateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -24,6 +25,20 @@ describe('long logs', () => {
     expect(await outcome(name, late(rule))).toContain(message)
   })
 
+  it('testStateMachine finds and shrinks a new rule that fails on a large state of the old version', async () => {
+    const create = () =>
+      createStateMachine({
+        version: 2,
+        initialState: { oldCount: 0 },
+        apply(state, _command, { version }) {
+          if (version === 1) state.oldCount += 1
+          else if (state.oldCount >= 10) throw new Error('not converted')
+        },
+      })
+    const found = await outcomeOf('a snapshot of any moment', create as never, { command: fc.constant(1) })
+    expect(found).toMatch(/not converted[^]+version 1 up to command 10, then version 2/)
+  })
+
   it('testStateMachine does not blame concurrency for an error that also occurs without it', async () => {
     const create = late(() => {
       throw new Error('broken')
@@ -31,6 +46,55 @@ describe('long logs', () => {
     const found = await outcome('apply takes the commands that it accepted', create)
     expect(found).toContain("apply threw 'broken'")
     expect(found).not.toContain('It was accepted')
+  })
+})
+
+describe('differences between nodes', () => {
+  const ALL_NODES = 'all nodes hold the same state'
+  const returning = (resultAt: (timestamp: number) => unknown) => () =>
+    createStateMachine({ initialState: {}, apply: (_state, _command, { timestamp }) => resultAt(timestamp) })
+
+  it.each<[string, (timestamp: number) => unknown]>([
+    ['the wall clock (new Date())', () => new Date().getUTCFullYear()],
+    ['the time zone (getHours)', (timestamp) => new Date(timestamp).getHours()],
+    ['the default locale (localeCompare)', () => 'ä'.localeCompare('z')],
+    ['the host name (os.hostname)', () => hostname()],
+  ])('testStateMachine names %s if a result depends on it', async (source, resultAt) => {
+    const zone = process.env.TZ
+    expect(await outcome(ALL_NODES, returning(resultAt))).toContain(`\`apply\` reads ${source}`)
+    expect(process.env.TZ).toBe(zone)
+  })
+
+  it('testStateMachine accepts local time and an explicit locale if every machine gets the same results', async () => {
+    const create = returning(() => [new Date(2024, 1, 29).getDay(), 'ä'.localeCompare('z', 'en')])
+    expect([await outcome(ALL_NODES, create), await outcome('apply reads no clock', create)]).toEqual([
+      'passed',
+      'passed',
+    ])
+  })
+
+  it('testStateMachine reports an apply that changes the state after it has returned', async () => {
+    const create = () =>
+      createStateMachine({
+        initialState: { count: 0 },
+        apply(state) {
+          queueMicrotask(() => void state.count++)
+          return state.count
+        },
+      })
+    expect(await outcome(ALL_NODES, create)).toContain('an `await` is missing')
+  })
+
+  it('testStateMachine reaches a fault that needs a day of log time, and reports the time between commands', async () => {
+    const create = () =>
+      createStateMachine({
+        initialState: { first: 0 },
+        apply(state, _command, { timestamp }) {
+          if (timestamp - (state.first ||= timestamp) > 86_400_000) throw new Error('expired')
+        },
+      })
+    const found = await outcomeOf(ALL_NODES, create as never, { command: fc.constant(1) })
+    expect(found).toMatch(/threw 'expired'[^]+log time between commands: 25200000 ms/)
   })
 })
 
