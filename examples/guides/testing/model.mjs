@@ -24,13 +24,18 @@ const commands = raftCommands({
   },
 })
 
-const property = fc.asyncProperty(fc.commands(commands), fc.nat(), async (drawn, seed) => {
-  const cluster = new SimulatedCluster({ stateMachine: createStock, seed })
-  try {
-    await fc.asyncModelRun(() => ({ model: createModel(), real: cluster }), drawn)
-  } finally {
-    await cluster[Symbol.asyncDispose]()
-  }
-})
-await fc.assert(property, { numRuns: 20 })
+// fast-check's default length seldom reaches a rule that needs several commands first.
+const property = fc.asyncProperty(
+  fc.commands(commands, { maxCommands: 100, size: 'max' }),
+  fc.nat(),
+  async (drawn, seed) => {
+    const cluster = new SimulatedCluster({ stateMachine: createStock, seed })
+    try {
+      await fc.asyncModelRun(() => ({ model: createModel(), real: cluster }), drawn)
+    } finally {
+      await cluster[Symbol.asyncDispose]()
+    }
+  },
+)
+await fc.assert(property, { numRuns: 20, includeErrorInReport: true })
 console.log('the stock is what the model says')
