@@ -2,7 +2,7 @@
 // prints the reports. Exits with 1 unless both tools find all three bugs and pass the correct machine.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
-import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
+import { simulate, SimulationFailure, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 
 interface Change {
   readonly item: string
@@ -66,7 +66,7 @@ const command = fc.record({ item: fc.constantFrom('bolts', 'nuts'), by: fc.integ
 const errorMessageOf = (run: Promise<unknown>): Promise<string | null> =>
   run.then(
     () => null,
-    (error: Error) => error.message,
+    (error: Error) => (error instanceof SimulationFailure ? error.violation : error.message),
   )
 
 let mistaken = 0
