@@ -5,7 +5,7 @@ import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, StateVersionRequest, SupportReport } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Identity } from '../identity/identity.js'
-import { NO_COMMANDS_TAG, PARTS_TAG } from '../options/member-tags.js'
+import { LIST_TAGS, type Lists, LISTS } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -22,7 +22,7 @@ const REPORTS_SINCE = 8
 const SILENT_TIMEOUTS = 10
 
 /** The lists are missing if the member's release can't report them. */
-type Support = Pick<SupportReport, 'version'> & Partial<Pick<SupportReport, 'withoutCommands' | 'parts'>>
+type Support = Pick<SupportReport, 'version'> & Partial<Lists>
 
 const LEAST: Support = { version: 1 }
 
@@ -74,21 +74,17 @@ export class InitialSupport {
 
   get #own(): SupportReport {
     const { options, settings } = this.#runtime
-    const { disks, memberParts } = options.stateMachine
-    const version = options.stateMachine.versionUpTo(settings.maxVersion)
-    const withoutCommands = disks?.ownCommands.names(false).join() ?? ''
-    return { type: 'supportReport', term: 0, version, withoutCommands, parts: memberParts?.own.join() ?? '' }
+    const { wantedVersion, lists } = options.stateMachine
+    return { type: 'supportReport', term: 0, version: Math.min(wantedVersion, settings.maxVersion), ...lists }
   }
 
   /** Adds each kind of list in which the members differ. The leader later warns of a list that doesn't fit. */
   #tagged(members: readonly Member[], supports: readonly Support[]): readonly Member[] {
     const { options, settings } = this.#runtime
-    const { entryBytes } = coreSettings(settings.values, options.stateMachine)
+    const { entryBytes } = coreSettings(settings.values, options.stateMachine.wantedVersion)
     let configuration: Configuration = { members, votersOutgoing: [] }
-    for (const [key, values] of [
-      [NO_COMMANDS_TAG, supports.map(({ withoutCommands }) => withoutCommands)],
-      [PARTS_TAG, supports.map(({ parts }) => parts)],
-    ] as const) {
+    for (const list of LISTS) {
+      const [key, values] = [LIST_TAGS[list], supports.map((support) => support[list])]
       if (new Set(values.filter((value) => value !== undefined)).size < 2) continue
       for (const [at, { id }] of members.entries())
         configuration = withMemberTag(configuration, { id, key, value: values[at] ?? '' }, entryBytes) ?? configuration

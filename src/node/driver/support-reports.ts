@@ -4,10 +4,10 @@
 // repeated until the configuration agrees with it, so a lost or outdated one is corrected.
 import { findMember, MAX_METADATA_LENGTH, peersOf } from '../../core/configuration.js'
 import { withMemberTag } from '../../core/member-tags.js'
-import type { Message, SupportReport } from '../../core/messages.js'
+import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
-import { NO_COMMANDS_TAG, PARTS_TAG } from '../options/member-tags.js'
+import { LIST_TAGS, type Lists, LISTS } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { StateVersionStatus } from '../reporting/version-status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -16,14 +16,8 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const EXPIRY_TIMEOUTS = 2
 
 const NO_SPACE_FOR_TAG =
-  `A member's metadata has no space for ${NO_COMMANDS_TAG} or ${PARTS_TAG}, so a command that its program lacks could stop it: ` +
+  `A member's metadata has no space for ${LIST_TAGS.withoutCommands} or ${LIST_TAGS.parts}, so a command that its program lacks could stop it: ` +
   'shorten the metadata, or raise limits.commandBytes'
-
-/** The metadata key of each list in a report. */
-const KEYS = { withoutCommands: NO_COMMANDS_TAG, parts: PARTS_TAG } as const
-const LISTS = ['withoutCommands', 'parts'] as const
-
-type Lists = Pick<SupportReport, (typeof LISTS)[number]>
 
 interface Received {
   readonly at: number
@@ -34,29 +28,23 @@ interface Received {
 
 export class SupportReports {
   readonly #runtime: NodeRuntime
-  /** The names of this program's states without commands, as the tag stores them. */
-  readonly #withoutCommands: string
-  /** The names of this program's parts, once some member needs them. */
-  #parts = ''
+  /** The lists that this node reports. They include its parts only once some member needs them. */
+  #lists: Lists
   /** Leader only: the latest report of each peer. */
   readonly #received = new Map<NodeId, Received>()
   /** The configuration that was last compared with the reports; null if they have changed since. */
   #compared: Configuration | null = null
-  /**
-   * The newest version that this node accepts, and what it follows from. It is cached because a state machine may read
-   * the status to compute its `wantedVersion`.
-   */
-  #own = { wantedVersion: 0, maxVersion: 0, version: 0 }
+  /** Cached, because a state machine may read the status to compute its `wantedVersion`. */
+  #wantedVersion = 0
   #isListingParts = false
   #hasTags = false
   #nextReportAt = Number.NEGATIVE_INFINITY
 
   constructor(runtime: NodeRuntime) {
-    const commands = runtime.options.stateMachine.disks?.ownCommands
+    const { disks, lists, memberParts } = runtime.options.stateMachine
     this.#runtime = runtime
-    this.#withoutCommands = commands?.names(false).join() ?? ''
-    if (commands !== undefined) commands.membersWithout = (name) => this.#membersWithout(name)
-    const { memberParts } = runtime.options.stateMachine
+    this.#lists = { ...lists, parts: '' }
+    if (disks !== null) disks.ownCommands.membersWithout = (name) => this.#membersWithout(name)
     if (memberParts !== undefined) memberParts.ofPeers = () => this.#partsOfPeers()
   }
 
@@ -84,9 +72,9 @@ export class SupportReports {
   /** Called at the end of each turn, with the version that the state machine last requested. */
   endTurn(wantedVersion: number): void {
     const { state, configuration } = this.#runtime
-    this.#updateOwn(wantedVersion)
+    this.#wantedVersion = wantedVersion
     if (configuration === null) return
-    if (this.#parts === '') this.#listPartsIfNeeded(configuration)
+    if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
     if (state.role === 'leader') {
       if (configuration !== this.#compared) this.#compare(configuration)
       return
@@ -108,8 +96,9 @@ export class SupportReports {
     }
   }
 
-  get #lists(): Lists {
-    return { withoutCommands: this.#withoutCommands, parts: this.#parts }
+  /** The newest version that this node accepts. */
+  get #ownVersion(): number {
+    return Math.min(this.#wantedVersion, this.#runtime.settings.maxVersion)
   }
 
   /** One member's list asks for those of the others, because an older program can't tell that they are needed. */
@@ -117,19 +106,19 @@ export class SupportReports {
     const { state, options } = this.#runtime
     const { memberParts } = options.stateMachine
     if (memberParts === undefined || configuration.members.length === 1) return
-    const isAsked = configuration.members.some(({ metadata }) => metadata?.[PARTS_TAG] !== undefined)
+    const isAsked = configuration.members.some(({ metadata }) => metadata?.[LIST_TAGS.parts] !== undefined)
     // During the replay after a restart, parts seem unused that aren't.
     const hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
     if (!isAsked && !(hasReplayed && memberParts.isNeeded(stateVersionOf(configuration)))) return
-    const parts = memberParts.own.join()
-    if (parts.length > MAX_METADATA_LENGTH) return
-    this.#parts = parts
+    const { lists } = options.stateMachine
+    if (lists.parts.length > MAX_METADATA_LENGTH) return
+    this.#lists = lists
     this.#compared = null
   }
 
   #report(leaderId: NodeId, configuration: Configuration): void {
     const { state, options, settings } = this.#runtime
-    const [version, lists] = [this.#own.version, this.#lists]
+    const [version, lists] = [this.#ownVersion, this.#lists]
     this.#nextReportAt = state.now + settings.heartbeatIntervalMs
     if (version <= stateVersionOf(configuration) && changedTags(configuration, options.id, lists).length === 0) return
     this.#runtime.send(leaderId, { type: 'supportReport', term: state.currentTerm, version, ...lists })
@@ -144,7 +133,7 @@ export class SupportReports {
       const lists = id === options.id ? this.#lists : this.#current(id)?.lists
       return lists === undefined ? [] : changedTags(configuration, id, lists)
     })
-    const { entryBytes } = coreSettings(settings.values, options.stateMachine)
+    const { entryBytes } = coreSettings(settings.values, this.#wantedVersion)
     for (const tag of tags) {
       if (withMemberTag(configuration, tag, entryBytes) !== null) continue
       this.#runtime.report('warn', NO_SPACE_FOR_TAG, { member: tag.id, tag: tag.key }, `tag ${tag.id}`)
@@ -153,18 +142,17 @@ export class SupportReports {
   }
 
   #requestTags(memberTags: readonly MemberTag[]): void {
-    const { settings, options } = this.#runtime
+    const { settings } = this.#runtime
     if (memberTags.length === 0 && !this.#hasTags) return
     this.#hasTags = memberTags.length > 0
-    this.#runtime.push({ type: 'reconfigure', ...coreSettings(settings.values, options.stateMachine), memberTags })
+    this.#runtime.push({ type: 'reconfigure', ...coreSettings(settings.values, this.#wantedVersion), memberTags })
   }
 
   /** Leader only: if some member accepts a newer version than the configured one, returns the members that don't. */
   #membersBehind(): readonly NodeId[] {
     const { state, configuration, options } = this.#runtime
     if (state.role !== 'leader' || configuration === null) return []
-    const versionOf = (id: NodeId): number =>
-      id === options.id ? this.#own.version : (this.#current(id)?.version ?? 0)
+    const versionOf = (id: NodeId): number => (id === options.id ? this.#ownVersion : (this.#current(id)?.version ?? 0))
     const behind = configuration.members.filter(({ id }) => versionOf(id) <= stateVersionOf(configuration))
     return behind.length === configuration.members.length ? [] : behind.map(({ id }) => id)
   }
@@ -172,20 +160,15 @@ export class SupportReports {
   #membersWithout(name: string): readonly NodeId[] {
     const { configuration, options } = this.#runtime
     if (configuration === null) return []
-    return peersOf(configuration, options.id).filter((id) => listOf(configuration, id, NO_COMMANDS_TAG).includes(name))
+    return peersOf(configuration, options.id).filter((id) =>
+      listOf(configuration, id, LIST_TAGS.withoutCommands).includes(name),
+    )
   }
 
   #partsOfPeers(): readonly (readonly string[])[] {
     const { configuration, options } = this.#runtime
     if (configuration === null) return [[]]
-    return peersOf(configuration, options.id).map((id) => listOf(configuration, id, PARTS_TAG))
-  }
-
-  #updateOwn(wantedVersion: number): void {
-    const { options, settings } = this.#runtime
-    const { maxVersion } = settings
-    if (wantedVersion === this.#own.wantedVersion && maxVersion === this.#own.maxVersion) return
-    this.#own = { wantedVersion, maxVersion, version: options.stateMachine.versionUpTo(maxVersion) }
+    return peersOf(configuration, options.id).map((id) => listOf(configuration, id, LIST_TAGS.parts))
   }
 
   #current(id: NodeId): Received | undefined {
@@ -197,7 +180,7 @@ export class SupportReports {
 }
 
 function changedTags(configuration: Configuration, id: NodeId, lists: Lists): readonly MemberTag[] {
-  const tags = LISTS.map((list) => ({ id, key: KEYS[list], value: lists[list] }))
+  const tags = LISTS.map((list) => ({ id, key: LIST_TAGS[list], value: lists[list] }))
   return tags.filter(({ key, value }) => value !== listOf(configuration, id, key).join())
 }
 

@@ -1,6 +1,7 @@
 // Member tags: the properties that a process declares in its member metadata, where every leader can read them even
 // while the process is down. A member without tags runs an older release or was added by hand, so autopilot never
 // promotes or removes it.
+import type { SupportReport } from '../../core/messages.js'
 import type { Member } from '../../core/types.js'
 
 export interface MemberTags {
@@ -32,10 +33,11 @@ export interface MemberTags {
  * below, so they must not change.
  */
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks'] as const
-/** The metadata key under which the leader lists a member's states that have no commands of their own. */
-export const NO_COMMANDS_TAG = 'helios.noCommands'
-/** The metadata key under which the leader lists the parts of a member's combined state machine. */
-export const PARTS_TAG = 'helios.parts'
+/** The lists in which a member reports what its program has. */
+export const LISTS = ['withoutCommands', 'parts'] as const
+export type Lists = Pick<SupportReport, (typeof LISTS)[number]>
+/** The metadata key under which the leader records each list. */
+export const LIST_TAGS: Lists = { withoutCommands: 'helios.noCommands', parts: 'helios.parts' }
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**
  * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases parse it as "one voter wanted". If they
@@ -77,7 +79,7 @@ export function withTags(tags: MemberTags, metadata: Member['metadata'] = {}): R
 
 /** Returns only the application's own metadata. */
 export function withoutTags(member: Member): Readonly<Record<string, string>> {
-  const tags = [NO_COMMANDS_TAG, PARTS_TAG, ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
+  const tags = [...Object.values(LIST_TAGS), ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
   return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !tags.includes(name)))
 }
 

@@ -22,7 +22,7 @@ interface EarlyContext {
  * @throws the error with which the state machine rejects the commands under both versions
  */
 export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
-  const wanted = state.versionUpTo(maxVersion)
+  const wanted = Math.min(state.wantedVersion, maxVersion)
   const mayUpgrade = state.hasBeforePropose && wanted > state.version
   // At the first version, only the configuration shows whether every member has a part.
   const needsLists =
@@ -38,7 +38,7 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
     const now = encodeFor(state.version)
     if ('error' in now && isRaftError(now.error, 'RAFT_VERSION') && now.error.retryable) throw now.error
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
-    const isUpgraded = state.version >= wanted && state.versionUpTo(maxVersion) === wanted
+    const isUpgraded = state.version >= wanted && Math.min(state.wantedVersion, maxVersion) === wanted
     return resultOf(isUpgraded ? upgraded : current)
   }
   const candidates = [current, upgraded].flatMap((each) => ('encoded' in each ? [each.encoded] : []))

@@ -3,6 +3,9 @@ import { count, short } from '../../node/reporting/number-text.js'
 
 export { bytes, count } from '../../node/reporting/number-text.js'
 
+/** Stands for a value that is unknown or doesn't apply. */
+export const UNKNOWN = '–'
+
 const SECOND = 1_000
 const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE

@@ -6,9 +6,8 @@ import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
 import { type Cell, table, tableRow } from './table.js'
-import { bytes, count, counted, duration } from './format.js'
+import { bytes, count, counted, duration, UNKNOWN } from './format.js'
 
-const UNKNOWN = '–'
 const LOG_COLUMNS = ['Committed', 'Applied', 'Log', 'Snapshot', 'Slowest write']
 
 export function membersTable(overview: Overview): Markup {

@@ -1,11 +1,9 @@
 // The table of state machine versions. It is left out while every member knows only version 1 of a single state machine.
 import type { StateVersionStatus } from '../../node/reporting/version-status.js'
 import type { Overview } from '../overview.js'
-import { count } from './format.js'
+import { count, UNKNOWN } from './format.js'
 import { html, type Markup } from './markup.js'
 import { table, tableRow } from './table.js'
-
-const UNKNOWN = '–'
 
 export function versionsTable({ members }: Overview): Markup | null {
   const known = members.flatMap(({ own }) => own?.stateVersion ?? [])
