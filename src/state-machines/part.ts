@@ -8,7 +8,6 @@ import type { DiskState } from '../node/disks/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
 import { callHook } from '../node/platform/hook-memo.js'
 import { isThenable } from '../node/platform/promises.js'
-import type { Outline } from './outline.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -25,8 +24,6 @@ export class Part {
   readonly diskStates: NamedDiskStates
   /** The states on disk in the other parts, which this part's `apply` may read. */
   siblingStates: readonly DiskState[] = []
-  /** If this part has a state on disk: the states in memory of the other parts, which its `apply` must not change. */
-  siblingOutlines: readonly Outline[] = []
   /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
   /**
@@ -109,7 +106,6 @@ export class Part {
    */
   apply(command: unknown, { index, term, timestamp }: ApplyContext): unknown {
     for (const state of this.siblingStates) state.beginSibling(index)
-    for (const outline of this.siblingOutlines) outline.record()
     try {
       const { machine } = this.requireIntact()
       this.#version = this.versionInForce
@@ -124,11 +120,6 @@ export class Part {
 
   readonly #onApplied = (result: unknown): unknown => {
     for (const state of this.siblingStates) state.endSibling()
-    for (const outline of this.siblingOutlines) {
-      const field = outline.changedField()
-      if (field === undefined) continue
-      for (const state of this.diskStates.values()) state.logForeignWrite({ part: outline.name, field })
-    }
     return result
   }
 

@@ -170,7 +170,7 @@ export class DiskState implements Machine {
       recordReads,
       reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),
       reportApply: () => {
-        if (this.#reads.applyingIndex !== null) this.logForeignWrite({ index: this.#reads.applyingIndex })
+        if (this.#reads.applyingIndex !== null) this.#logOnce({ index: this.#reads.applyingIndex }, FOREIGN_WRITE)
       },
     }
     let receipts: readonly Receipt[]
@@ -220,11 +220,6 @@ export class DiskState implements Machine {
     this.#unwatch ??= watchAccess(this.#inner, (member) => {
       if (this.#isCalledBySibling) this.#logOnce({ member }, UNRECORDABLE_READ)
     })
-  }
-
-  /** Reports that this state's `apply` changed another part, or the reverse. The node continues. */
-  logForeignWrite(fields: object): void {
-    this.#logOnce(fields, FOREIGN_WRITE)
   }
 
   /** Called when the other part's `apply` has returned a promise. Until it settles, any code may use this state. */

@@ -67,13 +67,6 @@ const INTERLEAVED = [
 ] as const
 
 describe("a part that changes another part's state", () => {
-  it('a part on disk that changes a part in memory logs one error on the first run', async () => {
-    const [text, other] = [new Text(), observer(() => '')]
-    text.textOf = (command) => String(other.state.seen.push(command))
-    const errors = await run(tempDirectory(), combine({ text, observer: other }), INTERLEAVED)
-    expect(errors).toEqual([expect.stringContaining("changed another part's state")])
-  })
-
   it('a part in memory that calls the apply of a LevelState logs one error on the first run', async () => {
     const text = new Text()
     const caller = createStateMachine({ initialState: {}, apply: (_, _command, context) => text.apply('x', context) })
