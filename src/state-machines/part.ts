@@ -6,7 +6,7 @@ import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/sta
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import type { DiskState } from '../node/disks/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
-import { callHook } from '../node/platform/hook-memo.js'
+import { memoized } from '../node/platform/hook-memo.js'
 import { isThenable } from '../node/platform/promises.js'
 
 /** The version of a state machine that declares none. */
@@ -30,6 +30,9 @@ export class Part {
    * Description of the failed snapshot restore that left this part's state inconsistent; null if the state is intact.
    */
   damage: string | null = null
+  readonly #beforePropose = memoized((command, context) =>
+    this.machine.beforePropose === undefined ? command : this.machine.beforePropose(command, context),
+  )
 
   /** @param isAdopted - whether it once ran alone. Its state on disk then keeps the name and folder of that time */
   constructor(name: string, machine: AnyStateMachine, isAdopted: boolean) {
@@ -89,11 +92,8 @@ export class Part {
    * @throws the error with which the part rejects it. A refusal that waits for a version also names the part
    */
   beforePropose(command: unknown, version: number): unknown {
-    const { machine } = this
-    const run = (context: { readonly version: number }): unknown =>
-      machine.beforePropose === undefined ? command : machine.beforePropose(command, context)
     try {
-      return callHook({ owner: this, command, context: { version }, run })
+      return this.#beforePropose(command, { version })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_VERSION') || !error.retryable) throw error
       throw new RaftError(error.code, `part '${this.name}': ${error.message}`, { cause: error, retryable: true })

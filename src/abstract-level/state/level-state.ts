@@ -4,7 +4,7 @@ import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext } from '../../node/disks/open-context.js'
 import { hostListeners } from '../../node/layer-access.js'
-import { callHook } from '../../node/platform/hook-memo.js'
+import { memoized } from '../../node/platform/hook-memo.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
@@ -61,6 +61,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** Throws while a member's program has no `execute`. Unset once a command was applied, which such a member can't pass. */
   #checkMembers: (() => void) | undefined
   #hasWarnedOfAsync = false
+  readonly #validateOnce = memoized((command, context) => this.#validate(command as Command, context))
 
   /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: LevelStateOptions = {}) {
@@ -149,7 +150,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       )
     else {
       this.#checkMembers?.()
-      callHook({ owner: this, command, context, run: (each) => this.#validate(command, each) })
+      this.#validateOnce(command, context)
     }
     return command
   }

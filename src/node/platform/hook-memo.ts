@@ -5,14 +5,7 @@ interface Context {
   readonly version: number
 }
 
-/** One call of a hook. */
-interface HookCall<Result> {
-  /** The object that the hook belongs to. */
-  readonly owner: object
-  readonly command: unknown
-  readonly context: Context
-  readonly run: (context: Context) => Result
-}
+type Hook = (command: unknown, context: Context) => unknown
 
 interface Outcome {
   /** The version that the hook has read; null if it hasn't, so that the outcome holds for every version. */
@@ -30,13 +23,13 @@ interface Occurrences {
 /** The memo whose pass is running. It isn't part of the context, which an application's wrapper may replace. */
 let active: HookMemo | null = null
 
-/** Runs a hook, unless an earlier pass of the active memo already has its outcome. */
-export function callHook<Result>(call: HookCall<Result>): Result {
-  return active === null ? call.run(call.context) : active.call(call)
+/** Returns a function that runs `hook`, unless an earlier pass of the active memo already has its outcome. */
+export function memoized(hook: Hook): Hook {
+  return (command, context) => (active === null ? hook(command, context) : active.call(hook, command, context))
 }
 
 export class HookMemo {
-  readonly #known = new Map<object, Map<unknown, Occurrences>>()
+  readonly #known = new Map<Hook, Map<unknown, Occurrences>>()
   #pass = 0
   #callCount = 0
 
@@ -53,15 +46,15 @@ export class HookMemo {
   }
 
   /** Returns or throws what the hook does. Only innermost hooks are memoized, so the library's own checks always run. */
-  call<Result>({ owner, command, context, run }: HookCall<Result>): Result {
+  call(hook: Hook, command: unknown, context: Context): unknown {
     this.#callCount += 1
-    const outcomes = this.#outcomesOf(owner, command)
+    const outcomes = this.#outcomesOf(hook, command)
     const known = outcomes.find(({ version }) => version === null || version === context.version)
-    if (known !== undefined) return known.replay() as Result
+    if (known !== undefined) return known.replay()
     const callCount = this.#callCount
     let version: number | null = null
     const replay = settle(() =>
-      run({
+      hook(command, {
         get version(): number {
           version = context.version
           return version
@@ -72,10 +65,10 @@ export class HookMemo {
     return replay()
   }
 
-  #outcomesOf(owner: object, command: unknown): Outcome[] {
-    const byCommand = this.#known.get(owner) ?? new Map<unknown, Occurrences>()
+  #outcomesOf(hook: Hook, command: unknown): Outcome[] {
+    const byCommand = this.#known.get(hook) ?? new Map<unknown, Occurrences>()
     const found = byCommand.get(command) ?? { pass: 0, position: 0, outcomes: [] }
-    this.#known.set(owner, byCommand.set(command, found))
+    this.#known.set(hook, byCommand.set(command, found))
     found.position = found.pass === this.#pass ? found.position + 1 : 0
     found.pass = this.#pass
     return (found.outcomes[found.position] ??= [])
