@@ -42,17 +42,6 @@ export class Adoption {
     part.restored(part.versionInForce)
   }
 
-  /** Returns the combined version, given each part's. */
-  sumOf(field: 'newestVersion' | 'wantedVersion' | 'versionInForce'): number {
-    return this.#others.reduce((sum, part) => sum + part[field], Math.max(this.version, this.part[field]))
-  }
-
-  /** The combined version to ask for. It stays low while the part still holds back a version of the lone state machine. */
-  get wantedVersion(): number {
-    const { wantedVersion } = this.part
-    return wantedVersion < this.version ? wantedVersion : this.sumOf('wantedVersion')
-  }
-
   /** Returns the adopted part's version under a combined version, unless a command activates a newer one. */
   ownVersionIn(version: number): number {
     return version <= this.version ? version : Math.max(this.version, this.part.version)
