@@ -8,6 +8,7 @@ import { type EngineParts, recentlyHeardIds } from './version-support.js'
 
 /** Create this object before the node starts, and call `begin` once the node has started. */
 export class AnnouncedKnowledge implements VersionKnowledge {
+  readonly ownPart: object
   readonly #engine: EngineParts
   readonly #parts: Parts
   /** The last index of the log at startup, until it has been applied; then null. */
@@ -16,6 +17,7 @@ export class AnnouncedKnowledge implements VersionKnowledge {
   #cachedNonVoters: readonly Support[] | null = null
 
   constructor(engine: EngineParts, parts: Parts) {
+    this.ownPart = engine.state
     this.#engine = engine
     this.#parts = parts
     const invalidate = (): void => void (this.#cachedNonVoters = null)

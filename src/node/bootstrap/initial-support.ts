@@ -5,7 +5,7 @@ import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, StateVersionRequest, SupportReport } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Identity } from '../identity/identity.js'
-import { LIST_TAGS, type Lists, LISTS } from '../options/member-tags.js'
+import { LIST_TAGS, LISTS } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -21,8 +21,12 @@ const REPORTS_SINCE = 8
  */
 const SILENT_TIMEOUTS = 10
 
-/** The lists are missing if the member's release can't report them. */
-type Support = Pick<SupportReport, 'version'> & Partial<Lists>
+interface Support {
+  /** The version that the member accepts whatever the others run. */
+  readonly version: number
+  /** Missing if the member's release can't report. Its version holds only if all members report the same. */
+  readonly report?: SupportReport
+}
 
 const LEAST: Support = { version: 1 }
 
@@ -35,8 +39,8 @@ export interface Agreement {
 export class InitialSupport {
   readonly #runtime: NodeRuntime
   readonly #identity: Pick<Identity, 'heardOf'>
-  /** For each peer that was asked over its current connection: when, and its answer, if any. */
-  readonly #asked = new Map<NodeId, { readonly at: number; support: Support | null }>()
+  /** For each peer that was asked over its current connection: when, and what it has answered. */
+  readonly #asked = new Map<NodeId, { readonly at: number; version?: number; report?: SupportReport }>()
 
   constructor(runtime: NodeRuntime, identity: Pick<Identity, 'heardOf'>) {
     this.#runtime = runtime
@@ -45,26 +49,31 @@ export class InitialSupport {
 
   /** Returns what the initial members agree on; or null, after asking those that haven't answered. */
   agreeWith(members: readonly Member[]): Agreement | null {
-    const { id: ownId, stateMachine } = this.#runtime.options
-    const own = this.#own
-    const hasLists =
-      own.withoutCommands !== '' || own.parts !== '' || stateMachine.disks?.ownCommands.names(true).length
-    if (own.version === LEAST.version && !hasLists) return { members, stateVersion: own.version }
+    const { id: ownId, stateMachine, settings } = this.#runtime.options
+    const report = this.#report
+    const hasLists = LISTS.some((list) => report[list] !== '') || stateMachine.disks?.ownCommands.names(true).length
+    if (report.version === LEAST.version && !hasLists) return { members, stateVersion: LEAST.version }
+    const own = { version: Math.min(stateMachine.wantedVersion, settings.maxVersion), report }
     const supports = members.map(({ id }) => (id === ownId ? own : this.#supportOf(id)))
     if (!supports.every((support) => support !== null)) return null
-    const stateVersion = Math.max(LEAST.version, Math.min(...supports.map(({ version }) => version)))
-    return { members: this.#tagged(members, supports), stateVersion }
+    // A version is a sum. Among different programs, what one counts for its own part another would spend on others.
+    const isUniform = supports.every(
+      (each) => each.report?.version === report.version && each.report.parts === report.parts,
+    )
+    const least = Math.max(LEAST.version, Math.min(...supports.map(({ version }) => version)))
+    return { members: this.#tagged(members, supports), stateVersion: isUniform ? report.version : least }
   }
 
-  /** Answers the bootstrapping node, or records a peer's answer. Returns whether the message was an answer. */
+  /** Answers the bootstrapping node, or records a peer's answer. Returns whether that answer is now complete. */
   onMessage(from: NodeId, message: Message): boolean {
     if (message.term !== 0) return false
-    if (message.type === REQUEST.type && this.#runtime.state.currentTerm === 0) this.#send(from, this.#own)
+    if (message.type === REQUEST.type && this.#runtime.state.currentTerm === 0) this.#send(from, this.#report)
     const asked = this.#asked.get(from)
-    const expected = this.#protocolOf(from) >= REPORTS_SINCE ? 'supportReport' : 'stateVersionResponse'
-    if (asked === undefined || message.type !== expected) return false
-    asked.support = message
-    return true
+    if (asked === undefined) return false
+    if (message.type === 'supportReport') asked.report = message
+    else if (message.type === 'stateVersionResponse') asked.version = message.version
+    else return false
+    return this.#answerOf(from) !== null
   }
 
   /** Discards a peer's answer when its connection changes, because it may have restarted with another program. */
@@ -72,10 +81,12 @@ export class InitialSupport {
     this.#asked.delete(peer)
   }
 
-  get #own(): SupportReport {
+  get #report(): SupportReport {
     const { options, settings } = this.#runtime
-    const { wantedVersion, lists } = options.stateMachine
-    return { type: 'supportReport', term: 0, version: Math.min(wantedVersion, settings.maxVersion), ...lists }
+    const { initialVersion, wantedVersion, lists } = options.stateMachine
+    const version =
+      initialVersion <= settings.maxVersion ? initialVersion : Math.min(wantedVersion, settings.maxVersion)
+    return { type: 'supportReport', term: 0, version, ...lists }
   }
 
   /** Adds each kind of list in which the members differ. The leader later warns of a list that doesn't fit. */
@@ -84,7 +95,7 @@ export class InitialSupport {
     const { entryBytes } = coreSettings(settings.values, options.stateMachine.wantedVersion)
     let configuration: Configuration = { members, votersOutgoing: [] }
     for (const list of LISTS) {
-      const [key, values] = [LIST_TAGS[list], supports.map((support) => support[list])]
+      const [key, values] = [LIST_TAGS[list], supports.map(({ report }) => report?.[list])]
       if (new Set(values.filter((value) => value !== undefined)).size < 2) continue
       for (const [at, { id }] of members.entries())
         configuration = withMemberTag(configuration, { id, key, value: values[at] ?? '' }, entryBytes) ?? configuration
@@ -95,12 +106,20 @@ export class InitialSupport {
   #supportOf(peer: NodeId): Support | null {
     const { clock, settings } = this.#runtime
     if (this.#protocolOf(peer) < REQUESTS_SINCE) return LEAST
-    const asked = this.#asked.get(peer) ?? { at: clock.now(), support: null }
+    const asked = this.#asked.get(peer) ?? { at: clock.now() }
     this.#asked.set(peer, asked)
-    if (asked.support !== null) return asked.support
+    const answer = this.#answerOf(peer)
+    if (answer !== null) return answer
     if (clock.now() - asked.at >= SILENT_TIMEOUTS * settings.electionTimeoutMs) return LEAST
     this.#send(peer, REQUEST)
     return null
+  }
+
+  #answerOf(peer: NodeId): Support | null {
+    const { version, report } = this.#asked.get(peer) ?? {}
+    if (version === undefined) return null
+    if (report !== undefined) return { version, report }
+    return this.#protocolOf(peer) < REPORTS_SINCE ? { version } : null
   }
 
   #protocolOf(peer: NodeId): number {

@@ -1,6 +1,16 @@
 // Lets processes of a test pose as an older release, by changing what they announce.
 import { onTestFinished, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { ReplicatedState } from '../../../src/node/replicated/replicated-state.js'
+
+/** Makes new clusters start as they do with an older release among their members: they then request the newest version. */
+export function startBelowNewestVersion(): void {
+  const spy = vi.spyOn(ReplicatedState.prototype, 'initialVersion', 'get')
+  spy.mockImplementation(function (this: ReplicatedState) {
+    return this.wantedVersion
+  })
+  onTestFinished(() => spy.mockRestore())
+}
 
 /**
  * Makes the processes in the returned set announce `version` as their newest state version, or no version if it is
@@ -8,6 +18,7 @@ import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
  */
 export function poseAsOlderRelease(ids: readonly string[], version?: number): Set<string> {
   const olderIds = new Set(ids)
+  startBelowNewestVersion()
   const { beforePropose } = ClusterState.prototype
   const spy = vi.spyOn(ClusterState.prototype, 'beforePropose')
   spy.mockImplementation(function (this: ClusterState, given) {

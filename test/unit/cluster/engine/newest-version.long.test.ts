@@ -6,7 +6,7 @@ import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { ClientSession } from '../../../../src/node/sessions/session.js'
 import { CombinedStateMachine } from '../../../../src/state-machines/combined-state-machine.js'
-import { poseAsOlderRelease } from '../older-release.js'
+import { poseAsOlderRelease, startBelowNewestVersion } from '../older-release.js'
 import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -65,7 +65,9 @@ function withOrders(version: number): ProcessOptions {
   return { states: { orders } }
 }
 
-describe('a new cluster of three processes', () => {
+describe('a new cluster of three processes that starts below the newest version', () => {
+  beforeEach(startBelowNewestVersion)
+
   it('a new cluster upgrades to the newest state version even if no feature needs it, and logs no warning about unenforced limits', async () => {
     await sim.bootstrap(IDS, () => LIMITS)
     await sim.run(ALIVE_MS)
@@ -173,6 +175,7 @@ describe('while the newest version is held back', () => {
   })
 
   it("a cluster that can't request a state version upgrade because cluster.once has no free key keeps accepting writes, and upgrades when a key is freed", async () => {
+    startBelowNewestVersion()
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
     onTestFinished(() => full.mockRestore())
     await sim.openAll(IDS, () => LIMITS)

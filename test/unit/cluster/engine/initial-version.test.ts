@@ -1,0 +1,85 @@
+// The state version with which `openCluster` creates a cluster.
+import { combine, createStateMachine, memoryStorage } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
+import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
+import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
+import { decodeConfiguration } from '../../../../src/core/configuration-codec.js'
+import { stateVersionOf } from '../../../../src/core/state-version.js'
+import { versionKnowledge } from '../../../../src/state-machines/combined-state-machine.js'
+import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+
+let sim: ProcessCluster
+beforeEach(() => void (sim = new ProcessCluster()))
+afterEach(() => sim.stop())
+
+/** Options with a state whose commands return the version by which they were applied. */
+function withOrders(version: number): ProcessOptions {
+  const orders = createStateMachine({ initialState: {}, version, apply: (_, _command, entry) => entry.version })
+  return { states: { orders } }
+}
+
+/** Opens a new cluster, and returns the state version of its first configuration. */
+async function firstVersion(ids: readonly string[], optionsOf: (id: string) => ProcessOptions): Promise<number> {
+  const storage = memoryStorage()
+  await sim.bootstrap(ids, (id) => ({ ...optionsOf(id), ...(id === 'a' && { storage }) }))
+  const [first] = await sim.settled(storage.logStore.read(1, 1, Number.POSITIVE_INFINITY))
+  return stateVersionOf(decodeConfiguration(first!.data))
+}
+
+const engineOf = (id: string) => LocalCluster.engineOf(sim.of(id), 'the test')
+const ordersVersion = (id: string) => sim.settled(sim.of(id).state('orders').propose(1))
+
+describe('a new cluster of openCluster', () => {
+  it.each([
+    ['one process', ['a'], () => ({}), 1],
+    ['three processes', IDS, () => ({}), 1],
+    ['three processes with states', IDS, () => withOrders(2), 3],
+  ])('a new cluster of %s registers its first process by the newest rules', async (_, ids, optionsOf, others) => {
+    await sim.openAll(ids, optionsOf)
+    await sim.until(() => [...engineOf('a').state.processes.all()].length > 0)
+    expect(engineOf('a').state.versionInForce).toBe(NEWEST_VERSION)
+    expect(sim.of('a').node.status().stateVersion).toMatchObject({ inForce: others + NEWEST_VERSION, heldBackBy: [] })
+    // An upgrade would have left its request.
+    await sim.run(ALIVE_MS)
+    expect(engineOf('a').state.parts.orders.digest).toMatch(/^0\//)
+  })
+
+  it('a process that joins a new cluster applies its first command by the newest rules', async () => {
+    await sim.openAll(['a'], () => withOrders(2))
+    await sim.open('b', withOrders(2))
+    expect([await ordersVersion('b'), engineOf('b').state.versionInForce]).toEqual([2, NEWEST_VERSION])
+  })
+
+  it.each([
+    ['a', 2],
+    ['c', 2],
+    ['a', 4],
+  ])(
+    'a new cluster in which only %s has version %i of a state never activates that version',
+    async (newer, version) => {
+      expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(3)
+      await sim.run(2 * ALIVE_MS)
+      expect([await ordersVersion(newer), engineOf(newer).state.versionInForce]).toEqual([1, NEWEST_VERSION])
+    },
+  )
+
+  it.each(['a', 'c'])(
+    "a new cluster doesn't start at the newest version if the maxVersion of %s is lower",
+    async (held) => {
+      expect(await firstVersion(IDS, (id) => (id === held ? { maxVersion: NEWEST_VERSION } : {}))).toBe(2)
+    },
+  )
+
+  it("a program with a newer state doesn't activate it with the versions that a new cluster counts for the library", () => {
+    const cluster = new ClusterState()
+    const machine = combine({ ...withOrders(2).states, cluster })
+    versionKnowledge.set(machine, { ownPart: cluster, isPartOfAll: () => true, limit: (wanted) => wanted })
+    const tick = { part: 'cluster', command: ['tick'] } as const
+    const loggedAt = (version: number) => machine.beforePropose?.(tick, { version })
+    expect(loggedAt(2 + NEWEST_VERSION)).toEqual(tick)
+    expect(loggedAt(3 + NEWEST_VERSION)).toEqual({ ...tick, versions: { orders: 2, cluster: NEWEST_VERSION } })
+  })
+})
