@@ -5,7 +5,7 @@
 export const MEMBER_PARTS: unique symbol = Symbol.for('helios-raft/member-parts')
 
 export interface MemberParts {
-  /** The names of this program's parts. */
+  /** The names of this program's parts, and the paths of nested ones, such as `shop/orders`. */
   readonly own: readonly string[]
   /** Whether this program needs the lists while the cluster is at `version`. */
   isNeeded(version: number): boolean

@@ -39,3 +39,19 @@ it('a state on disk that a rolling deployment adds is refused until every proces
   expect(await sim.settled(sim.of('c').state('added').propose(2))).toBe(7)
   await expect(deploy('b', before())).rejects.toMatchObject({ code: 'RAFT_VERSION' })
 })
+
+it('a cluster that maxVersion holds at version 1 refuses the commands of an added state until every process has it', async () => {
+  const sim = new ProcessCluster()
+  onTestFinished(() => sim.stop())
+  const deploy = async (id: string): Promise<void> => {
+    await sim.close(id)
+    await sim.add(id, { maxVersion: 1, states: { counter: counter(), added: counter() } })
+  }
+  const propose = (name: string) => sim.settled(sim.of('a').state(name).propose(1))
+  await sim.bootstrap(['a', 'b', 'c'], () => ({ maxVersion: 1, states: { counter: counter() } }))
+  await deploy('a')
+  await expect(propose('added')).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+  expect(await propose('counter')).toBe(1)
+  for (const id of ['b', 'c']) await deploy(id)
+  expect(await propose('added')).toBe(1)
+})

@@ -77,6 +77,21 @@ describe('a combined state machine in a cluster', () => {
     for (const part of [x, y]) expect((await part.propose({ add: 1 }, patience)).result).toBe(1)
   })
 
+  it('a cluster without any command yet refuses the commands of a nested part that only one member has', async () => {
+    const make = makeCluster()
+    const older = (id: string) => make(id, { shop: combine({ total: new Total() }) })
+    const [a] = [await older('a'), await older('b'), await older('c')]
+    await upgraded(a.node, 3)
+    await a.node.stop()
+    const { node, machine } = await make('a', { shop: combine({ total: new Total(), added: new Total() }) })
+    await listed(node, 'shop,shop/total,shop/added', 'shop,shop/total', 'shop,shop/total')
+    const propose = (part: 'total' | 'added') =>
+      machine.through(node).shop.propose({ part, command: { add: 1 } }, patience)
+    await expect(propose('added')).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+    expect((await propose('total')).result).toBe(1)
+    await expect(propose('added')).rejects.toThrow("part 'shop': not every member knows the part 'added'")
+  })
+
   it.each(['a', 'b'])(
     'in a new cluster that maxVersion holds at version 1, a command for a part that only %s has is refused from the start',
     async (newer) => {
