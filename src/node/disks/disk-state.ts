@@ -28,7 +28,8 @@ type Chunks = AsyncIterable<Uint8Array>
 
 const UNRECORDED_READ =
   "A replayed command read another part's state on disk at a later index, because the earlier program didn't record that read. " +
-  'If the value has changed since, this node now differs from the others: replace the member'
+  'If the value has changed since, this node now differs from the others: replace the member. Ignore this if the application ' +
+  'read the state outside `node.read` while an async `apply` was replayed'
 
 const UNRECORDABLE_READ =
   "Another part's apply uses this state, which has its own `disk`. After a restart it would see later values, and this node " +
@@ -184,7 +185,7 @@ export class DiskState implements Machine {
     this.#addressedAt = 0
     this.#storedResults = new Map(receipts.flatMap(({ results }) => results.map((each) => [each.index, each])))
     const reads = receipts.flatMap(({ reads }) => reads ?? [])
-    this.#reads = new SiblingReads(reads)
+    this.#reads = new SiblingReads(receipts)
     const stored = [...[...this.#storedResults.values()].map(({ data }) => data), ...reads]
     this.#resultBytes = stored.reduce((sum, { length }) => sum + length, 0)
     return receipts
@@ -224,6 +225,7 @@ export class DiskState implements Machine {
 
   /** Called when the other part's `apply` has returned a promise. Until it settles, any code may use this state. */
   suspendSibling(): void {
+    if (this.#recordsReads) this.#reads.suspend()
     this.#isCalledBySibling = false
   }
 
@@ -316,7 +318,7 @@ export class DiskState implements Machine {
       const recalled = this.#reads.recall(key)
       if (recalled !== null) return recalled.value
       // Don't stop the node: the value may never have changed, and then the program works.
-      this.#logOnce({ index, stateIndex: this.#index }, UNRECORDED_READ)
+      if (!this.#reads.isOutsideRead) this.#logOnce({ index, stateIndex: this.#index }, UNRECORDED_READ)
       return fetch()
     }
     const value = fetch()

@@ -36,7 +36,7 @@ export interface Receipt {
   /** The state's name. It reveals two states whose folders were swapped, because all other fields may be equal. */
   readonly name: string
   readonly results: readonly KeptResult[]
-  /** What other parts have read from the state, as `SiblingReads` encodes it; absent if they have read nothing. */
+  /** What other parts have read from the state, as `SiblingReads` encodes it; absent if a replay needs none. */
   readonly reads?: Uint8Array | undefined
 }
 

@@ -12,6 +12,13 @@ import type { LogIndex } from '../../core/types.js'
  */
 type Read = readonly [index: LogIndex, position: number, key: string | null, value: Uint8Array | null]
 
+/** What one commit has stored, for the commands `after + 1..index`. */
+interface Commit {
+  readonly after: LogIndex
+  readonly index: LogIndex
+  readonly reads?: Uint8Array | undefined
+}
+
 /** What a recorded read is assumed to cost besides its key and value, in bytes. */
 const READ_BYTES = 128
 const EMPTY_ID = 'empty'
@@ -22,14 +29,21 @@ export class SiblingReads {
   #index: LogIndex = 0
   #position = 0
   #isApplying = false
+  /** Whether the sibling's `apply` has returned a promise, so that any code may be the reader. */
+  #isSuspended = false
+  /** Whether a command was suspended that no commit covers yet. */
+  #wasSuspended = false
   /** The reads that no commit has stored yet, oldest first. */
   readonly #pending = new Map<string, Read>()
   /** The reads that were found at startup. */
   readonly #stored: Map<string, Read>
+  /** The commits, found at startup, that are known to hold every read of their commands. */
+  #complete: readonly Commit[]
 
-  /** @param stored - what `take` returned for each of the state's commits */
-  constructor(stored: readonly Uint8Array[] = []) {
-    const reads = stored.flatMap((data) => msgpackCodec.decode(data) as Read[])
+  /** @param commits - the state's commits, each with what `take` returned for it */
+  constructor(commits: readonly Commit[] = []) {
+    this.#complete = commits.filter(({ reads }) => reads !== undefined)
+    const reads = commits.flatMap(({ reads }) => (reads === undefined ? [] : (msgpackCodec.decode(reads) as Read[])))
     this.#stored = new Map(reads.map((read) => [idOf(read), read]))
   }
 
@@ -45,8 +59,19 @@ export class SiblingReads {
     this.#isApplying = true
   }
 
+  suspend(): void {
+    this.#isSuspended = true
+    this.#wasSuspended = true
+  }
+
   end(): void {
     this.#isApplying = false
+    this.#isSuspended = false
+  }
+
+  /** Whether a read that `recall` doesn't find is the application's: the suspended command would have recorded it. */
+  get isOutsideRead(): boolean {
+    return this.#isSuspended && this.#complete.some(({ after, index }) => after < this.#index && this.#index <= index)
   }
 
   /** Records what the sibling's command has read. */
@@ -70,13 +95,17 @@ export class SiblingReads {
     return wasEmpty ? { value: undefined } : null
   }
 
-  /** Removes the reads up to `index`, for a commit there, and returns them encoded, if there are any. */
+  /** Removes the reads up to `index`, for a commit there, and returns them encoded, if a replay could need them. */
   take(index: LogIndex): Uint8Array | undefined {
     // The replay has passed the stored reads, because the state doesn't commit before that.
     this.#stored.clear()
+    this.#complete = []
     const reads = [...this.#pending.values()].filter(([readAt]) => readAt <= index)
     for (const read of reads) this.#pending.delete(idOf(read))
-    return reads.length === 0 ? undefined : msgpackCodec.encode(reads)
+    // An empty list shows that the suspended commands read nothing, which an earlier release didn't record.
+    const isNeeded = reads.length > 0 || this.#wasSuspended
+    this.#wasSuspended = this.#isSuspended
+    return isNeeded ? msgpackCodec.encode(reads) : undefined
   }
 }
 

@@ -131,6 +131,20 @@ describe('a part that reads a LevelState', () => {
     expect(await seenAfter([])).toEqual(['none', 'a', 'ab'])
   })
 
+  it("the application's read during the replay of an async part gets the current value, and logs no error", async () => {
+    const directory = tempDirectory()
+    await run(directory, combine({ text: new Text(), observer: observer(async () => '') }), INTERLEAVED)
+    const [text, seen] = [new Text(), [] as string[]]
+    // Stands for a request that arrives while the part's `apply` waits.
+    const request = (resolve: (text: string) => void): void => {
+      seen.push(text.text)
+      resolve('')
+    }
+    const waiting = observer(() => new Promise((resolve) => setImmediate(request, resolve)))
+    expect(await run(directory, combine({ text, observer: waiting }), [])).toEqual([])
+    expect(seen).toEqual(['abc', 'abc', 'abc'])
+  })
+
   it("a replayed read that the earlier program didn't make is logged once as an error, and the node continues", async () => {
     const directory = tempDirectory()
     await run(directory, combine({ text: new Text(), observer: observer(() => '') }), INTERLEAVED)

@@ -11,9 +11,34 @@ describe('SiblingReads', () => {
       if (at === 0) first.recordEmpty()
       else first.record('key', value)
     }
-    const second = new SiblingReads([first.take(7)!])
+    const second = new SiblingReads([{ after: 0, index: 7, reads: first.take(7) }])
     const recalled = [...values, null].map(() => (second.begin(7), second.recall('key')))
     expect(recalled).toEqual([...values.map((value) => ({ value })), null])
+  })
+
+  it('an unrecorded read counts as an outside read only while a command is suspended whose commit recorded reads', () => {
+    const first = new SiblingReads()
+    first.begin(5)
+    first.suspend()
+    first.end()
+    const commits = [
+      { after: 0, index: 4 },
+      ...[5, 6].map((index) => ({ after: index - 1, index, reads: first.take(index) })),
+    ]
+    const second = new SiblingReads(commits)
+    const answers = [4, 5, 6].map((index) => {
+      second.begin(index)
+      const before = second.isOutsideRead
+      second.suspend()
+      const after = second.isOutsideRead
+      second.end()
+      return [before, after]
+    })
+    expect(answers).toEqual([
+      [false, false],
+      [false, true],
+      [false, false],
+    ])
   })
 
   it('a read by a command that is still running is left for the commit that covers the command', () => {
