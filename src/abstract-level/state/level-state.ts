@@ -1,11 +1,12 @@
 // The state machine behind ReplicatedLevel, and the base class for an application's own commands on the same data.
+import { inspect } from 'node:util'
 import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext } from '../../node/disks/open-context.js'
 import { hostListeners } from '../../node/layer-access.js'
 import { memoized } from '../../node/platform/hook-memo.js'
-import { isThenable } from '../../node/platform/promises.js'
+import { ignore, isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { isShortage, notOpenError } from '../errors.js'
@@ -30,7 +31,7 @@ const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
 
 const ASYNC_VALIDATE =
-  'the `validate` of a LevelState returned a promise, which is not awaited, so it keeps no command out of the log: ' +
+  'the `validate` of a LevelState returned a promise, which is not awaited, so a throw after an `await` keeps no command out of the log: ' +
   'remove `async`, and do what needs an `await` before you propose'
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
@@ -182,7 +183,16 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
    * Its rejection stays unhandled: handling it would hide that an invalid command is on its way into the log.
    */
   #validate(command: Command, context: { readonly version: number }): void {
-    if (!isThenable(this.validate?.(command, context)) || this.#hasWarnedOfAsync) return
+    const result: unknown = this.validate?.(command, context)
+    if (!isThenable(result)) return
+    // Only `inspect` shows synchronously that an async function threw before its first `await`. Waiting for the promise
+    // instead would reorder commands, and deadlock a `validate` that calls the node.
+    const [, reason] = /^Promise \{\s+<rejected> (.*)/.exec(inspect(result, { colors: false })) ?? []
+    if (reason !== undefined) {
+      Promise.resolve(result).catch(ignore)
+      refuse(`\`validate\` refused the command with ${reason}: remove its \`async\` to get that error itself`)
+    }
+    if (this.#hasWarnedOfAsync) return
     this.#hasWarnedOfAsync = true
     process.emitWarning(ASYNC_VALIDATE, 'HeliosRaftWarning')
   }

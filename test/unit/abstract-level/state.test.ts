@@ -183,12 +183,22 @@ describe('a command of a LevelState', () => {
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
   })
 
-  it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse any', () => {
+  it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse them after an await', () => {
     class Hasty extends Scripted {}
     Object.assign(Hasty.prototype, { async validate() {} })
     const [state, warnings, command] = [new Hasty(), recordWarnings(), () => 1]
     expect([1, 2].map(() => state.beforePropose(command, { version: 1 }))).toEqual([command, command])
     expect(warnings).toEqual([expect.stringContaining('`validate` of a LevelState returned a promise')])
+  })
+
+  it('a LevelState whose async validate throws before its first await refuses the command, and names the error', () => {
+    class Hasty extends Scripted {}
+    Object.assign(Hasty.prototype, {
+      async validate() {
+        throw new TypeError('no such account')
+      },
+    })
+    expect(() => new Hasty().beforePropose(() => 1, { version: 1 })).toThrow('with TypeError: no such account: remove')
   })
 })
 
