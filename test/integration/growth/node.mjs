@@ -4,6 +4,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../support/answer-calls.mjs'
+import { clientSessions, listening } from '../support/node-handlers.mjs'
 import { releaseOf } from './releases.mjs'
 
 const [, name, library] = /^(\w+)@(.+)$/.exec(process.argv[2])
@@ -14,17 +15,15 @@ const { walStorage } = await load('helios-raft/wal')
 const { stateMachine, memory, countOf, visit, move } = await releaseOf(name, load)
 
 const PATIENT = { timeoutMs: 60_000 }
-const sessions = new Map()
-let transport
 let node
 
+const { listen, transportOf } = listening(TcpTransport)
+const { open, sessionFor } = clientSessions(() => node)
+
 const handlers = {
-  async listen({ listen }) {
-    transport = new TcpTransport({ listen })
-    return await transport.listen()
-  },
+  listen,
   async start({ id, directory, ...options }) {
-    node = new RaftNode({ id, stateMachine, transport, ...walStorage({ directory }), ...options })
+    node = new RaftNode({ id, stateMachine, transport: transportOf(), ...walStorage({ directory }), ...options })
     // The test notices a process that has exited.
     for (const event of ['fatal', 'diverged']) {
       node.on(event, (cause) => {
@@ -36,15 +35,10 @@ const handlers = {
     await node.ready(PATIENT)
   },
   startCount: async () => null,
-  async open({ id, openedAt, timeoutMs }) {
-    const session = await node.openSession(openedAt === 0 ? { id, timeoutMs } : { id, openedAt, timeoutMs })
-    sessions.set(id, session)
-    return session.openedAt
-  },
+  open,
   /** Visits the client's own page, exactly once for each `sequence`. */
   async write({ id, sequence, timeoutMs }) {
-    const session = sessions.get(id)
-    session.acknowledge(Math.min(session.lastSequence, sequence - 1))
+    const session = sessionFor(id, sequence)
     const first = { propose: (command) => session.propose(command, { sequence, timeoutMs }) }
     const second = {
       async propose(command) {

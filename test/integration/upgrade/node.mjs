@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../support/answer-calls.mjs'
+import { clientSessions, listening } from '../support/node-handlers.mjs'
 import { countersInMemory, countersOnDisk } from './counters.mjs'
 
 const release = createRequire(join(process.argv[2], 'package.json'))
@@ -14,18 +15,16 @@ const load = (name) => import(pathToFileURL(release.resolve(name)))
 const { RaftNode, restoreBackup } = await load('helios-raft')
 const { TcpTransport } = await load('helios-raft/tcp')
 
-const sessions = new Map()
-let transport
 let node
 /** Counts the writes of each client. */
 let stateMachine
 let startCount
 
+const { listen, transportOf } = listening(TcpTransport)
+const { open, sessionFor } = clientSessions(() => node)
+
 const handlers = {
-  async listen({ listen }) {
-    transport = new TcpTransport({ listen })
-    return await transport.listen()
-  },
+  listen,
   /**
    * Starts the node.
    * @param diskRelease - the directory of a release; the state machine is on disk if this process runs that release
@@ -35,7 +34,7 @@ const handlers = {
     const storage = (await load(`helios-raft/${store}`))[`${store}Storage`]({ directory })
     // Small limits, so that session results are transferred in snapshots between releases.
     const snapshot = { everyEntries: 500, trailingEntries: 50 }
-    node = new RaftNode({ id, stateMachine, transport, snapshot, ...storage, ...options })
+    node = new RaftNode({ id, stateMachine, transport: transportOf(), snapshot, ...storage, ...options })
     await node.start()
     // The first forwarded proposal of this run. A leader that mistook it for one from an earlier run would return that
     // run's result (H131).
@@ -52,14 +51,9 @@ const handlers = {
   async startCount() {
     return await startCount
   },
-  async open({ id, openedAt, timeoutMs }) {
-    const session = await node.openSession(openedAt === 0 ? { id, timeoutMs } : { id, openedAt, timeoutMs })
-    sessions.set(id, session)
-    return session.openedAt
-  },
+  open,
   async write({ id, sequence, timeoutMs }) {
-    const session = sessions.get(id)
-    session.acknowledge(Math.min(session.lastSequence, sequence - 1))
+    const session = sessionFor(id, sequence)
     const { result } = await session.propose(id, { sequence, timeoutMs })
     return result
   },

@@ -5,18 +5,17 @@ import { RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 import { answerCalls } from '../../support/answer-calls.mjs'
+import { listening } from '../../support/node-handlers.mjs'
 
 const { orders } = await import(pathToFileURL(join(process.argv[2], process.argv[3])))
 /** Log index and state version of each command that this process applied. */
 const versions = []
-let transport
 let node
 
+const { listen, transportOf } = listening(TcpTransport)
+
 const handlers = {
-  async listen({ listen }) {
-    transport = new TcpTransport({ listen })
-    return await transport.listen()
-  },
+  listen,
   async start({ id, directory, bootstrap }) {
     const apply = (command, context) => {
       versions.push([context.index, context.version])
@@ -28,7 +27,14 @@ const handlers = {
       restore: (chunks) => orders.restore(chunks),
     }
     const snapshot = { everyEntries: 50, trailingEntries: 10 }
-    node = new RaftNode({ id, bootstrap, stateMachine, transport, snapshot, ...walStorage({ directory }) })
+    node = new RaftNode({
+      id,
+      bootstrap,
+      stateMachine,
+      transport: transportOf(),
+      snapshot,
+      ...walStorage({ directory }),
+    })
     await node.start()
     await node.ready({ timeoutMs: 60_000 })
   },

@@ -5,6 +5,7 @@ import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { flightRecorder } from 'helios-raft/testing'
 import { answerCalls } from '../../support/answer-calls.mjs'
+import { clientSessions, listening } from '../../support/node-handlers.mjs'
 
 /** Adds 1 for each command; its result is the sum. */
 class Counter {
@@ -21,20 +22,19 @@ class Counter {
 }
 
 const counter = new Counter()
-const sessions = new Map()
 let node
 
+const { listen, transportOf } = listening(TcpTransport)
+const { open, sessionFor } = clientSessions(() => node)
+
 const handlers = {
-  async listen({ listen }) {
-    this.transport = new TcpTransport({ listen })
-    return await this.transport.listen()
-  },
+  listen,
   async start({ id, directory, bootstrap, flight }) {
     node = new RaftNode({
       id,
       bootstrap,
       stateMachine: counter,
-      transport: this.transport,
+      transport: transportOf(),
       ...levelStorage({ directory }),
       electionTimeoutMs: 300,
       heartbeatIntervalMs: 100,
@@ -44,14 +44,9 @@ const handlers = {
     })
     await node.start()
   },
-  async open({ id, openedAt, timeoutMs }) {
-    const session = await node.openSession(openedAt === 0 ? { id, timeoutMs } : { id, openedAt, timeoutMs })
-    sessions.set(id, session)
-    return session.openedAt
-  },
+  open,
   async write({ id, sequence, timeoutMs }) {
-    const session = sessions.get(id)
-    session.acknowledge(Math.min(session.lastSequence, sequence - 1))
+    const session = sessionFor(id, sequence)
     const { result } = await session.propose(null, { sequence, timeoutMs })
     return result
   },
