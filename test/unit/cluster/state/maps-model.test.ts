@@ -9,6 +9,7 @@ import { MAX_EXPIRIES_PER_ENTRY } from '../../../../src/cluster/state/maps/limit
 import { type MapAnswer, type MapCommand, Maps } from '../../../../src/cluster/state/maps/maps.js'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import type { PartContext } from '../../../../src/cluster/state/part.js'
+import { contractState, withNewerCommand } from './contract-state.js'
 
 const MAPS = ['settings', 'presence']
 const PROCESSES = [1, 2]
@@ -198,20 +199,12 @@ test('replicated maps behave like a simple reference model under random commands
   )
 })
 
-/** Returns a state with two registered processes. */
-function machine(): ClusterState {
-  const state = new ClusterState()
-  for (const id of ['a', 'b'])
-    state.apply(['processes', { type: 'hello', id, after: 0, aliveMs: 10_000, foundingId: 'one' }], contextAt(1_000))
-  return state
-}
-
 const ofMaps: fc.Arbitrary<ClusterCommand> = fc.oneof(
   { arbitrary: fc.tuple(fc.constant('maps' as const), fc.constantFrom(1, 2), commands), weight: 9 },
   { arbitrary: fc.constant<ClusterCommand>(['tick']), weight: 1 },
   { arbitrary: fc.constant<ClusterCommand>(['processes', { type: 'bye', process: 1 }]), weight: 1 },
 )
-void testStateMachine(machine, { command: ofMaps, numRuns: 50 }, test)
+void testStateMachine(contractState, { command: withNewerCommand(ofMaps), numRuns: 50 }, test)
 
 test('keys that expire simultaneously are removed in batches, in the same order on every node', () => {
   const maps = new Maps(() => {})

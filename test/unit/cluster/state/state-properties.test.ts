@@ -5,6 +5,7 @@ import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import { sized } from '../../../support/sized.js'
+import { contractState, withNewerCommand } from './contract-state.js'
 import { LockModel } from './lock-model.js'
 import { clusterCommand } from './state-commands.js'
 
@@ -52,7 +53,7 @@ function alive(command: ClusterCommand, { processes }: ClusterState): ClusterCom
 const ofModel = clusterCommand.filter(([part]) => part !== 'orders')
 
 describe('ClusterState', () => {
-  void testStateMachine(() => new ClusterState(), { command: clusterCommand, numRuns: 50 }, test)
+  void testStateMachine(contractState, { command: withNewerCommand(clusterCommand), numRuns: 50 }, test)
 
   it('ClusterState agrees with the reference model of locks on random commands', () => {
     fc.assert(
