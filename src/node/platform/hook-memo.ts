@@ -7,10 +7,13 @@ interface Context {
 
 type Hook = (command: unknown, context: Context) => unknown
 
+/** What a function has returned or thrown. */
+export type Attempt<Value> = { readonly value: Value } | { readonly error: unknown }
+
 interface Outcome {
   /** The version that the hook has read; null if it hasn't, so that the outcome holds for every version. */
   readonly version: number | null
-  readonly replay: () => unknown
+  readonly attempted: Attempt<unknown>
 }
 
 /** The outcomes for one hook and command. One pass may contain the same command several times. */
@@ -50,10 +53,10 @@ export class HookMemo {
     this.#callCount += 1
     const outcomes = this.#outcomesOf(hook, command)
     const known = outcomes.find(({ version }) => version === null || version === context.version)
-    if (known !== undefined) return known.replay()
+    if (known !== undefined) return resultOf(known.attempted)
     const callCount = this.#callCount
     let version: number | null = null
-    const replay = settle(() =>
+    const attempted = attempt(() =>
       hook(command, {
         get version(): number {
           version = context.version
@@ -61,8 +64,8 @@ export class HookMemo {
         },
       }),
     )
-    if (this.#callCount === callCount) outcomes.push({ version, replay })
-    return replay()
+    if (this.#callCount === callCount) outcomes.push({ version, attempted })
+    return resultOf(attempted)
   }
 
   #outcomesOf(hook: Hook, command: unknown): Outcome[] {
@@ -75,14 +78,15 @@ export class HookMemo {
   }
 }
 
-/** Runs `work` now, and returns a function that returns its result or throws its error. */
-function settle<Result>(work: () => Result): () => Result {
+export function attempt<Value>(work: () => Value): Attempt<Value> {
   try {
-    const result = work()
-    return () => result
+    return { value: work() }
   } catch (error) {
-    return () => {
-      throw error
-    }
+    return { error }
   }
+}
+
+export function resultOf<Value>(attempted: Attempt<Value>): Value {
+  if ('error' in attempted) throw attempted.error
+  return attempted.value
 }

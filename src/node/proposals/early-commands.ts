@@ -3,12 +3,11 @@
 // once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
 // the choice is made once the node is ready.
 import { isRaftError } from '../../errors.js'
-import { HookMemo } from '../platform/hook-memo.js'
+import { type Attempt, attempt, HookMemo, resultOf } from '../platform/hook-memo.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { Proposal } from './proposal-call.js'
 
 type Encoded = readonly Uint8Array[]
-type Attempt = { readonly encoded: Encoded } | { readonly error: unknown }
 
 interface EarlyContext {
   readonly state: ReplicatedState
@@ -29,7 +28,7 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
     (state.memberParts !== undefined && state.version === 1) || state.disks?.ownCommands.names(true).length
   if (!mayUpgrade && !needsLists) return { commands: encode(state.version) }
   const memo = new HookMemo()
-  const encodeFor = (version: number): Attempt => attempt(() => memo.pass(() => encode(version)))
+  const encodeFor = (version: number): Attempt<Encoded> => attempt(() => memo.pass(() => encode(version)))
   const current = encodeFor(state.version)
   const upgraded = mayUpgrade ? encodeFor(wanted) : current
   const choose = (): Encoded => {
@@ -41,19 +40,6 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
     const isUpgraded = state.version >= wanted && Math.min(state.wantedVersion, maxVersion) === wanted
     return resultOf(isUpgraded ? upgraded : current)
   }
-  const candidates = [current, upgraded].flatMap((each) => ('encoded' in each ? [each.encoded] : []))
+  const candidates = [current, upgraded].flatMap((each) => ('value' in each ? [each.value] : []))
   return { commands: candidates.at(-1) ?? resultOf(upgraded), choice: { candidates, choose } }
-}
-
-function attempt(encode: () => Encoded): Attempt {
-  try {
-    return { encoded: encode() }
-  } catch (error) {
-    return { error }
-  }
-}
-
-function resultOf(attempted: Attempt): Encoded {
-  if ('error' in attempted) throw attempted.error
-  return attempted.encoded
 }
