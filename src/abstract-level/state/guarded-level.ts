@@ -16,8 +16,8 @@ import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.
 import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { tableBytesFor } from '../../stores/level/table-size.js'
 import { hasCode } from '../../values.js'
-import { notOpenError } from '../errors.js'
 import type { Database, Operation, Tables, WriteOptions } from './database.js'
+import { writeEncoded } from './encoded-writes.js'
 import { levelTables } from './level-tables.js'
 
 export interface GuardedLevelOptions {
@@ -154,20 +154,6 @@ export class GuardedLevel implements Database {
     this.#opened = await openVerified(this.location, await verify(this.location, 0), this.#tuning)
     this.#mustReopen = false
   }
-}
-
-/**
- * Calls classic-level's internal implementation of `batch`, because the operations are already encoded. The public
- * method copies each operation to encode it, which took 40 % of a follower's CPU time.
- */
-export function writeEncoded(
-  level: Level<string, Buffer>,
-  operations: readonly Operation[],
-  options: object,
-): Promise<void> {
-  // classic-level's native code doesn't check that the database is open.
-  if (level.status !== 'open') throw notOpenError()
-  return (level as unknown as { _batch(...given: unknown[]): Promise<void> })._batch(operations, options)
 }
 
 async function crashesIn(folder: string): Promise<number> {

@@ -5,7 +5,7 @@ import { Level } from 'level'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import type { Database, Operation } from './database.js'
-import { writeEncoded } from './guarded-level.js'
+import { writeEncoded } from './encoded-writes.js'
 import { levelTables } from './level-tables.js'
 
 /** LevelDB's default size of a table. */
