@@ -111,9 +111,11 @@ export function lowerBound<T extends string | number>(sorted: readonly T[], key:
   return low
 }
 
+/** Returns the length of the prefix that two keys share, up to 256. */
 export function commonPrefixLength(one: string, other: string): number {
+  const most = Math.min(one.length, other.length, 256)
   let length = 0
-  while (length < one.length && one[length] === other[length]) length += 1
+  while (length < most && one.charCodeAt(length) === other.charCodeAt(length)) length += 1
   return length
 }
 

@@ -27,6 +27,8 @@ type Item = [key: Buffer | undefined, value: Buffer | undefined]
 
 /** Size of an iterator's first page. It is small because many iterators read only an entry or two. */
 const FIRST_PAGE_ENTRIES = 16
+/** An iterator with a `limit` up to this one is expected to reach it, so its first page has that size. */
+const MAX_EXPECTED_ENTRIES = 1_000
 
 export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   readonly #options: IteratorOptions
@@ -36,7 +38,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   #unread: Range
   #page: readonly ValueEntry[] = []
   #position = 0
-  #readAhead = FIRST_PAGE_ENTRIES
+  #readAhead: number
 
   constructor(db: object, options: IteratorOptions, space: KeySpace, pin: () => RangeSource) {
     // Parse the range first, so that an invalid range throws before there is a view to close.
@@ -48,6 +50,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
     this.#source = source
     this.#range = range
     this.#unread = this.#range
+    this.#readAhead = this.limit <= MAX_EXPECTED_ENTRIES ? this.limit : FIRST_PAGE_ENTRIES
   }
 
   protected async _next(): Promise<Item | undefined> {
@@ -61,7 +64,9 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   protected async _nextv(size: number): Promise<Item[]> {
     while (this.#page.length - this.#position < size && !isEmpty(this.#unread) && !this.#holdsFullPage())
       await this.#readPage(size - (this.#page.length - this.#position))
-    return Array.from({ length: Math.min(size, this.#page.length - this.#position) }, () => this.#take())
+    const items: Item[] = []
+    while (items.length < size && this.#position < this.#page.length) items.push(this.#take())
+    return items
   }
 
   protected _seek(target: Buffer): void {
@@ -94,9 +99,9 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   async #readPage(neededCount: number): Promise<void> {
     const count = Math.max(neededCount, Math.min(this.#readAhead, this.limit - this.count))
     this.#readAhead = Math.min(4 * this.#readAhead, LEVEL_LIMITS.pageEntries)
-    const { signal } = this.#options
+    const { signal, values } = this.#options
     const view = await abortable(this.#source.ready, signal)
-    const { entries, range } = await abortable(view.page(this.#unread, count), signal)
+    const { entries, range } = await abortable(view.page(this.#unread, count, values === false), signal)
     this.#unread = remainder(this.#unread, range)
     this.#page = this.#page.slice(this.#position).concat(entries)
     this.#position = 0

@@ -19,6 +19,8 @@ export interface DeletedRange extends Span {
   skipCount: number
 }
 
+type Deletion = readonly [key: string, sizeBytes: number]
+
 /** The LevelDB key under which the ranges are stored, so that a restart doesn't lose them. */
 export const DELETED_RANGES_KEY = '\x03'
 
@@ -46,14 +48,9 @@ export class DeletedRanges {
   }
 
   /** Records deletions, given as LevelDB keys with the sizes of their values. */
-  add(deletions: readonly (readonly [key: string, sizeBytes: number])[]): void {
-    const added = deletions.map(([key, sizeBytes]) => ({
-      first: key.slice(0, MAX_BOUND_LENGTH),
-      last: key.length > MAX_BOUND_LENGTH ? `${key.slice(0, MAX_BOUND_LENGTH)}\u0100` : key,
-      keyCount: 1,
-      sizeBytes: sizeBytes + key.length + OVERHEAD_BYTES,
-      skipCount: 0,
-    }))
+  add(deletions: readonly Deletion[]): void {
+    const sorted = deletions.toSorted((one, other) => (one[0] < other[0] ? -1 : 1))
+    const added = clustersOf(sorted, (previous, next) => commonPrefixLength(previous[0], next[0])).map(rangeOf)
     this.#waiting = merged([...this.#waiting, ...added])
   }
 
@@ -128,36 +125,51 @@ export function bestSpan(ranges: readonly DeletedRange[], costOf: (span: Span) =
   return best
 }
 
-/** Sorts ranges, and merges those that overlap. Then merges the neighbours with the longest common key prefix. */
-function merged(ranges: readonly DeletedRange[]): DeletedRange[] {
-  const sorted = ranges.toSorted((one, other) => (one.first < other.first ? -1 : 1))
-  const disjoint = joined(sorted, (previous, range) => range.first <= previous.last)
-  if (disjoint.length <= MAX_RANGES) return disjoint
-  const gaps = disjoint.slice(1).map((range, at) => ({
-    range,
-    shared: commonPrefixLength((disjoint[at] as DeletedRange).last, range.first),
-  }))
-  const widest = gaps.sort((one, other) => one.shared - other.shared).slice(0, MAX_RANGES - 1)
-  const separate = new Set(widest.map(({ range }) => range))
-  return joined(disjoint, (_, range) => !separate.has(range))
+/** Returns the range that covers sorted deletions. */
+function rangeOf(deletions: readonly Deletion[]): DeletedRange {
+  const [[first], [last]] = [deletions[0] as Deletion, deletions.at(-1) as Deletion]
+  return {
+    first: first.slice(0, MAX_BOUND_LENGTH),
+    last: last.length > MAX_BOUND_LENGTH ? `${last.slice(0, MAX_BOUND_LENGTH)}\u0100` : last,
+    keyCount: deletions.length,
+    sizeBytes: deletions.reduce((sum, [key, sizeBytes]) => sum + sizeBytes + key.length + OVERHEAD_BYTES, 0),
+    skipCount: 0,
+  }
 }
 
-function joined(
-  sorted: readonly DeletedRange[],
-  joins: (previous: DeletedRange, range: DeletedRange) => boolean,
-): DeletedRange[] {
-  const result: DeletedRange[] = []
-  for (const range of sorted) {
-    const previous = result.at(-1)
-    if (previous === undefined || !joins(previous, range)) result.push(range)
-    else
-      result[result.length - 1] = {
-        first: previous.first,
-        last: previous.last > range.last ? previous.last : range.last,
-        keyCount: previous.keyCount + range.keyCount,
-        sizeBytes: previous.sizeBytes + range.sizeBytes,
-        skipCount: previous.skipCount + range.skipCount,
-      }
+/** Sorts ranges, and merges those that overlap. Then merges the neighbours with the longest common key prefix. */
+function merged(ranges: readonly DeletedRange[]): DeletedRange[] {
+  const disjoint: DeletedRange[] = []
+  for (const range of ranges.toSorted((one, other) => (one.first < other.first ? -1 : 1))) {
+    const previous = disjoint.at(-1)
+    if (previous === undefined || range.first > previous.last) disjoint.push(range)
+    else disjoint[disjoint.length - 1] = joined(previous, range)
   }
-  return result
+  const clusters = clustersOf(disjoint, (previous, next) => commonPrefixLength(previous.last, next.first))
+  return clusters.map((cluster) => cluster.reduce(joined))
+}
+
+/**
+ * Splits sorted items into at most `MAX_RANGES` clusters, between the neighbours that have the least in common.
+ * @param sharedOf - returns the length of the key prefix that two neighbours share
+ */
+function clustersOf<T>(sorted: readonly T[], sharedOf: (previous: T, next: T) => number): T[][] {
+  if (sorted.length <= MAX_RANGES) return sorted.map((item) => [item])
+  // Each gap is one number, its shared length and then its position, because a typed array sorts much faster.
+  const gaps = new Float64Array(sorted.length - 1).map(
+    (_, at) => sharedOf(sorted[at] as T, sorted[at + 1] as T) * sorted.length + at + 1,
+  )
+  const widest = gaps.sort().subarray(0, MAX_RANGES - 1)
+  const starts = [0, ...widest.map((gap) => gap % sorted.length).sort()]
+  return starts.map((start, at) => sorted.slice(start, starts[at + 1]))
+}
+
+function joined(previous: DeletedRange, next: DeletedRange): DeletedRange {
+  return {
+    first: previous.first,
+    last: previous.last > next.last ? previous.last : next.last,
+    keyCount: previous.keyCount + next.keyCount,
+    sizeBytes: previous.sizeBytes + next.sizeBytes,
+    skipCount: previous.skipCount + next.skipCount,
+  }
 }

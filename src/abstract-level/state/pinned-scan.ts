@@ -1,19 +1,22 @@
-// Reads ranges of a past version of the state in one direction, through one LevelDB iterator that stays open after its
+// Reads ranges of a past version of the state in one direction, through LevelDB iterators that stay open after their
 // snapshot is closed. An iterator retains the memtables and tables that existed when it was created. Commits therefore
 // needn't save overwritten values for the scan, and compactions don't keep old versions of keys for it.
-import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
+import type { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { ALL_KEYS, contains, type Range } from '../keys.js'
 import type { Reader } from './database.js'
 import { FENCED_KEY } from './records.js'
-import { type Entry, openIterator, type Page, readPageFrom, type Records } from './verified-reads.js'
+import { type LevelIterator, openIterator, type PageRequest, readPageFrom, type Records } from './verified-pages.js'
+import type { Entry, Page } from './verified-reads.js'
 
 export type Direction = Pick<Range, 'reverse'>
 
 const FIRST_KEY = '\0'
 
 export class PinnedScan {
-  readonly #iterator: AbstractIterator<unknown, string, Buffer>
+  readonly #entries: LevelIterator
+  /** Reads the same records without their values. */
+  readonly #keys: LevelIterator
   /** The last read, which never rejects. */
   #reading: Promise<void> = Promise.resolve()
   #failure: Error | null = null
@@ -31,7 +34,9 @@ export class PinnedScan {
     // Wrap the snapshot to disable `ref`, which abstract-level calls before each read and which throws once the
     // snapshot is closed.
     const detached = Object.create(snapshot, { ref: { value: ignore }, unref: { value: ignore } }) as AbstractSnapshot
-    this.#iterator = openIterator(reader, detached, { ...ALL_KEYS, gte: FIRST_KEY, reverse })
+    const range = { ...ALL_KEYS, gte: FIRST_KEY, reverse }
+    this.#entries = openIterator(reader, detached, range, false)
+    this.#keys = openIterator(reader, detached, range, true)
     if (given === undefined) void snapshot.close()
   }
 
@@ -39,10 +44,13 @@ export class PinnedScan {
     return this.#failure !== null
   }
 
-  /** Reads up to `count` entries from the start of a range in the scan's direction. Calls never overlap. */
-  page(range: Range, count: number): Promise<Page> {
+  /** Reads a page of a range in the scan's direction. Calls never overlap. */
+  page(request: PageRequest): Promise<Page> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
-    const page = readPageFrom((records) => this.#seek(records), range, count)
+    const page = readPageFrom(
+      (records, keysOnly) => this.#seek(keysOnly ? this.#keys : this.#entries, records),
+      request,
+    )
     this.#reading = page.then(ignore, ignore)
     return page
   }
@@ -54,12 +62,11 @@ export class PinnedScan {
     await this.close()
   }
 
-  close(): Promise<void> {
-    return this.#iterator.close()
+  async close(): Promise<void> {
+    await Promise.all([this.#entries.close(), this.#keys.close()])
   }
 
-  #seek(range: Range): Records {
-    const iterator = this.#iterator
+  #seek(iterator: LevelIterator, range: Range): Records {
     // Seek to the previous page's last key rather than past it, because `seek` skips deleted keys synchronously.
     iterator.seek(range.reverse ? range.lt : range.gte.slice(0, range.gte.endsWith('\0') ? -1 : undefined))
     let hasEnded = false
@@ -68,7 +75,7 @@ export class PinnedScan {
         const entries = await iterator.nextv(size)
         const last = entries.at(-1)?.[0]
         hasEnded = last === undefined || (range.reverse ? last < range.gte : last >= range.lt)
-        if (hasEnded) await this.#throwIfUnreadable(range)
+        if (hasEnded) await this.#throwIfUnreadable(iterator, range)
         const inside = entries.filter(([key]) => contains(range, key))
         if (inside.length > 0) return inside
       }
@@ -86,8 +93,8 @@ export class PinnedScan {
    * this method reads past the last key. Seeking outside the iterator's range is no alternative, because classic-level
    * then aborts the process if the state is empty.
    */
-  async #throwIfUnreadable({ reverse }: Direction): Promise<void> {
-    this.#iterator.seek(reverse ? FIRST_KEY : FENCED_KEY)
-    await this.#iterator.nextv(2)
+  async #throwIfUnreadable(iterator: LevelIterator, { reverse }: Direction): Promise<void> {
+    iterator.seek(reverse ? FIRST_KEY : FENCED_KEY)
+    await iterator.nextv(2)
   }
 }

@@ -41,6 +41,23 @@ const SUMMARY_BYTES = 13
 /** A stored value, preceded by the CRC-32 of its key and its content. */
 export type Sealed = Buffer
 
+/** What a witness states about the value record of a key. */
+export interface Witness {
+  readonly key: string
+  readonly checksum: number
+  readonly sizeBytes: number
+}
+
+/** The first witnesses of a range, in its direction. */
+export interface Witnesses {
+  readonly witnesses: readonly Witness[]
+  /** Whether the range is known to have no others. */
+  readonly isAll: boolean
+}
+
+/** Stands for a value that a read of keys has left out. */
+export const NO_VALUE: Sealed = Buffer.alloc(0)
+
 /** A fingerprint of the state, which is the same on every node that has applied the same entries. */
 export interface Summary {
   /** A hash of all writes so far, in order. */
@@ -86,6 +103,14 @@ export function witnessOf(sealed: Sealed): Buffer {
  */
 export function sizeIn(witness: Buffer): number {
   return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
+}
+
+/**
+ * Returns the checksum that begins a value record or a witness; 0 if the record is too short. It is signed, because V8
+ * stores such a number without an allocation.
+ */
+export function checksumIn(record: Buffer): number {
+  return record.length < CHECKSUM_BYTES ? 0 : record.readInt32BE()
 }
 
 /** Appends the operations that store a key's value, or delete the key. */

@@ -13,7 +13,8 @@ import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation, Reader } from './database.js'
 import { failDamaged, GuardedLevel, type GuardedLevelOptions, verify } from './guarded-level.js'
 import { FENCED_KEY, fencedOperation, RECEIPTS } from './records.js'
-import { readPage, sizeOf } from './verified-reads.js'
+import { readPage } from './verified-pages.js'
+import { sizeOf } from './verified-reads.js'
 
 /** Progress is logged each time this many bytes have been read. */
 const PROGRESS_BYTES = 128 * 1024 * 1024
@@ -91,7 +92,10 @@ async function rewrite(database: Database, keys: readonly MisorderedKey[]): Prom
 
 async function verifyRecords(reader: Reader, onProgress: OnProgress): Promise<void> {
   for (let [left, doneBytes, count] = [ALL_KEYS, 0, LEVEL_LIMITS.pageEntries]; !isEmpty(left); ) {
-    const { entries, range } = await retryOnExhaustion(() => readPage(reader, undefined, left, count), lacksFiles)
+    const { entries, range } = await retryOnExhaustion(
+      () => readPage(reader, undefined, { range: left, count }),
+      lacksFiles,
+    )
     left = remainder(left, range)
     count = Math.min(2 * entries.length + 1, LEVEL_LIMITS.pageEntries)
     doneBytes += sizeOf(entries)

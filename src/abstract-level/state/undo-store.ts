@@ -13,6 +13,7 @@ import {
   addRecords,
   agree,
   corruptionError,
+  NO_VALUE,
   REPLACED_VALUES,
   seal,
   type Sealed,
@@ -22,7 +23,8 @@ import {
   WITNESS_BYTES,
   witnessOf,
 } from './records.js'
-import { type Lookup, readBounded, readMany, readPage, readSync } from './verified-reads.js'
+import { type PageRequest, readPage } from './verified-pages.js'
+import { type Lookup, readBounded, readMany, readSync } from './verified-reads.js'
 
 /** A key's value in a version: null if the key didn't exist, and undefined if no later commit has replaced it. */
 type Replaced = Sealed | null | undefined
@@ -104,11 +106,14 @@ export class UndoStore {
   }
 
   /**
-   * Reads the replaced values of up to `count` keys from the start of a range. Also returns the subrange that was
-   * covered.
+   * Reads the replaced values of up to `count` keys from the start of a range, in its direction. Also returns the
+   * subrange that was covered.
    */
-  async page(wanted: Range, count: number, version: number): Promise<{ values: Map<string, Replaced>; range: Range }> {
-    const lists = await this.#database.read('latest', (reader) => readPage(reader, undefined, wanted, count))
+  async page(
+    { range: wanted, count, keysOnly = false }: PageRequest,
+    version: number,
+  ): Promise<{ values: Map<string, Replaced>; range: Range }> {
+    const lists = await this.#database.read('latest', (reader) => readPage(reader, undefined, { range: wanted, count }))
     let { range } = lists
     const found: [string, UndoEntry][] = []
     let bytes = 0
@@ -116,12 +121,14 @@ export class UndoStore {
       const entry = entryFor(list, version)
       if (entry === undefined) continue
       found.push([key, entry])
-      bytes += key.length + sizeIn(entry.witness)
+      bytes += key.length + (keysOnly ? 0 : sizeIn(entry.witness))
       if (bytes < LEVEL_LIMITS.pageBytes) continue
       range = through(range, key)
       break
     }
-    const values = await this.#valuesOf(found)
+    const values = keysOnly
+      ? found.map(([, entry]) => (hasValue(entry) ? NO_VALUE : null))
+      : await this.#valuesOf(found)
     return { values: new Map(found.map(([key], at) => [key, values[at]])), range }
   }
 
@@ -178,8 +185,8 @@ export class UndoStore {
   async #sweep(count: number): Promise<void> {
     if (isEmpty(this.#unswept) && this.#hasGarbage) [this.#unswept, this.#hasGarbage] = [ALL_KEYS, false]
     for (let left = count; left > 0 && !isEmpty(this.#unswept); ) {
-      const size = Math.min(left, LEVEL_LIMITS.pageEntries)
-      const page = await this.#database.read('latest', (reader) => readPage(reader, undefined, this.#unswept, size))
+      const request = { range: this.#unswept, count: Math.min(left, LEVEL_LIMITS.pageEntries) }
+      const page = await this.#database.read('latest', (reader) => readPage(reader, undefined, request))
       const operations: Operation[] = []
       for (const [key, list] of page.entries) {
         const entries = decodeList(list)

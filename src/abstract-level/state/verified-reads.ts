@@ -1,7 +1,7 @@
 // Reads committed values, and checks each against its witness: a second record with the value's checksum and size (see
 // `records.ts`). A mismatch throws LEVEL_CORRUPTION; LevelDB's errors are passed on.
-import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
-import { type Range, through } from '../keys.js'
+import type { AbstractSnapshot } from 'abstract-level'
+import type { Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Operation, Reader } from './database.js'
 import type { Read } from './fenced-database.js'
@@ -18,17 +18,9 @@ export interface Page {
   readonly range: Range
 }
 
-/** The LevelDB records of a range, in order. */
-export interface Records {
-  /** Returns up to `size` records. The result is empty only at the end of the range. */
-  nextv(size: number): Promise<Entry[]>
-  seek(target: string): void
-}
-
-type Iterator = AbstractIterator<unknown, string, Buffer>
-
-/** Maximum size of the values that an iterator may still hold when it is closed (see `readValues`). */
-const MAX_HELD_BYTES = 32 * 1024
+/** `readDeletions` takes this many operations at a time, and reads at most `MAX_SAMPLES` sizes for them. */
+const SLICE_OPERATIONS = 8_192
+const MAX_SAMPLES = 512
 
 /** Reads and verifies one key. Without a snapshot, no commit of this key may be in progress. */
 export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapshot): Sealed | undefined {
@@ -89,128 +81,36 @@ export async function* readBounded(
 }
 
 /**
- * Returns the keys that operations delete, with the sizes of their current values. Witnesses are left out. The sizes
- * aren't verified.
+ * Yields the keys that operations delete, with the sizes of their current values, in slices that are quick to process.
+ * Witnesses are left out. The sizes only guide compaction, so they aren't verified. Among many deletions, one size
+ * chosen at random stands for a few neighbours, which leaves the expected total unchanged.
  */
-export async function readDeletions(
+export async function* readDeletions(
   reader: Reader,
   operations: readonly Operation[],
-): Promise<[key: string, sizeBytes: number][]> {
-  const keys = operations.filter(({ type, key }) => type === 'del' && key < WITNESSES).map(({ key }) => key)
-  if (keys.length === 0) return []
-  // Sizes only guide compaction, so a failed read must not fail the write.
-  const records = await reader
-    .getMany(keys.map((key) => (key < VALUES ? key : WITNESSES + key.slice(1))))
-    .catch(() => [])
-  return keys.map((key, at) => {
-    const record = records[at]
-    return [key, record === undefined ? 0 : key < VALUES ? record.length : sizeIn(record)]
-  })
-}
-
-/** Reads up to `count` entries, from the snapshot if one is given and otherwise as of the call. */
-export async function readPage(
-  reader: Reader,
-  given: AbstractSnapshot | undefined,
-  wanted: Range,
-  count: number,
-): Promise<Page> {
-  const snapshot = given ?? reader.snapshot()
-  const iterators: Iterator[] = []
-  const iterate = (records: Range): Iterator => {
-    iterators.push(openIterator(reader, snapshot, records))
-    return iterators.at(-1) as Iterator
+): AsyncGenerator<[key: string, sizeBytes: number][]> {
+  for (let first = 0; first < operations.length; first += SLICE_OPERATIONS) {
+    const keys = operations
+      .slice(first, first + SLICE_OPERATIONS)
+      .filter(({ type, key }) => type === 'del' && key < WITNESSES)
+      .map(({ key }) => key)
+    if (keys.length === 0) continue
+    const stride = Math.ceil(keys.length / MAX_SAMPLES)
+    const samples: string[] = []
+    for (let at = 0; at < keys.length; at += stride)
+      samples.push(keys[at + Math.floor(Math.random() * Math.min(stride, keys.length - at))] as string)
+    // A failed read must not fail the write.
+    const records = await reader
+      .getMany(samples.map((key) => (key < VALUES ? key : WITNESSES + key.slice(1))))
+      .catch(() => [])
+    const sizes = samples.map((key, at) => {
+      const record = records[at]
+      return record === undefined ? 0 : key < VALUES ? record.length : sizeIn(record)
+    })
+    yield keys.map((key, at) => [key, sizes[Math.floor(at / stride)] as number])
   }
-  try {
-    return await readPageFrom(iterate, wanted, count)
-  } finally {
-    await Promise.all(iterators.map((iterator) => iterator.close()))
-    if (given === undefined) await snapshot.close()
-  }
-}
-
-export function openIterator(reader: Reader, snapshot: AbstractSnapshot, { gte, lt, reverse }: Range): Iterator {
-  // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
-  snapshot.ref()
-  snapshot.unref()
-  const options = { gte, lt, reverse, snapshot, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
-  return reader.iterator(options)
-}
-
-/**
- * Reads up to `count` entries. A LevelDB iterator skips an unreadable table file, and classic-level reports the error
- * only at the end of the iterator's range. So the page's key range is first determined from the checksum records
- * (witnesses), and then a second iterator reads the values to the very end of that range.
- */
-export async function readPageFrom(iterate: (records: Range) => Records, wanted: Range, count: number): Promise<Page> {
-  const inTable = (table: string, { gte, lt, reverse }: Range): Records =>
-    iterate({ gte: table + gte, lt: table + lt, reverse })
-  const witnessRecords = inTable(WITNESSES, wanted)
-  const { witnesses, isAll } = await readWitnesses(witnessRecords, count)
-  const range = isAll ? wanted : through(wanted, (witnesses.at(-1) as Entry)[0].slice(1))
-  const valueRecords = inTable(VALUES, range)
-  const values = await readValues(valueRecords, witnesses)
-  const entries = values.map(([key, sealed]): Entry => [key.slice(1), sealed])
-  const matches = ([key, sealed]: Entry, at: number): boolean => {
-    const [witnessKey, witness] = witnesses[at] as Entry
-    return witnessKey === WITNESSES + key && agree(key, sealed, witness)
-  }
-  if (entries.length === witnesses.length && entries.every(matches)) return { entries, range }
-  for (const records of [witnessRecords, valueRecords]) await throwIfUnreadable(records)
-  throw corruptionError()
-}
-
-/**
- * Returns the page with `changes` applied. A change of null deletes its key, and undefined leaves the key unchanged.
- */
-export function withChanges(page: Page, changes: ReadonlyMap<string, Sealed | null | undefined>): Page {
-  if (changes.size === 0) return page
-  const merged = new Map(page.entries)
-  for (const [key, sealed] of changes) {
-    if (sealed === null) merged.delete(key)
-    else if (sealed !== undefined) merged.set(key, sealed)
-  }
-  const sign = page.range.reverse ? -1 : 1
-  return { entries: [...merged].sort(([one], [other]) => (one < other ? -sign : sign)), range: page.range }
 }
 
 export function sizeOf(entries: readonly (readonly [key: string, value: { readonly length: number }])[]): number {
   return entries.reduce((sum, [key, { length }]) => sum + key.length + length, 0)
-}
-
-async function readWitnesses(iterator: Records, count: number): Promise<{ witnesses: Entry[]; isAll: boolean }> {
-  const witnesses = await iterator.nextv(count)
-  let bytes = 0
-  const last = witnesses.findIndex(
-    ([key, witness]) => (bytes += key.length + sizeIn(witness)) >= LEVEL_LIMITS.pageBytes,
-  )
-  if (last !== -1) return { witnesses: witnesses.slice(0, last + 1), isAll: false }
-  const isAll = witnesses.length === 0 || (witnesses.length < count && (await iterator.nextv(1)).length === 0)
-  return { witnesses, isAll }
-}
-
-/**
- * Reads to the end of the range, or one entry past the last witness. classic-level keeps a copy of an iterator's
- * last batch until a full garbage collection, which V8 may put off because it can't see that memory. So after large
- * values, the end of the range is read as a batch of its own.
- */
-async function readValues(iterator: Records, witnesses: readonly Entry[]): Promise<Entry[]> {
-  const isLarge = witnesses.reduce((sum, [, witness]) => sum + sizeIn(witness), 0) > MAX_HELD_BYTES
-  const wantedCount = witnesses.length + (isLarge ? 0 : 1)
-  let entries: Entry[] = []
-  while (entries.length <= witnesses.length) {
-    const more = await iterator.nextv(Math.max(1, wantedCount - entries.length))
-    if (more.length === 0) break
-    entries = entries.length === 0 ? more : entries.concat(more)
-  }
-  return entries
-}
-
-/**
- * Moves the iterator to its end, which throws if the iterator has skipped an unreadable table file. This distinguishes
- * an I/O error from corruption.
- */
-async function throwIfUnreadable(iterator: Records): Promise<void> {
-  iterator.seek('\0')
-  await iterator.nextv(1)
 }

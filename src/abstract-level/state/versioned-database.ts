@@ -17,7 +17,8 @@ import { warnOfLeftover } from './generations.js'
 import { type Direction, PinnedScan } from './pinned-scan.js'
 import type { Sealed } from './records.js'
 import { type UndoCommit, UndoStore } from './undo-store.js'
-import { type Page, readBounded, readDeletions, readMany, readPage, readSync, withChanges } from './verified-reads.js'
+import { type PageRequest, readPage, withChanges } from './verified-pages.js'
+import { type Page, readBounded, readDeletions, readMany, readSync } from './verified-reads.js'
 
 /**
  * Verified reads of committed keys. They may or may not include a commit in progress, so callers must check that
@@ -30,8 +31,7 @@ export interface Lookups {
 
 /** The committed data that a view reads, without the write buffers. */
 export interface Version extends Lookups {
-  /** Reads up to about `count` entries from the start of a range. */
-  page(range: Range, count: number): Promise<Page>
+  page(request: PageRequest): Promise<Page>
   /** Declares that only this range will still be read. It has no effect unless the view was opened for a scan. */
   narrow(range: Range): void
   /** Must be called once, after the last read has ended. */
@@ -96,7 +96,7 @@ export class VersionedDatabase implements Lookups {
 
   /** Reads a page of the latest data, which may or may not include a commit in progress. */
   page(range: Range, count: number): Promise<Page> {
-    return this.#fenced.read('latest', (reader) => readPage(reader, undefined, range, count))
+    return this.#fenced.read('latest', (reader) => readPage(reader, undefined, { range, count }))
   }
 
   /**
@@ -111,8 +111,8 @@ export class VersionedDatabase implements Lookups {
     return {
       getSync: (key) => this.#getSyncAt(version, key),
       getMany: (keys) => this.#getManyAt(version, keys),
-      page: async (range, count) => {
-        const page = await (this.#scans.get(scanner)?.page(range, count) ?? this.#pageAt(scanner.version, range, count))
+      page: async (request) => {
+        const page = await (this.#scans.get(scanner)?.page(request) ?? this.#pageAt(scanner.version, request))
         this.compactor?.recordRead(page.range)
         return page
       },
@@ -138,8 +138,10 @@ export class VersionedDatabase implements Lookups {
     const { compactor, database } = this
     return this.#asWrite(async () => {
       if (compactor === undefined) return await database.write(operations)
-      const deletions = await readDeletions(database.reader, operations)
-      await database.write(deletions.length === 0 ? operations : [...operations, compactor.recordDeletions(deletions)])
+      let record: Operation | undefined
+      for await (const deletions of readDeletions(database.reader, operations))
+        record = compactor.recordDeletions(deletions)
+      await database.write(record === undefined ? operations : [...operations, record])
     }, keys)
   }
 
@@ -196,12 +198,13 @@ export class VersionedDatabase implements Lookups {
     return replaced.map((sealed, at) => (sealed === undefined ? values[at] : (sealed ?? undefined)))
   }
 
-  async #pageAt(version: number, wanted: Range, count: number): Promise<Page> {
+  async #pageAt(version: number, request: PageRequest): Promise<Page> {
     const { point, undo } = this.#sourcesOf(version)
-    const page = await this.#fenced.read(point, (reader, snapshot) => readPage(reader, snapshot, wanted, count))
+    const page = await this.#fenced.read(point, (reader, snapshot) => readPage(reader, snapshot, request))
     if (undo === undefined) return page
-    const { values, range } = await undo.page(page.range, count, version).catch(failUndo)
-    return withChanges({ entries: page.entries.filter(([key]) => contains(range, key)), range }, values)
+    const { values, range } = await undo.page({ ...request, range: page.range }, version).catch(failUndo)
+    const entries = page.entries.filter(([key]) => contains(range, key))
+    return withChanges({ entries, range }, values.keys(), (key) => values.get(key))
   }
 
   /**

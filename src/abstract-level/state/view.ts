@@ -1,9 +1,10 @@
 // A point-in-time view of the state: a version of the database plus the uncommitted write buffers. A view holds no
 // lock, so applies and commits continue while it is open.
-import { contains, isEmpty, type Range, remainder, through } from '../keys.js'
+import { isEmpty, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import type { Sealed, Summary } from './records.js'
-import { type Entry, type Page, sizeOf, withChanges } from './verified-reads.js'
+import { NO_VALUE, type Sealed, type Summary } from './records.js'
+import { withChanges } from './verified-pages.js'
+import { type Entry, type Page, sizeOf } from './verified-reads.js'
 import type { Lookups, Version } from './versioned-database.js'
 import type { WriteBuffer } from './write-buffer.js'
 
@@ -54,16 +55,20 @@ export class View {
 
   /**
    * Reads about `count` entries from the start of a range. The page is empty if all keys that it covers are deleted.
+   * @param keysOnly - returns an empty buffer for each value, and doesn't read the large ones
    */
-  page(range: Range, count: number): Promise<Page> {
+  page(range: Range, count: number, keysOnly: boolean = false): Promise<Page> {
     const { pageEntries } = LEVEL_LIMITS
     return this.#using(async () => {
       // Grow the page while it comes back empty, so that skipping many uncommitted deletions takes few LevelDB reads.
       for (let [left, size] = [range, Math.min(count, pageEntries)]; ; size = Math.min(8 * size, pageEntries)) {
-        const { entries, range: read } = await this.#page(left, size)
+        const { entries, range: read } = await this.#page(left, size, keysOnly)
         left = remainder(left, read)
         if (entries.length === 0 && size < pageEntries && !isEmpty(left)) continue
-        return { entries, range: range.reverse ? { ...range, gte: read.gte } : { ...range, lt: read.lt } }
+        return {
+          entries: keysOnly ? entries.map(([key]) => [key, NO_VALUE]) : entries,
+          range: range.reverse ? { ...range, gte: read.gte } : { ...range, lt: read.lt },
+        }
       }
     })
   }
@@ -72,10 +77,14 @@ export class View {
    * Yields all entries of a range, in non-empty pages. Stops after `limit` entries. A view that was opened for a scan
    * can't be read again afterwards.
    */
-  async *pages(range: Range, limit: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly Entry[]> {
+  async *pages(
+    range: Range,
+    limit: number = Number.POSITIVE_INFINITY,
+    keysOnly: boolean = false,
+  ): AsyncGenerator<readonly Entry[]> {
     this.#version.narrow(range)
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
-      const page = await this.page(left, count)
+      const page = await this.page(left, count, keysOnly)
       left = remainder(left, page.range)
       this.#version.narrow(left)
       if (page.entries.length > 0) yield page.entries.slice(0, count)
@@ -102,19 +111,20 @@ export class View {
     }
   }
 
-  async #page(wanted: Range, count: number): Promise<Page> {
+  async #page(wanted: Range, count: number, keysOnly: boolean): Promise<Page> {
     let range = wanted
-    let buffered: readonly string[] = []
-    for (const { buffer } of this.#layers) {
-      const keys = buffer.keysIn(range, count)
+    const buffered = this.#layers.map((layer) => {
+      const keys = layer.buffer.keysIn(range, count)
       if (keys.length === count) range = through(range, keys.at(-1) as string)
-      buffered = buffered.concat(keys)
-    }
-    const committed = await this.#version.page(range, Math.min(count, this.#pageEntries))
+      return { layer, keys }
+    })
+    const committed = await this.#version.page({ range, count: Math.min(count, this.#pageEntries), keysOnly })
     const isFull = sizeOf(committed.entries) >= LEVEL_LIMITS.pageBytes
     this.#pageEntries = Math.min(2 * (isFull ? committed.entries.length : this.#pageEntries), LEVEL_LIMITS.pageEntries)
-    buffered = buffered.filter((key) => contains(committed.range, key))
-    return withChanges(committed, new Map(buffered.map((key) => [key, inLayers(this.#layers, key)])))
+    return buffered.reduceRight(
+      (page, { layer, keys }) => withChanges(page, keys, (key) => layer.buffer.get(key, layer.epoch)),
+      committed,
+    )
   }
 }
 

@@ -43,6 +43,7 @@ async function outcomeOf() {
     [() => db.getMany(keys), [...model.values()]],
     [() => db.iterator().all(), entries],
     [() => db.iterator({ reverse: true }).all(), entries.toReversed()],
+    [() => db.keys().all(), entries.map(([key]) => key)],
   ]
   try {
     for (const [read, expected] of reads) {

@@ -72,7 +72,7 @@ describe('classic-level', () => {
     const scan = new PinnedScan(level, snapshot, ALL_KEYS)
     await snapshot.close()
     for (const key of ['in table', 'in memtable']) await write(level, key, null).then(() => compactAll(level))
-    const { entries } = await scan.page(ALL_KEYS, 10)
+    const { entries } = await scan.page({ range: ALL_KEYS, count: 10 })
     expect(entries).toEqual(['in memtable', 'in table'].map((key) => [key, seal(key, Buffer.from('old'))]))
   })
 
@@ -85,7 +85,7 @@ describe('classic-level', () => {
     const newest = join(level.location, readdirSync(level.location).findLast((name) => name.endsWith('.ldb'))!)
     writeFileSync(newest, readFileSync(newest).fill(0))
     await level.open()
-    const page = new PinnedScan(level, undefined, ALL_KEYS).page(ALL_KEYS, 1)
+    const page = new PinnedScan(level, undefined, ALL_KEYS).page({ range: ALL_KEYS, count: 1 })
     await expect(page).rejects.toMatchObject({ code: 'LEVEL_CORRUPTION' })
   })
 })
