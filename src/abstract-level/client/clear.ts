@@ -1,23 +1,43 @@
 // Deletes a range of keys, one page at a time. As in LevelDB, the deletion is not atomic.
 import { LevelError } from '../errors.js'
 import type { Range } from '../keys.js'
+import type { Entry } from '../state/verified-reads.js'
+import type { Pair } from '../write-command.js'
 import type { RangeSource } from './iterator.js'
+
+interface Clearing {
+  readonly range: Range
+  /** Negative for no limit. */
+  readonly limit: number
+  /** The node's limit on the size of a command. */
+  readonly commandBytes: number
+}
+
+/**
+ * Maximum size of a batch of deletions. The batches of a page share log entries anyway, and small ones still fit if the
+ * leader's `commandBytes` is lower than this node's.
+ */
+const BATCH_BYTES = 16 * 1024
+/** What a deletion adds to a batch, besides its key. */
+const DELETION_BYTES = 8
 
 /**
  * Deletes the keys in a range, up to `limit`.
- * @param remove - deletes one key. Concurrent calls share log entries.
+ * @param remove - writes one batch of deletions. Concurrent calls share log entries.
  * @throws LevelError
  */
 export async function clearRange(
   source: RangeSource,
-  { range, limit }: { readonly range: Range; readonly limit: number },
-  remove: (key: string) => Promise<void>,
+  { range, limit, commandBytes }: Clearing,
+  remove: (deletions: readonly Pair[]) => Promise<void>,
 ): Promise<void> {
+  // Leave half of a command for its headers.
+  const batchBytes = Math.min(BATCH_BYTES, commandBytes / 2)
   let hasBegun = false
   try {
-    for await (const page of (await source.ready).pages(range, limit < 0 ? undefined : limit)) {
+    for await (const page of (await source.ready).pages(range, limit < 0 ? undefined : limit, true)) {
       hasBegun = true
-      await Promise.all(page.map(([key]) => remove(key)))
+      await Promise.all(batchesOf(page, batchBytes).map((batch) => remove(batch)))
     }
   } catch (error) {
     if (!hasBegun || !(error instanceof LevelError)) throw error
@@ -26,4 +46,21 @@ export async function clearRange(
   } finally {
     source.close()
   }
+}
+
+/** Splits the deletions of a page into batches of at most `maxBytes`. A longer key gets a batch of its own. */
+function batchesOf(page: readonly Entry[], maxBytes: number): Pair[][] {
+  const batches: Pair[][] = []
+  let batch: Pair[] = []
+  let sizeBytes = Number.POSITIVE_INFINITY
+  for (const [key] of page) {
+    sizeBytes += DELETION_BYTES + key.length
+    if (sizeBytes > maxBytes) {
+      batch = []
+      batches.push(batch)
+      sizeBytes = DELETION_BYTES + key.length
+    }
+    batch.push([key, null])
+  }
+  return batches
 }

@@ -280,8 +280,12 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   protected async _clear(options: IteratorOptions & WriteCondition): Promise<void> {
     if (options.ifUnchanged !== undefined)
       throw new LevelError('LEVEL_NOT_SUPPORTED', "clear isn't atomic, so it can't be conditional: use a batch")
-    const wanted = { range: this.#space.rangeOf(options), limit: options.limit }
-    const clearing = clearRange(this.#rangeSource(options), wanted, (key) => this.#write([[key, null]], NO_PAIRS))
+    const wanted = {
+      range: this.#space.rangeOf(options),
+      limit: options.limit,
+      commandBytes: this.#link.commandBytes(),
+    }
+    const clearing = clearRange(this.#rangeSource(options), wanted, (writes) => this.#write(writes, NO_PAIRS))
     // Register the running `clear` as a resource, so that `close` waits for it.
     const resource = { close: () => clearing.catch(ignore) }
     this.attachResource(resource as never)

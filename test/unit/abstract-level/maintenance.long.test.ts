@@ -17,6 +17,8 @@ import { watchSnapshots } from '../../tools/src/level-profile/snapshot-watch.js'
 
 const MIB = 1024 * 1024
 const eventually = <T>(check: () => T | Promise<T>) => vi.waitFor(check, { timeout: 60_000, interval: 50 })
+/** The size of a value that `clear` reads, so that few keys take several pages. */
+const PAGED_BYTES = 8_000
 const keyOf = (at: number) => String(1e6 + at)
 const newestJournal = (folder: string) => journalsAmong(readdirSync(folder)).at(-1)
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
@@ -283,7 +285,7 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
 
   it('a clear neither needs a scratch database nor keeps the tables that it has emptied', async () => {
     const { driver, db, put, databases, diskBytes } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
-    await put(numbers(50), MIB / 10)
+    await put(numbers(650), PAGED_BYTES)
     await db.compactRange('0', '9')
     const sizes: number[] = []
     driver.beforeProposal = async () => {
@@ -301,17 +303,17 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
     'beside %i long iterators, a clear spares a key that was added meanwhile, and saves none of its own deletions',
     async (count) => {
       const { driver, db, put, databases, diskBytes } = await open()
-      await put(numbers(80), MIB / 10)
+      await put(numbers(1_000), PAGED_BYTES)
       const iterators = numbers(count).map(() => db.iterator())
       const other = driver.level('db', { consistency: 'local' })
       let [proposals, scratchBytes] = [0, 0]
       driver.beforeProposal = async () => {
-        if (++proposals === 3) await other.put(keyOf(100), 'new')
+        if (++proposals === 3) await other.put(keyOf(2_000), 'new')
         await driver.commit()
         if (databases.length > 1) scratchBytes = diskBytes('db-1')
       }
       await db.clear()
-      expect(await db.keys().all()).toEqual([keyOf(100)])
+      expect(await db.keys().all()).toEqual([keyOf(2_000)])
       expect(databases).toHaveLength(count === 0 ? 1 : 2)
       expect(scratchBytes).toBeLessThan(1_000)
       await Promise.all(iterators.map((iterator) => iterator.close()))
