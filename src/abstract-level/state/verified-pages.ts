@@ -17,6 +17,7 @@ import {
   type Witnesses,
 } from './records.js'
 import type { Entry, Page } from './verified-reads.js'
+import type { WitnessCache } from './witness-cache.js'
 
 /** Asks for about `count` entries from the start of a range. */
 export interface PageRequest {
@@ -55,11 +56,15 @@ const MAX_HELD_BYTES = 32 * 1024
 /** Size of the first batch of witnesses. classic-level allocates memory for a full batch, however short the range is. */
 const FIRST_BATCH_ENTRIES = 256
 
-/** Reads a page, from the snapshot if one is given and otherwise as of the call. */
+/**
+ * Reads a page, from the snapshot if one is given and otherwise as of the call.
+ * @param cache - the reader's cache. It describes the latest content, so it isn't used with a snapshot.
+ */
 export async function readPage(
   reader: Reader,
   given: AbstractSnapshot | undefined,
   request: PageRequest,
+  cache?: WitnessCache,
 ): Promise<Page> {
   const snapshot = given ?? reader.snapshot()
   const iterators: LevelIterator[] = []
@@ -68,7 +73,7 @@ export async function readPage(
     return iterators.at(-1) as LevelIterator
   }
   try {
-    return await readPageFrom(iterate, request)
+    return await readPageFrom(iterate, request, given === undefined ? cache : undefined)
   } finally {
     await Promise.all(iterators.map((iterator) => iterator.close()))
     if (given === undefined) await snapshot.close()
@@ -93,11 +98,13 @@ export function openIterator(
  * of the iterator's range. So the page's key range is first determined from the checksum records (witnesses), and then
  * the values are read to the very end of that range.
  */
-export async function readPageFrom(iterate: Iterate, request: PageRequest): Promise<Page> {
+export async function readPageFrom(iterate: Iterate, request: PageRequest, cache?: WitnessCache): Promise<Page> {
   const inTable = (table: string, { gte, lt, reverse }: Range, keysOnly: boolean): Records =>
     iterate({ gte: table + gte, lt: table + lt, reverse }, keysOnly)
-  const witnessRecords = inTable(WITNESSES, request.range, false)
-  const found = await readWitnesses(witnessRecords, request)
+  const epoch = cache?.epoch ?? null
+  const cached = cache?.get(request.range, request.count) ?? null
+  const witnessRecords = cached === null ? [inTable(WITNESSES, request.range, false)] : []
+  const found = cached ?? (await readWitnesses(witnessRecords[0] as Records, request))
   const witnesses = found.witnesses.slice(0, countInPage(found.witnesses, request))
   const isAll = found.isAll && witnesses.length === found.witnesses.length
   const range = isAll ? request.range : throughLast(request.range, witnesses)
@@ -108,11 +115,12 @@ export async function readPageFrom(iterate: Iterate, request: PageRequest): Prom
     const part = run === runs.at(-1) ? left : throughLast(left, run.witnesses)
     const valueRecords = inTable(VALUES, part, run.isSkipped)
     if (!addVerified(entries, await readValues(valueRecords, run), run)) {
-      for (const records of [witnessRecords, valueRecords]) await throwIfUnreadable(records)
+      for (const records of [...witnessRecords, valueRecords]) await throwIfUnreadable(records)
       throw corruptionError()
     }
     left = remainder(left, part)
   }
+  if (cached === null && !runs.some(({ isSkipped }) => isSkipped)) cache?.add(range, witnesses, epoch)
   return { entries, range }
 }
 
