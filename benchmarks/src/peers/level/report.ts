@@ -59,13 +59,15 @@ function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] 
 }
 
 /**
- * Evaluates the performance targets, which are relative to etcd. They cover only puts and gets on the leader with each
- * call in its own macrotask, which is the harder load. etcd's CPU time excludes its client.
+ * Evaluates the performance targets, which are relative to etcd. They cover only calls on the leader, each in its own
+ * macrotask, which is the harder load. etcd's CPU time excludes its client.
  */
 function targetsOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly TargetResult[] {
-  if (!workload.isSeparate || workload.isOnFollower || workload.operation === 'range') return []
+  if (!workload.isSeparate || workload.isOnFollower) return []
   const [here, there] = [summaryOf(rounds), summaryOf(etcd.rounds)]
   const name = `replicated-level-in-etcd-${workload.operation}-at-${workload.callers}`
+  if (workload.operation === 'range')
+    return [evaluateTarget({ name, floor: 0.8, goal: 1.2, better: 'higher' }, here.perSecond / there.perSecond)]
   return [
     evaluateTarget({ name, floor: 1, goal: 2, better: 'higher' }, here.perSecond / there.perSecond),
     evaluateTarget({ name: `processor-time-${name}`, floor: 1, goal: 1, better: 'lower' }, here.cpuUs / there.cpuUs),

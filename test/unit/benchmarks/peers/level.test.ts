@@ -80,6 +80,7 @@ describe('levelTables', () => {
       'processor-time-replicated-level-in-etcd-put-at-64': 0.4,
       'replicated-level-in-etcd-get-at-64': 1.5,
       'processor-time-replicated-level-in-etcd-get-at-64': 0.4,
+      'replicated-level-in-etcd-range-at-64': 1.5,
     })
   })
 })
