@@ -1,14 +1,30 @@
 // Resolves abstract-level's encodings without a database, so that commands and change feeds encode data as a database
-// does.
-import { AbstractLevel } from 'abstract-level'
+// does, and copies stored bytes for the application.
+import { AbstractIterator, AbstractLevel } from 'abstract-level'
 import { textOf } from '../errors.js'
 import { refuse } from '../option-checks.js'
 import { isBytes, kindOf } from '../values.js'
 
 export interface Coder<T> {
+  readonly name: string
   encode(value: T): Buffer
   decode(bytes: Buffer): T
 }
+
+/** The encodings with which the caller of an iterator gets its keys and values. */
+export interface FinalEncodings {
+  readonly keys: Coder<unknown>
+  readonly values: Coder<unknown>
+}
+
+/** The built-in encodings that decode to text, as a database of buffers names them. */
+const TEXT_ENCODINGS = new Set(['utf8+buffer', 'json+buffer', 'hex', 'base64'])
+
+/** The keys under which abstract-level passes an iterator's encodings. Its type declarations omit them. */
+const { keyEncoding: KEY_ENCODING, valueEncoding: VALUE_ENCODING } = AbstractIterator as unknown as Record<
+  'keyEncoding' | 'valueEncoding',
+  symbol
+>
 
 let resolver: AbstractLevel<Buffer> | null = null
 
@@ -24,6 +40,33 @@ export function coderOf<T>(encoding: unknown): Coder<T> {
   } catch (error) {
     return refuse(`${textOf(error)}: use utf8, json, buffer, view, hex, base64 or an encoding object`)
   }
+}
+
+/**
+ * Copies a stored key or value for `encoding` to decode, so that the application can't modify the replicated state. As
+ * in classic-level, the copy has an ArrayBuffer of its own, unless it is only turned into text: then a slice of Node's
+ * pool is cheaper.
+ * @param encoding - null if unknown
+ * @param stored - a string has one character per byte
+ */
+export function copyFor(encoding: Coder<unknown> | null, stored: Buffer | string): Buffer {
+  const isText = encoding !== null && TEXT_ENCODINGS.has(encoding.name)
+  const copy = isText ? Buffer.allocUnsafe(stored.length) : Buffer.allocUnsafeSlow(stored.length)
+  if (typeof stored === 'string') copy.write(stored, 'latin1')
+  else copy.set(stored)
+  return copy
+}
+
+/**
+ * Records the caller's encodings in the options of a private iterator method. Sublevels, `keys` and `values` wrap an
+ * iterator of buffers, which couldn't otherwise tell how they are decoded.
+ */
+export function withFinalEncodings<Options extends object>(
+  options: Options & { finalEncodings?: FinalEncodings },
+): Options & { readonly finalEncodings: FinalEncodings } {
+  const encodings = options as Record<symbol, unknown>
+  options.finalEncodings ??= { keys: encodings[KEY_ENCODING], values: encodings[VALUE_ENCODING] } as FinalEncodings
+  return options as Options & { readonly finalEncodings: FinalEncodings }
 }
 
 /**

@@ -16,7 +16,10 @@ export type {
   LevelTransaction,
   ReplicatedLevelOptions,
   ReplicatedSnapshot,
+  ReplicatedSublevel,
+  SublevelMethods,
   SnapshotOptions,
   TransactionDatabase,
+  TransactionOperation,
   WriteCondition,
 } from './types.js'

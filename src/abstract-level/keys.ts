@@ -40,10 +40,6 @@ export class KeySpace {
     return this.prefix + asBuffer(bytes).toString('latin1')
   }
 
-  bytesOf(key: string): Buffer {
-    return Buffer.from(key.slice(this.prefix.length), 'latin1')
-  }
-
   /** Converts range options to a range. As in abstract-level, `gte` takes precedence over `gt`, and `lte` over `lt`. */
   rangeOf({ gt, gte, lt, lte, reverse }: Bounds): Range {
     const lower = gt === undefined ? this.prefix : successor(this.keyOf(gt))

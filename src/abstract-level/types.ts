@@ -1,5 +1,13 @@
 // The public types of helios-raft/abstract-level.
-import type { AbstractDatabaseOptions, AbstractSnapshot, AbstractSublevel, Transcoder } from 'abstract-level'
+import type {
+  AbstractBatchOperation,
+  AbstractDatabaseOptions,
+  AbstractPutOptions,
+  AbstractSnapshot,
+  AbstractSublevel,
+  AbstractSublevelOptions,
+  Transcoder,
+} from 'abstract-level'
 import type { LogIndex } from '../core/types.js'
 import type { CallOptions, ReadConsistency } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
@@ -159,6 +167,36 @@ export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
   /** A sublevel of this database, whose keys and encodings are used. @defaultValue the database itself */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- for sublevels of any parent, as in abstract-level
   readonly sublevel?: AbstractSublevel<any, any, K, V> | undefined
+}
+
+/** An operation that the function of `transact` returns. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
+export type TransactionOperation = AbstractBatchOperation<any, any, any> & ExpiryOptions
+
+/** A sublevel of a `ReplicatedLevel`, or of another such sublevel. */
+export type ReplicatedSublevel<Parent, K = string, V = string> = SublevelMethods<K, V> &
+  AbstractSublevel<Parent, string | Buffer | Uint8Array, K, V>
+
+/** What a `ReplicatedSublevel` adds to abstract-level's sublevel. Writes run the sublevel's hooks and events. */
+export interface SublevelMethods<K, V> {
+  /** abstract-level's `put`, with the additional options `ifUnchanged` and `ttlMs`. */
+  put(key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition & ExpiryOptions): Promise<void>
+  /** Like `ReplicatedLevel.update`, for a key of this sublevel. */
+  update<Key = K, Value = V>(
+    key: NoInfer<Key>,
+    change: (value: NoInfer<Value> | undefined) => NoInfer<Value> | Promise<NoInfer<Value>>,
+    options?: KeyspaceOptions<Key, Value> & ExpiryOptions,
+  ): Promise<Value>
+  /** Like `ReplicatedLevel.transact`. `prepare` returns a batch for this sublevel. */
+  transact(prepare: (snapshot: ReplicatedSnapshot) => Promise<TransactionOperation[]>): Promise<void>
+  /** Like `ReplicatedLevel.changes`, for the keys of this sublevel. The feed also ends when the sublevel closes. */
+  changes<Key = K, Value = V>(options?: ChangesOptions<Key, Value>): AsyncGenerator<LevelChange<Key, Value>, void>
+  /** abstract-level's `sublevel`. The nested sublevel has these methods as well. */
+  sublevel(name: string | string[]): ReplicatedSublevel<this>
+  sublevel<Key = string, Value = string>(
+    name: string | string[],
+    options: AbstractSublevelOptions<Key, Value>,
+  ): ReplicatedSublevel<this, Key, Value>
 }
 
 /** Options of `ReplicatedLevel.approximateSize` and `ReplicatedLevel.compactRange`. */

@@ -18,7 +18,7 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
   barriers = 0
   readonly corruptions: unknown[] = []
   beforeProposal: () => unknown = () => undefined
-  beforeBarrier: () => unknown = () => undefined
+  beforeBarrier: (consistency: string) => unknown = () => undefined
   readonly state: State
   readonly folder: string
 
@@ -77,9 +77,9 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
   }
 
   level<K = string, V = string>(name = 'db', options: ReplicatedLevelOptions<K, V> = {}): ReplicatedLevel<K, V> {
-    const read = async () => {
+    const read = async (_: unknown, { consistency }: { consistency: string }) => {
       this.barriers += 1
-      await this.beforeBarrier()
+      await this.beforeBarrier(consistency)
     }
     const propose = async (command: { $level: Uint8Array }) => {
       if (command.$level.length > this.commandBytes) throw new RaftError('RAFT_TOO_LARGE', 'too large')

@@ -2,7 +2,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
-import type { Coder } from '../encodings.js'
+import { type Coder, copyFor } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { contains, databaseOf, type Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -171,8 +171,8 @@ class Feed<K, V> {
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {
     const { prefixLength, keys, values } = this.#options
     try {
-      const key = keys.decode(Buffer.from(stored.slice(prefixLength), 'latin1'))
-      return value === null ? { type: 'del', key } : { type: 'put', key, value: values.decode(Buffer.from(value)) }
+      const key = keys.decode(copyFor(keys, stored.slice(prefixLength)))
+      return value === null ? { type: 'del', key } : { type: 'put', key, value: values.decode(copyFor(values, value)) }
     } catch (cause) {
       const advice = "give the feed the sublevel or the encodings that it was written with, or valueEncoding: 'buffer'"
       throw new LevelError('LEVEL_DECODE_ERROR', `a change can't be decoded: ${advice}`, { cause })

@@ -1,7 +1,7 @@
 // Deletes a range of keys, one page at a time. As in LevelDB, the deletion is not atomic.
 import { LevelError } from '../errors.js'
 import type { Range } from '../keys.js'
-import type { Entry } from '../state/verified-reads.js'
+import type { ValueEntry } from '../state/merged-view.js'
 import type { Pair } from '../write-command.js'
 import type { RangeSource } from './iterator.js'
 
@@ -49,7 +49,7 @@ export async function clearRange(
 }
 
 /** Splits the deletions of a page into batches of at most `maxBytes`. A longer key gets a batch of its own. */
-function batchesOf(page: readonly Entry[], maxBytes: number): Pair[][] {
+function batchesOf(page: readonly ValueEntry[], maxBytes: number): Pair[][] {
   const batches: Pair[][] = []
   let batch: Pair[] = []
   let sizeBytes = Number.POSITIVE_INFINITY

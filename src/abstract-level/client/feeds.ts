@@ -37,8 +37,12 @@ export class Feeds {
     this.#probe = new FeedProbe(link, () => void retention.require())
   }
 
-  /** @throws LevelError; RaftError RAFT_INVALID_OPTION */
-  open<K, V>(scope: FeedScope, options: ChangesOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
+  /** @param closed - ends the feed, besides `options.signal`. @throws LevelError; RaftError RAFT_INVALID_OPTION */
+  open<K, V>(
+    scope: FeedScope,
+    options: ChangesOptions<K, V>,
+    closed?: AbortSignal,
+  ): AsyncGenerator<LevelChange<K, V>, void> {
     const { store } = this.#link
     const { signal, progress = false } = options
     if (!store.isOpen) throw notOpenError()
@@ -54,7 +58,7 @@ export class Feeds {
       keys,
       values: coderOf<V>(options.valueEncoding ?? scope.valueEncoding()),
       progress,
-      signals: signal === undefined ? [this.#opened.signal] : [this.#opened.signal, signal],
+      signals: [this.#opened.signal, closed, signal].filter((each) => each !== undefined),
       probe: this.#probe,
     })
     void this.#retention.require(after.position)

@@ -1,10 +1,11 @@
 // Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
+import { copyFor, type FinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import { bytesOf } from '../state/extended-values.js'
+import { ownedBytesOf } from '../state/extended-values.js'
 import { sizeOf } from '../state/verified-reads.js'
 import type { MergedView, ValueEntry } from '../state/merged-view.js'
 
@@ -15,6 +16,7 @@ export interface IteratorOptions extends Bounds {
   readonly limit: number
   readonly signal?: AbortSignal | null | undefined
   readonly snapshot?: unknown
+  readonly finalEncodings: FinalEncodings
 }
 
 /** The point-in-time view that an iterator reads, and the function that releases it. */
@@ -83,11 +85,10 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
 
   #take(): Item {
     const [key, sealed] = this.#page[this.#position++] as ValueEntry
-    const { keys, values } = this.#options
-    // Copy the value, so that a caller that modifies it can't corrupt the replicated state.
+    const { keys, values, finalEncodings } = this.#options
     return [
-      keys === false ? undefined : this.#space.bytesOf(key),
-      values === false ? undefined : Buffer.from(bytesOf(sealed)),
+      keys === false ? undefined : copyFor(finalEncodings.keys, key.slice(this.#space.prefix.length)),
+      values === false ? undefined : ownedBytesOf(finalEncodings.values, sealed),
     ]
   }
 

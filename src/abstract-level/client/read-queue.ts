@@ -2,6 +2,7 @@
 // recent enough (the read barrier). abstract-level promises that a read doesn't return the result of a later write made
 // through the same database object, even if the read isn't awaited. Such a write therefore waits until the read has
 // passed its barrier, which takes one round trip.
+import type { ReadConsistency } from '../../node/options/call-options.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Direction } from '../state/pinned-scan.js'
 import type { Value } from '../state/extended-values.js'
@@ -24,7 +25,7 @@ interface Waiter<T> {
 }
 
 interface ViewWaiter extends Waiter<MergedView> {
-  readonly scan: Direction | undefined
+  readonly open: () => MergedView
 }
 
 class ReadGroup implements PendingRead {
@@ -34,6 +35,8 @@ class ReadGroup implements PendingRead {
   readonly keys: string[] = []
   readonly gets: (Waiter<Values> & { readonly count: number })[] = []
   readonly views: ViewWaiter[] = []
+  /** Set if a read needs a linearizable barrier, whatever the database's consistency level. */
+  isLinearizable = false
   isServed = false
   isPending = true
   resolve!: () => void
@@ -60,6 +63,8 @@ export class ReadQueue {
   /** The read groups that have passed their barrier and are waiting for the next LevelDB call. */
   readonly #passed: ReadGroup[] = []
   #begun: Promise<void> = Promise.resolve()
+  /** The last result of `sharedView`. The reference is weak, because even a released view keeps its write buffers. */
+  #shared: WeakRef<MergedView> | null = null
 
   constructor(link: Link) {
     this.#link = link
@@ -84,17 +89,24 @@ export class ReadQueue {
    * @param scan - see `LevelStore.view`
    * @throws LevelError, only as a rejection
    */
-  view(scan?: Direction): MergedView | Promise<MergedView> {
-    if (this.#link.consistency !== 'local') {
-      const group = this.#group()
-      this.#lastWithView = group
-      return new Promise((resolve, reject) => group.views.push({ scan, resolve, reject }))
-    }
-    try {
-      return this.#link.store.clientView(scan)
-    } catch (error) {
-      return Promise.reject(error)
-    }
+  view(scan?: Direction, consistency: ReadConsistency = this.#link.consistency): MergedView | Promise<MergedView> {
+    return this.#afterBarrier(consistency, () => this.#link.store.clientView(scan))
+  }
+
+  /**
+   * Like `view`, for reading single keys. Callers that see the same state share a view, so that any number of
+   * concurrent transactions stays within the limit on open views.
+   */
+  sharedView(): MergedView | Promise<MergedView> {
+    const { consistency, store } = this.#link
+    return this.#afterBarrier(consistency, () => {
+      const last = this.#shared?.deref()
+      // Each write, restore and restart replaces the summary object, and expiry the header.
+      if (last?.summary === store.summary && last.header === store.catalog.header && last.retain()) return last
+      const view = store.clientView()
+      this.#shared = new WeakRef(view)
+      return view
+    })
   }
 
   /**
@@ -116,6 +128,20 @@ export class ReadQueue {
     await Promise.all(this.#running)
   }
 
+  #afterBarrier(consistency: ReadConsistency, open: () => MergedView): MergedView | Promise<MergedView> {
+    if (consistency !== 'local') {
+      const group = this.#group()
+      if (consistency === 'linearizable') group.isLinearizable = true
+      this.#lastWithView = group
+      return new Promise((resolve, reject) => group.views.push({ open, resolve, reject }))
+    }
+    try {
+      return open()
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
   #group(): ReadGroup {
     if (this.#gathering !== null) return this.#gathering
     const group = new ReadGroup((this.#pending.last?.number ?? -1) + 1)
@@ -130,7 +156,7 @@ export class ReadQueue {
     // after this barrier was requested.
     this.#gathering = null
     try {
-      await this.#link.barrier()
+      await this.#link.barrier(group.isLinearizable ? 'linearizable' : undefined)
       for (const waiter of group.views) this.#pin(waiter)
       if (group.gets.length > 0) await this.#get(group)
     } catch (error) {
@@ -148,9 +174,9 @@ export class ReadQueue {
     group.resolve()
   }
 
-  #pin({ scan, resolve, reject }: ViewWaiter): void {
+  #pin({ open, resolve, reject }: ViewWaiter): void {
     try {
-      resolve(this.#link.store.clientView(scan))
+      resolve(open())
     } catch (error) {
       reject(error)
     }

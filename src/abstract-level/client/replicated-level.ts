@@ -7,15 +7,18 @@ import {
   type AbstractDatabaseHooks,
   type AbstractDelOptions,
   AbstractLevel,
+  type AbstractOpenOptions,
   type AbstractPutOptions,
   type AbstractSnapshot,
+  type AbstractSublevelOptions,
 } from 'abstract-level'
+import type { ReadConsistency } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
 import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
-import { asBuffer, coderOf } from '../encodings.js'
+import { asBuffer, coderOf, withFinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { KeySpace } from '../keys.js'
-import { bytesOf, type Value } from '../state/extended-values.js'
+import { ownedBytesOf, type Value } from '../state/extended-values.js'
 import type {
   ChangesOptions,
   ExpiryOptions,
@@ -25,21 +28,26 @@ import type {
   LevelSource,
   ReplicatedLevelOptions,
   ReplicatedSnapshot,
+  ReplicatedSublevel,
   SnapshotOptions,
+  TransactionOperation,
   WriteCondition,
 } from '../types.js'
 import type { Pair } from '../write-command.js'
+import { EncodingBatch } from './chained-batch.js'
 import { clearRange } from './clear.js'
-import { ConflictRetries } from './conflict-retries.js'
 import { putOf } from './expiry-option.js'
 import { FEED_OPTIONS, Feeds } from './feeds.js'
 import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
 import { type Link, linkTo } from './link.js'
+import { checkOptions } from './misplaced-options.js'
 import { PinnedView } from './pinned-view.js'
 import { ReadQueue } from './read-queue.js'
 import { Retention } from './retention.js'
-import { Snapshot } from './snapshot.js'
-import { Conflict, WriteQueue } from './write-queue.js'
+import { Snapshot, TrackedRead } from './snapshot.js'
+import { Sublevel, SUBLEVEL_CLOSED } from './sublevel.js'
+import { keyspaceOf, type Prepare, Transactions } from './transactions.js'
+import { WriteQueue } from './write-queue.js'
 
 type Format = string | Buffer | Uint8Array
 /** The abstract-level class that `ReplicatedLevel` extends. */
@@ -61,6 +69,9 @@ type Operation = WriteCondition &
     readonly sublevel?: unknown
   }
 
+/** abstract-level's defaults for these private methods, which its type declarations omit. */
+const DEFAULTS = AbstractLevel.prototype as unknown as Record<'_keys' | '_values', (options: object) => object>
+
 const KEYSPACE_KEYS = ['sublevel', 'keyEncoding', 'valueEncoding']
 const NO_PAIRS: readonly Pair[] = []
 
@@ -80,17 +91,17 @@ const NO_PAIRS: readonly Pair[] = []
  * await cluster.close()
  */
 export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Format, K, V> {
-  /** abstract-level's `put`, with the additional option `ifUnchanged`. */
+  /** abstract-level's `put`, with the additional options `ifUnchanged` and `ttlMs`. */
   declare put: Base<K, V>['put'] &
-    ((key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition) => Promise<void>)
+    ((key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition & ExpiryOptions) => Promise<void>)
   /** abstract-level's `del`, with the additional option `ifUnchanged`. */
   declare del: Base<K, V>['del'] & ((key: K, options: AbstractDelOptions<K> & WriteCondition) => Promise<void>)
-  /** abstract-level's `batch`, with the additional option `ifUnchanged`. */
+  /** abstract-level's `batch`, with the additional options `ifUnchanged` and `ttlMs`. */
   declare batch: {
-    (operations: AbstractBatchOperation<AnyLevel, K, V>[]): Promise<void>
+    (operations: (AbstractBatchOperation<AnyLevel, K, V> & ExpiryOptions)[]): Promise<void>
     <Key = K, Value = V>(
-      operations: AbstractBatchOperation<AnyLevel, Key, Value>[],
-      options: AbstractBatchOptions<Key, Value> & WriteCondition,
+      operations: (AbstractBatchOperation<AnyLevel, Key, Value> & ExpiryOptions)[],
+      options: AbstractBatchOptions<Key, Value> & WriteCondition & ExpiryOptions,
     ): Promise<void>
     (): AbstractChainedBatch<AnyLevel, K, V>
   }
@@ -102,7 +113,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   readonly #space: KeySpace
   readonly #reads: ReadQueue
   readonly #writes: WriteQueue
-  readonly #retries: ConflictRetries
+  readonly #transactions: Transactions
   readonly #retention: Retention
   readonly #feeds: Feeds
 
@@ -114,39 +125,30 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   constructor(source: LevelSource, name: string, options: ReplicatedLevelOptions<K, V> = {}) {
     if (!isOptions(options)) refuse(`the options of ReplicatedLevel are ${show(options)}: give an object`)
     const { consistency, timeoutMs, retentionBytes, ...inherited } = options
-    const link = linkTo(source, { consistency, timeoutMs })
+    const link = linkTo(source, { consistency, timeoutMs, retentionBytes })
     const space = new KeySpace(name)
+    checkOptions('new ReplicatedLevel', inherited, link)
     super(manifestFor(link), inherited)
     this.#link = link
     this.#space = space
     this.#reads = new ReadQueue(link)
     this.#writes = new WriteQueue(link)
-    this.#retention = new Retention(link, space.prefix, retentionBytes)
+    this.#transactions = new Transactions(link, this.#reads)
+    this.#retention = new Retention(link, space.prefix)
     this.#feeds = new Feeds(link, space, this.#retention)
-    this.#retries = new ConflictRetries(link.timeoutMs)
   }
 
   /**
    * Atomically replaces a key's value with `change(value)`, and resolves with the new value. `change` is called again
-   * after a conflict, so it must have no side effects.
+   * after a conflict, so it must have no side effects. The key keeps its expiry, unless `ttlMs` is given.
    * @throws LevelError LEVEL_CONFLICT if conflicts persist for `timeoutMs`; any error that `change` throws
    */
-  async update<Key = K, Value = V>(
+  update<Key = K, Value = V>(
     key: NoInfer<Key>,
     change: (value: NoInfer<Value> | undefined) => NoInfer<Value> | Promise<NoInfer<Value>>,
-    options: KeyspaceOptions<Key, Value> = {},
+    options: KeyspaceOptions<Key, Value> & ExpiryOptions = {},
   ): Promise<Value> {
-    if (typeof change !== 'function') refuse(`update takes a function that returns the new value, not ${show(change)}`)
-    checkGivenKeys(options, KEYSPACE_KEYS, 'option of update')
-    const { sublevel, ...encodings } = options
-    let value: Value | undefined
-    await this.transact(async (snapshot) => {
-      value = await change(await this.#keyspaceOf(sublevel).get<Key, Value>(key, { ...encodings, snapshot }))
-      if (value === undefined || value === null)
-        refuse(`the function of update returned ${String(value)}: return the new value; to delete a key, use transact`)
-      return [{ type: 'put', key, value, sublevel, ...encodings }]
-    })
-    return value as Value
+    return this.#transactions.update(this, key, change, options)
   }
 
   /**
@@ -155,38 +157,24 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
    * `prepare` is called again, so it must have no side effects.
    * @throws LevelError LEVEL_CONFLICT if conflicts persist for `timeoutMs`; any error that `prepare` throws
    */
-  async transact(
-    // eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
-    prepare: (snapshot: ReplicatedSnapshot) => Promise<AbstractBatchOperation<any, any, any>[]>,
-  ): Promise<void> {
-    if (typeof prepare !== 'function') refuse(`transact takes a function that returns a batch, not ${show(prepare)}`)
-    // Unlike other calls, `snapshot` doesn't wait for the database to open.
-    if (this.status === 'opening') return this.deferAsync(() => this.transact(prepare))
-    return this.#retries.run(async () => {
-      const snapshot = this.snapshot({ track: true })
-      try {
-        const operations = await prepare(snapshot)
-        if (!Array.isArray(operations))
-          refuse(
-            `the function of transact returned ${show(operations)}: return an array of operations, or an empty one`,
-          )
-        return await this.batch(operations, { ifUnchanged: snapshot }).then(() => null, conflictIn)
-      } finally {
-        await snapshot.close()
-      }
-    })
+  transact(prepare: (snapshot: ReplicatedSnapshot) => Promise<TransactionOperation[]>): Promise<void>
+  transact(prepare: Prepare, misplaced?: object): Promise<void> {
+    return this.#transactions.transact(this, prepare, misplaced)
   }
 
   /**
-   * Yields the changes of this database in log order, whichever process made them. A slow reader delays nobody. The feed ends
-   * when the database closes.
-   * @throws LevelError LEVEL_FEED_GAP from the iteration if this node no longer holds the next change
+   * Yields the changes of this database, or of a key or range, in log order, whichever process made them. A slow reader
+   * delays nobody. The feed ends when the database closes.
+   * @throws LevelError from the iteration: LEVEL_FEED_GAP if the next change is no longer kept, and
+   * LEVEL_CONNECTION_LOST if this process has reached no majority for `timeoutMs`
    */
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
+    checkOptions('changes', options, this.#link)
     checkGivenKeys(options, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
     if (this.status === 'closing' || this.status === 'closed')
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
-    const feed = this.#feeds.open(this.#keyspaceOf(options.sublevel), options)
+    const sublevelClosed = (options as { readonly [SUBLEVEL_CLOSED]?: AbortSignal })[SUBLEVEL_CLOSED]
+    const feed = this.#feeds.open(keyspaceOf(this, options.sublevel), options, sublevelClosed)
     // End the feeds if the database never opens, because abstract-level doesn't call `_close` for a database that is
     // created and closed in the same event loop turn.
     if (this.status === 'opening') this.open({ passive: true }).catch(() => this.#feeds.end())
@@ -216,6 +204,36 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     await this.#link.store.compactRange({ first, last })
   }
 
+  /** abstract-level's `sublevel`. The sublevel has `update`, `transact` and `changes` as well. */
+  override sublevel(name: string | string[]): ReplicatedSublevel<this, string, string>
+  override sublevel<Key = string, Value = string>(
+    name: string | string[],
+    options: AbstractSublevelOptions<Key, Value>,
+  ): ReplicatedSublevel<this, Key, Value>
+  override sublevel(name: string | string[], options?: object): unknown {
+    return super.sublevel(name, options as object)
+  }
+
+  /** abstract-level's `open`. */
+  override open(options?: AbstractOpenOptions): Promise<void> {
+    return this.#transactions.running.open(this, options, () => super.open(options as AbstractOpenOptions))
+  }
+
+  /** abstract-level's `close`. It first waits up to `timeoutMs` for the running calls of `update` and `transact`. */
+  override close(): Promise<void> {
+    return this.#transactions.running.close(this, () => super.close())
+  }
+
+  /** @internal */
+  protected _sublevel(name: unknown, options: object): object {
+    return new Sublevel(this, name, options, { link: this.#link, transactions: this.#transactions })
+  }
+
+  /** @internal */
+  protected async _open(): Promise<void> {
+    this.#retention.applyOption()
+  }
+
   /** @internal */
   protected async _close(): Promise<void> {
     this.#feeds.end()
@@ -228,13 +246,14 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /** @internal */
-  protected _getSync(key: Buffer, { snapshot }: ReadOptions): Buffer | undefined {
+  protected _getSync(key: Buffer, options: ReadOptions): Buffer | undefined {
+    checkOptions('a read', options, this.#link)
     if (this.#link.consistency !== 'local')
       throw new LevelError(
         'LEVEL_NOT_SUPPORTED',
         "getSync can't wait for the cluster: use get, or the option consistency: 'local'",
       )
-    return copyOf((this.#snapshotIn(snapshot) ?? this.#link.store).getSync(this.#space.keyOf(key)))
+    return copyOf((this.#snapshotIn(options.snapshot) ?? this.#link.store).getSync(this.#space.keyOf(key)))
   }
 
   /** @internal */
@@ -253,39 +272,50 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /** @internal */
-  protected _put(key: Buffer, value: Buffer, { ifUnchanged, ttlMs }: WriteCondition & ExpiryOptions): Promise<void> {
-    return this.#write(
-      [putOf(this.#space.keyOf(key), asBuffer(value), ttlMs)],
-      ifUnchanged === undefined ? NO_PAIRS : this.#conditionsOf([ifUnchanged]),
-    )
+  protected _put(key: Buffer, value: Buffer, options: WriteCondition & ExpiryOptions): Promise<void> {
+    checkOptions('put', options, this.#link)
+    const { ifUnchanged } = options
+    const conditions = ifUnchanged === undefined ? NO_PAIRS : this.#conditionsOf([ifUnchanged])
+    return this.#write([this.#putOf(key, value, options)], conditions)
   }
 
   /** @internal */
   protected _del(key: Buffer, options: WriteCondition): Promise<void> {
+    checkOptions('del', options, this.#link)
     return this._batch([{ type: 'del', key }], options)
   }
 
   /** @internal */
   protected async _batch(operations: readonly Operation[], options: WriteCondition): Promise<void> {
-    if (operations.some(({ sublevel }) => sublevel !== undefined && sublevel !== null))
-      refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
-    const writes = operations.map(
-      ({ type, key, value, ttlMs }): Pair =>
-        type === 'put' ? putOf(this.#space.keyOf(key), asBuffer(value), ttlMs) : [this.#space.keyOf(key), null],
-    )
+    checkOptions('batch', options, this.#link)
+    const writes = operations.map((operation) => this.#writeOf(operation, options))
     await this.#write(writes, this.#conditionsOf([options, ...operations].map(({ ifUnchanged }) => ifUnchanged)))
+  }
+
+  /** @internal */
+  protected _chainedBatch(): object {
+    return new EncodingBatch<Operation>(this, {
+      writeOf: (operation) => this.#writeOf(operation, {}),
+      write: (writes, snapshots, options) => {
+        checkOptions('batch', options, this.#link)
+        return this.#write(writes, this.#conditionsOf([options.ifUnchanged, ...snapshots]), true)
+      },
+    })
   }
 
   /** @internal */
   protected async _clear(options: IteratorOptions & WriteCondition): Promise<void> {
     if (options.ifUnchanged !== undefined)
       throw new LevelError('LEVEL_NOT_SUPPORTED', "clear isn't atomic, so it can't be conditional: use a batch")
+    checkOptions('clear', options, this.#link)
     const wanted = {
       range: this.#space.rangeOf(options),
       limit: options.limit,
       commandBytes: this.#link.commandBytes(),
     }
-    const clearing = clearRange(this.#rangeSource(options), wanted, (writes) => this.#write(writes, NO_PAIRS))
+    // A stale view would miss acknowledged keys, and leave them in the database.
+    const source = this.#rangeSource(options, 'linearizable')
+    const clearing = clearRange(source, wanted, (writes) => this.#write(writes, NO_PAIRS))
     // Register the running `clear` as a resource, so that `close` waits for it.
     const resource = { close: () => clearing.catch(ignore) }
     this.attachResource(resource as never)
@@ -294,12 +324,33 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected _iterator(options: IteratorOptions): object {
-    return new ViewIterator(this, options, this.#space, () => this.#rangeSource(options))
+    return new ViewIterator(this, withFinalEncodings(options), this.#space, () => {
+      try {
+        checkOptions('a read', options, this.#link)
+        return this.#rangeSource(options)
+      } catch (error) {
+        // Fail the first read instead. abstract-level creates a deferred iterator while it opens the database, where an
+        // error would drop the other deferred calls.
+        return new PinnedView(Promise.reject(error))
+      }
+    })
+  }
+
+  /** @internal */
+  protected _keys(options: object): object {
+    return DEFAULTS._keys.call(this, withFinalEncodings(options))
+  }
+
+  /** @internal */
+  protected _values(options: object): object {
+    return DEFAULTS._values.call(this, withFinalEncodings(options))
   }
 
   /** @internal */
   protected _snapshot(options: SnapshotOptions): AbstractSnapshot {
-    return new Snapshot(options, this.#link.store, this.#reads.view(), this.#feeds)
+    checkOptions('snapshot', options, this.#link)
+    const view = options.track === true ? this.#reads.sharedView() : this.#reads.view()
+    return new Snapshot(options, this.#link.store, view, this.#feeds)
   }
 
   #boundsOf<Key>([start, end]: readonly [Key, Key], options: KeyRangeOptions<Key> | undefined): [string, string] {
@@ -309,32 +360,49 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     return [this.#space.keyOf(keys.encode(start)), this.#space.keyOf(keys.encode(end))]
   }
 
-  #read(keys: readonly Buffer[], { snapshot }: ReadOptions): Promise<readonly (Value | undefined)[]> {
-    return (this.#snapshotIn(snapshot) ?? this.#reads).getMany(keys.map((key) => this.#space.keyOf(key)))
+  #read(keys: readonly Buffer[], options: ReadOptions): Promise<readonly (Value | undefined)[]> {
+    checkOptions('a read', options, this.#link)
+    const { snapshot } = options
+    const source = snapshot instanceof TrackedRead ? snapshot : (this.#snapshotIn(snapshot) ?? this.#reads)
+    return source.getMany(keys.map((key) => this.#space.keyOf(key)))
   }
 
-  #write(writes: readonly Pair[], conditions: readonly Pair[]): Promise<void> {
+  /** @param batch - the options of the whole batch */
+  #writeOf(operation: Operation, batch: WriteCondition): Pair {
+    const { type, key, value, sublevel } = operation
+    checkOptions(type, operation, this.#link, batch)
+    if (sublevel !== undefined && sublevel !== null)
+      refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
+    return type === 'put' ? this.#putOf(key, value, operation) : [this.#space.keyOf(key), null]
+  }
+
+  #putOf(encodedKey: Buffer, value: unknown, { ttlMs, ifUnchanged }: WriteCondition & ExpiryOptions): Pair {
+    const key = this.#space.keyOf(encodedKey)
+    // Only `update` keeps a key's expiry.
+    return putOf(key, asBuffer(value), ttlMs, ifUnchanged instanceof TrackedRead ? ifUnchanged.expiryOf(key) : 0)
+  }
+
+  #write(writes: readonly Pair[], conditions: readonly Pair[], isOwned = false): Promise<void> {
     this.#retention.applyOption()
-    return this.#writes.add({ writes, conditions }, this.#reads.thatWouldSee(writes))
+    return this.#writes.add({ writes, conditions }, this.#reads.thatWouldSee(writes), isOwned)
   }
 
   #conditionsOf(snapshots: readonly unknown[]): readonly Pair[] {
     const given = [...new Set(snapshots)].filter((snapshot) => snapshot !== undefined)
-    return given.flatMap((snapshot) => [...Snapshot.of('ifUnchanged', snapshot, this.#link.store).conditions])
+    return given.flatMap((snapshot) =>
+      snapshot instanceof TrackedRead
+        ? snapshot.conditions
+        : [...Snapshot.of('ifUnchanged', snapshot, this.#link.store).conditions],
+    )
   }
 
   #snapshotIn(given: unknown): Snapshot | null {
     return given === undefined || given === null ? null : Snapshot.of('snapshot', given, this.#link.store)
   }
 
-  #rangeSource({ snapshot, reverse }: ReadOptions & { readonly reverse?: boolean | undefined }): RangeSource {
-    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view({ reverse: reverse === true }))
-  }
-
-  #keyspaceOf(sublevel: { readonly db: unknown } | undefined): Base<unknown, unknown> {
-    if (sublevel !== undefined && sublevel?.db !== this)
-      refuse(`sublevel is ${show(sublevel)}: give a sublevel of this database`)
-    return (sublevel ?? this) as unknown as Base<unknown, unknown>
+  #rangeSource({ snapshot, reverse }: IteratorOptions, consistency?: ReadConsistency): RangeSource {
+    const scan = { reverse: reverse === true }
+    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view(scan, consistency))
   }
 }
 
@@ -350,12 +418,7 @@ function manifestFor({ consistency }: Link): object {
   }
 }
 
-/** Copies a stored value, so that a caller that modifies it can't corrupt the replicated state. */
+/** Copies a stored value for `get`, whose encoding abstract-level doesn't pass on. */
 function copyOf(sealed: Value | undefined): Buffer | undefined {
-  return sealed === undefined ? undefined : Buffer.from(bytesOf(sealed))
-}
-
-function conflictIn(error: unknown): Conflict {
-  if (error instanceof Conflict) return error
-  throw error
+  return sealed === undefined ? undefined : ownedBytesOf(null, sealed)
 }

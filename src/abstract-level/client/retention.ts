@@ -1,7 +1,6 @@
 // Asks the state to keep a database's history (see `state/history.ts`), once a cursor is in use or the option
 // `retentionBytes` is given. A database that nobody watches has none, and so pays nothing for feeds.
 import { textOf } from '../../errors.js'
-import { checkCount } from '../../option-checks.js'
 import { hasCode } from '../../values.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Summary } from '../state/records.js'
@@ -12,24 +11,20 @@ import { COMMAND_OVERHEAD_BYTES } from './upload.js'
 export class Retention {
   readonly #link: Link
   readonly #database: string
-  readonly #configuredBytes: number | undefined
   #requesting: Promise<void> | null = null
   /** Whether the option has taken effect. It does so once, so that the values of two processes don't alternate. */
   #isApplied = false
   /** The oldest position that was handed out before the history began. */
   #oldest: Summary | null = null
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(link: Link, database: string, configuredBytes: number | undefined) {
-    if (configuredBytes !== undefined) checkCount('retentionBytes', configuredBytes, 0)
+  constructor(link: Link, database: string) {
     this.#link = link
     this.#database = database
-    this.#configuredBytes = configuredBytes
   }
 
   /** Applies the option `retentionBytes`, if it is given and hasn't taken effect yet. */
   applyOption(): void {
-    if (this.#configuredBytes !== undefined) void this.require()
+    if (this.#link.retentionBytes !== undefined) void this.require()
   }
 
   /**
@@ -39,7 +34,7 @@ export class Retention {
   require(position?: Summary): Promise<void> {
     const { store } = this.#link
     const hasHistory = (store.catalog.infoOf(this.#database).history?.retentionBytes ?? 0) > 0
-    const isDone = this.#configuredBytes === undefined ? hasHistory : this.#isApplied
+    const isDone = this.#link.retentionBytes === undefined ? hasHistory : this.#isApplied
     if (!store.isOpen || (isDone && this.#requesting === null)) return Promise.resolve()
     if (position !== undefined && position.index < (this.#oldest?.index ?? Number.POSITIVE_INFINITY))
       this.#oldest = position
@@ -55,8 +50,8 @@ export class Retention {
   async #request(): Promise<void> {
     const link = this.#link
     if (link.store.catalog.header === null && (await link.upgrade()).length > 0) return
-    const replaces = this.#configuredBytes !== undefined
-    const sizeBytes = this.#configuredBytes ?? LEVEL_LIMITS.retentionBytes
+    const replaces = this.#link.retentionBytes !== undefined
+    const sizeBytes = this.#link.retentionBytes ?? LEVEL_LIMITS.retentionBytes
     await link.propose(writeCommand([], { type: 'retain', database: this.#database, sizeBytes, replaces }))
     this.#isApplied = true
     await this.#backfill()

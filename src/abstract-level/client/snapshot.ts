@@ -1,5 +1,5 @@
 // The result of `db.snapshot()`. With `track`, it records each read, so that a later write can require those values to
-// be unchanged.
+// be unchanged. `update` records its one read in the same way, without a snapshot.
 import { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
@@ -12,6 +12,7 @@ import type { Pair } from '../write-command.js'
 import type { Feeds } from './feeds.js'
 import type { RangeSource } from './iterator.js'
 import { PinnedView } from './pinned-view.js'
+import type { ReadQueue } from './read-queue.js'
 
 /** abstract-level's type declarations omit the constructor of `AbstractSnapshot`. */
 const Base: new (options: object) => AbstractSnapshot = AbstractSnapshot
@@ -20,8 +21,6 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   readonly #store: LevelStore
   readonly #pinned: PinnedView
   readonly #feeds: Feeds
-  /** The expiry of each recorded read that has one, as in `Details`. */
-  #expiries: Map<string, number> | undefined
   /** The fingerprint of each value read through this snapshot; null unless the option `track` is set. */
   readonly #reads: Map<string, Buffer | null> | null
 
@@ -42,6 +41,11 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     return refuse(`${option} is ${show(given)}: give a snapshot of this database, or of another on the same LevelState`)
   }
 
+  /** Whether `given` is a snapshot with the option `track`. */
+  static isTracking(given: unknown): boolean {
+    return given instanceof Snapshot && given.#reads !== null
+  }
+
   /** The recorded reads, as conditions for a write. @throws RaftError RAFT_INVALID_OPTION */
   get conditions(): Iterable<Pair> {
     return this.#reads ?? refuse('ifUnchanged needs a snapshot that records its reads: use snapshot({ track: true })')
@@ -49,11 +53,6 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
 
   async cursor(): Promise<string> {
     return await this.#feeds.cursorOf(await this.#pinned.ready)
-  }
-
-  /** Returns the expiry that a key had when it was read, as in `Details`. */
-  expiryOf(key: string): number {
-    return this.#expiries?.get(key) ?? 0
   }
 
   async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
@@ -98,7 +97,35 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
 
   #track(key: string, sealed: Value | undefined): void {
     this.#reads?.set(key, fingerprintOf(sealed))
-    if (this.#reads !== null && sealed instanceof ExtendedValue)
-      this.#expiries = (this.#expiries ?? new Map<string, number>()).set(key, sealed.record.expiry)
+  }
+}
+
+/** Stands in for a snapshot with `track` in one `get`. It reads the current state, so it keeps no view open. */
+export class TrackedRead {
+  /** The recorded read, as conditions for a write. */
+  conditions: readonly Pair[] = []
+  readonly #reads: ReadQueue
+  readonly #expiries = new Map<string, number>()
+
+  constructor(reads: ReadQueue) {
+    this.#reads = reads
+  }
+
+  /** abstract-level calls `ref` and `unref` on the option `snapshot`. */
+  ref(): void {}
+
+  unref(): void {}
+
+  async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
+    const values = await this.#reads.getMany(keys)
+    this.conditions = [...this.conditions, ...keys.map((key, at): Pair => [key, fingerprintOf(values[at])])]
+    for (const [at, value] of values.entries())
+      if (value instanceof ExtendedValue) this.#expiries.set(keys[at] as string, value.record.expiry)
+    return values
+  }
+
+  /** Returns the expiry that a key had when it was read, as in `Details`. */
+  expiryOf(key: string): number {
+    return this.#expiries.get(key) ?? 0
   }
 }

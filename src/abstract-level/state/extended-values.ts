@@ -1,6 +1,7 @@
 // The records of overlays. Unlike an ordinary record, one can be a deletion, expire, or keep its value in chunks.
 //   kind (1 byte), expiry (binary64), then the value, or else id (binary64), size (4) and the size of a chunk (4)
 import { createHash } from 'node:crypto'
+import { type Coder, copyFor } from '../encodings.js'
 import { fingerprint } from '../write-command.js'
 import type { Catalog, Overlay } from './catalog.js'
 import { corruptionError, type Sealed, valueOf } from './records.js'
@@ -48,6 +49,12 @@ export type Found = Sealed | ExtendedRecord | undefined
 /** Returns a value's bytes, which must not be modified. */
 export function bytesOf(value: Value): Buffer {
   return value instanceof ExtendedValue ? value.bytes : valueOf(value)
+}
+
+/** Returns a value's bytes for the application to keep, as `copyFor` does. Call it once for each read. */
+export function ownedBytesOf(encoding: Coder<unknown> | null, value: Value): Buffer {
+  const isOwned = value instanceof ExtendedValue && isChunks(value.record.content)
+  return isOwned ? value.bytes : copyFor(encoding, bytesOf(value))
 }
 
 export function isChunks(content: ExtendedRecord['content']): content is Chunks {

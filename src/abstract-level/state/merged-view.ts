@@ -2,10 +2,11 @@
 // that have expired, and with chunked values put together. A database without overlays is read directly.
 import { contains, isEmpty, type Range, remainder, successor, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import { type Catalog, type DatabaseInfo, type Overlay, parseRecord } from './catalog.js'
+import { type Catalog, type DatabaseInfo, type Header, type Overlay, parseRecord } from './catalog.js'
 import { assemble, type Found, find, liveRecord, readValue, type Value } from './extended-values.js'
-import type { Sealed, Summary } from './records.js'
+import { NO_VALUE, type Sealed, type Summary } from './records.js'
 import { CATALOG } from './system-keys.js'
+import type { PageRequest } from './verified-pages.js'
 import type { View } from './view.js'
 
 export type ValueEntry = readonly [key: string, value: Value]
@@ -30,6 +31,10 @@ export class MergedView {
     return this.#view.summary
   }
 
+  get header(): Header | null {
+    return this.#catalog.header
+  }
+
   /** Resolves with the position of a database's newest change in this view; undefined if it had no history. */
   async headOf(database: string): Promise<Summary | undefined> {
     if (this.#catalog.infoOf(database).history === null) return undefined
@@ -45,25 +50,39 @@ export class MergedView {
     return hasOverlays(this.#catalog, keys) ? this.#using(() => this.#getMany(keys)) : this.#view.getMany(keys)
   }
 
-  /** Reads about `count` entries from the start of a range within one database. The page may be empty. */
-  page(range: Range, count: number): Promise<ValuePage> {
+  /** As `View.page`, for a range within one database. */
+  page(range: Range, count: number, keysOnly: boolean = false): Promise<ValuePage> {
     const overlays = this.#catalog.overlaysOf(range.gte)
-    if (overlays.length === 0) return this.#view.page(range, count)
-    return this.#using(() => this.#page(overlays, range, count))
+    if (overlays.length === 0) return this.#view.page(range, count, keysOnly)
+    return this.#using(() => this.#page(overlays, { range, count, keysOnly }))
   }
 
-  /** As `View.pages`. */
-  async *pages(range: Range, limit: number = Number.POSITIVE_INFINITY): AsyncGenerator<readonly ValueEntry[]> {
-    if (this.#catalog.overlaysOf(range.gte).length === 0) return yield* this.#view.pages(range, limit)
+  /** As `View.pages`, for a range within one database. */
+  async *pages(
+    range: Range,
+    limit: number = Number.POSITIVE_INFINITY,
+    keysOnly: boolean = false,
+  ): AsyncGenerator<readonly ValueEntry[]> {
+    const overlays = this.#catalog.overlaysOf(range.gte)
+    if (overlays.length === 0) return yield* this.#view.pages(range, limit, keysOnly)
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
-      const page = await this.page(left, count)
+      const page = await this.page(left, count, keysOnly)
       left = remainder(left, page.range)
+      // Values may need chunks, which are outside these ranges.
+      if (keysOnly) this.#view.narrow([left, ...overlays.map(({ prefix }) => within(prefix, left))])
       if (page.entries.length > 0) yield page.entries.slice(0, count)
       count -= page.entries.length
     }
   }
 
-  /** Releases the view once the reads in progress have completed. Must be called only once. */
+  /** Adds an owner, which must call `close` as well. Returns false, and does nothing, if the view has been released. */
+  retain(): boolean {
+    if (this.#users === 0) return false
+    this.#users += 1
+    return true
+  }
+
+  /** Releases the view once the reads in progress have completed. Each owner must call it only once. */
   close(): void {
     this.#users -= 1
     if (this.#users === 0) this.#view.close()
@@ -90,14 +109,14 @@ export class MergedView {
     return values
   }
 
-  async #page(overlays: readonly Overlay[], wanted: Range, count: number): Promise<ValuePage> {
+  async #page(overlays: readonly Overlay[], { range: wanted, count, keysOnly }: PageRequest): Promise<ValuePage> {
     const { reverse } = wanted
     const merged = new Map<string, Found>()
     let range = wanted
     // Each table may shorten the range that the page covers.
     for (const overlay of [...overlays, null]) {
       const prefix = overlay?.prefix ?? ''
-      const page = await this.#view.page({ gte: prefix + range.gte, lt: prefix + range.lt, reverse }, count)
+      const page = await this.#view.page(within(prefix, range), count, keysOnly === true && overlay === null)
       range = { gte: page.range.gte.slice(prefix.length), lt: page.range.lt.slice(prefix.length), reverse }
       for (const [stored, sealed] of page.entries) {
         const key = stored.slice(prefix.length)
@@ -111,7 +130,8 @@ export class MergedView {
     const entries: ValueEntry[] = []
     let sizeBytes = 0
     for (const key of reverse ? keys.reverse() : keys) {
-      const value = await assembled(key, merged.get(key), readChunk)
+      const found = merged.get(key)
+      const value = keysOnly === true ? found && NO_VALUE : await assembled(key, found, readChunk)
       if (value === undefined) continue
       entries.push([key, value])
       sizeBytes += value.length
@@ -123,6 +143,10 @@ export class MergedView {
 
 export function hasOverlays(catalog: Catalog, keys: readonly string[]): boolean {
   return !catalog.isPlain && keys.some((key) => catalog.overlaysOf(key).length > 0)
+}
+
+function within(prefix: string, { gte, lt, reverse }: Range): Range {
+  return { gte: prefix + gte, lt: prefix + lt, reverse }
 }
 
 async function assembled(

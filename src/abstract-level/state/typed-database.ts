@@ -1,9 +1,9 @@
 // Gives an application's commands one named database of a transaction, with abstract-level's encodings.
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
-import { asBuffer, type Coder, coderOf } from '../encodings.js'
+import { asBuffer, type Coder, coderOf, copyFor } from '../encodings.js'
 import { KeySpace } from '../keys.js'
 import type { DatabaseEncodings, EntriesOptions, TransactionDatabase } from '../types.js'
-import { bytesOf } from './extended-values.js'
+import { ownedBytesOf } from './extended-values.js'
 import type { Transaction } from './transaction.js'
 
 const RANGE_KEYS = ['gt', 'gte', 'lt', 'lte', 'reverse', 'limit']
@@ -25,7 +25,7 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
 
   get(key: K): V | undefined {
     const value = this.#transaction.get(this.#keyOf(key))
-    return value === undefined ? undefined : this.#values.decode(Buffer.from(value))
+    return value === undefined ? undefined : this.#values.decode(copyFor(this.#values, value))
   }
 
   put(key: K, value: V): void {
@@ -46,8 +46,8 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
     )
     const entries = await this.#transaction.entries(this.#space.rangeOf({ gt, gte, lt, lte, reverse }), limit)
     return entries.map(([key, sealed]) => [
-      this.#keys.decode(this.#space.bytesOf(key)),
-      this.#values.decode(Buffer.from(bytesOf(sealed))),
+      this.#keys.decode(copyFor(this.#keys, key.slice(this.#space.prefix.length))),
+      this.#values.decode(ownedBytesOf(this.#values, sealed)),
     ])
   }
 

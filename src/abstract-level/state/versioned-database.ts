@@ -33,8 +33,8 @@ export interface Lookups {
 /** The committed data that a view reads, without the write buffers. */
 export interface Version extends Lookups {
   page(request: PageRequest): Promise<Page>
-  /** Declares that only this range will still be read. It has no effect unless the view was opened for a scan. */
-  narrow(range: Range): void
+  /** Declares that only these ranges will still be read. It has no effect unless the view was opened for a scan. */
+  narrow(ranges: readonly Range[]): void
   /** Must be called once, after the last read has ended. */
   close(): void
 }
@@ -59,8 +59,8 @@ export class VersionedDatabase implements Lookups {
   readonly #youngScanners = new Set<Scanner>()
   /** The scanners that have a `PinnedScan`. They aren't counted in `#views`. */
   readonly #scans = new Map<Scanner, PinnedScan>()
-  /** The unread range of each scanner in `#views` that has called `narrow`. */
-  readonly #unread = new Map<Scanner, Range>()
+  /** The unread ranges of each scanner in `#views` that has called `narrow`. */
+  readonly #unread = new Map<Scanner, readonly Range[]>()
   #version = 0
   /**
    * The last commit whose write has begun. `keys` is empty unless a view of an earlier version was open at that time.
@@ -118,8 +118,8 @@ export class VersionedDatabase implements Lookups {
         this.compactor?.recordRead(page.range)
         return page
       },
-      narrow: (range) => {
-        if (scan !== undefined && !this.#scans.has(scanner)) this.#unread.set(scanner, range)
+      narrow: (ranges) => {
+        if (scan !== undefined && !this.#scans.has(scanner)) this.#unread.set(scanner, ranges)
       },
       close: () => {
         // Closing an idle iterator does no I/O, and can't fail.
@@ -257,7 +257,7 @@ export class VersionedDatabase implements Lookups {
       if (scanner.version >= written) continue
       const unread = this.#unread.get(scanner)
       // A `PinnedScan` keeps replaced tables on the disk, which a `clear` on a nearly full disk can't afford.
-      if (unread !== undefined && !keys.some((key) => contains(unread, key))) {
+      if (unread !== undefined && !keys.some((key) => isInAny(unread, key))) {
         this.#views.set(written, (this.#views.get(written) ?? 0) + 1)
         this.#unpin(scanner.version)
         scanner.version = written
@@ -285,7 +285,7 @@ export class VersionedDatabase implements Lookups {
       ([scanner]) => scanner.version < version && this.#views.has(scanner.version),
     )
     if (unread.length < viewCount) return keys
-    return keys.filter((key) => unread.some(([, range]) => contains(range, key)))
+    return keys.filter((key) => unread.some(([, ranges]) => isInAny(ranges, key)))
   }
 
   async #saveReplaced(version: number, keys: readonly string[]): Promise<void> {
@@ -305,6 +305,10 @@ export class VersionedDatabase implements Lookups {
     this.#deleting = Promise.all([this.#deleting, deletion]).then(ignore)
     this.#undo = null
   }
+}
+
+function isInAny(ranges: readonly Range[], key: string): boolean {
+  return ranges.some((range) => contains(range, key))
 }
 
 function failUndo(error: unknown): never {

@@ -82,14 +82,19 @@ export class View {
     limit: number = Number.POSITIVE_INFINITY,
     keysOnly: boolean = false,
   ): AsyncGenerator<readonly Entry[]> {
-    this.#version.narrow(range)
+    this.narrow([range])
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
       const page = await this.page(left, count, keysOnly)
       left = remainder(left, page.range)
-      this.#version.narrow(left)
+      this.narrow([left])
       if (page.entries.length > 0) yield page.entries.slice(0, count)
       count -= page.entries.length
     }
+  }
+
+  /** See `Version.narrow`. */
+  narrow(ranges: readonly Range[]): void {
+    this.#version.narrow(ranges)
   }
 
   /** Releases the view once the reads in progress have completed. Must be called only once. */

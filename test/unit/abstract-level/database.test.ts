@@ -4,19 +4,12 @@ import { jsonCodec, MemoryNetwork, memoryStorage, RaftError, RaftNode } from 'he
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { Level } from 'level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { Driver, gate, turn } from '../../support/level-driver.js'
+import { Driver, gate, lower, turn } from '../../support/level-driver.js'
 
 const JSON_VALUES = { valueEncoding: 'json' }
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
-
-function lower(limit: keyof typeof LEVEL_LIMITS, value: number): void {
-  const before = { ...LEVEL_LIMITS }
-  Object.assign(LEVEL_LIMITS, { [limit]: value })
-  onTestFinished(() => void Object.assign(LEVEL_LIMITS, before))
-}
 
 describe('writes of a ReplicatedLevel', () => {
   it('concurrent ReplicatedLevel writes share a log entry and keep their order', async () => {
@@ -138,6 +131,18 @@ describe('writes of a ReplicatedLevel', () => {
     expect(await other.keys().all()).toEqual(['new'])
     await Promise.all(calls)
   })
+
+  it.each(['local', 'lease'] as const)(
+    'a ReplicatedLevel with %s reads clears the keys that its node has yet to apply',
+    async (consistency) => {
+      const driver = await Driver.open()
+      const db = driver.level('db', { consistency })
+      await db.put('applied', '')
+      driver.beforeBarrier = (level) => level === 'linearizable' && driver.level().put('acknowledged', '')
+      await db.clear()
+      expect([driver.proposals, await db.keys().all()]).toEqual([3, []])
+    },
+  )
 
   it('a ReplicatedLevel clear that fails after it has begun to delete reports an unknown outcome', async () => {
     const driver = await Driver.open()

@@ -97,6 +97,39 @@ describe('keys that expire', () => {
     expect(await driver.level().get('session')).toBeUndefined()
   })
 
+  it("a key that a hook adds doesn't inherit the expiry of the write, and a chained batch takes one only per put", async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    const sublevel = db.sublevel('sub')
+    for (const level of [db, sublevel])
+      level.hooks.prewrite.add(
+        ({ key }: any, batch: any) => key === 'a' && batch.add({ type: 'put', key: 'count', value: '1' }),
+      )
+    await db.put('a', '1', { ttlMs: 1 })
+    await sublevel.put('a', '1', { ttlMs: 1 })
+    for (const level of [db, sublevel]) {
+      await level
+        .batch()
+        .put('b', '1', { ttlMs: 1 } as object)
+        .write()
+      expect((await errorOf(level.batch().put('c', '1').write({ ttlMs: 1 }))).message).toMatch(/pass it to each put/)
+    }
+    driver.now += 1
+    await driver.drain()
+    expect(await db.keys().all()).toEqual(['!sub!count', 'count'])
+  })
+
+  it('a transaction does not see an expired key through the view that it shares with an earlier one', async () => {
+    const driver = await smallDriver(new Lister())
+    const db = driver.level()
+    await db.put('a', '1', { ttlMs: 1 })
+    const earlier = db.snapshot({ track: true })
+    expect(await db.get('a', { snapshot: earlier })).toBe('1')
+    driver.now += 1
+    await driver.apply('list')
+    expect(await db.get('a', { snapshot: db.snapshot({ track: true }) })).toBeUndefined()
+  })
+
   it('a database without expiring keys stores nothing extra', async () => {
     const driver = await smallDriver()
     await driver.level('sessions').put('a', '1', { ttlMs: 1_000 })

@@ -67,7 +67,7 @@ describe('clearRange', () => {
     const driver = await Driver.open()
     const keys = keysOf(2_000, 'k'.repeat(150))
     await driver.level().batch(keys.map((key) => ({ type: 'put', key, value: '' })))
-    const view = storeOfState.get(driver.state)!.view(ALL_KEYS)
+    const view = storeOfState.get(driver.state)!.clientView(ALL_KEYS)
     const batches: (readonly Pair[])[] = []
     const source = { ready: Promise.resolve(view), close: () => view.close() }
     await clearRange(source, { range: ALL_KEYS, limit: -1, commandBytes }, async (each) => void batches.push(each))

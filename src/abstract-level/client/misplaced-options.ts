@@ -1,0 +1,64 @@
+// Refuses the options of a ReplicatedLevel where they would be ignored. Other options pass, because hooks and packages
+// have their own. So does an option that is in effect anyway, because callers share one object between calls.
+import { refuse } from '../../option-checks.js'
+import type { Link } from './link.js'
+import { Snapshot } from './snapshot.js'
+
+type Call =
+  | 'a read'
+  | 'put'
+  | 'del'
+  | 'batch'
+  | 'clear'
+  | 'update'
+  | 'transact'
+  | 'changes'
+  | 'snapshot'
+  | 'open'
+  | 'sublevel'
+  | 'new ReplicatedLevel'
+
+type Options = {
+  readonly [Name in
+    | 'consistency'
+    | 'timeoutMs'
+    | 'retentionBytes'
+    | 'track'
+    | 'ttlMs'
+    | 'ifUnchanged'
+    | 'snapshot']?: unknown
+}
+
+const NO_OPTIONS: Options = {}
+const ON_THE_DATABASE = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
+
+/**
+ * Checks the options of a call. It runs for every read and write, so it only reads a few properties.
+ * @param batch - the options of the whole batch, if `given` is one of its operations
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
+export function checkOptions(call: Call, given: unknown, link: Link, batch: Options = NO_OPTIONS): void {
+  if (typeof given !== 'object' || given === null) return
+  const { consistency, timeoutMs, retentionBytes, track, ttlMs, ifUnchanged, snapshot } = given as Options
+  if (differs(consistency, link.consistency)) refuseOption('consistency', call, ON_THE_DATABASE)
+  if (differs(timeoutMs, link.timeoutMs)) refuseOption('timeoutMs', call, ON_THE_DATABASE)
+  if (differs(retentionBytes, link.retentionBytes))
+    refuseOption('retentionBytes', call, 'pass it to new ReplicatedLevel')
+  if (track === true && call !== 'snapshot') refuseOption('track', call, 'pass it to snapshot()')
+  if (differs(ttlMs, batch.ttlMs) && call !== 'put' && call !== 'batch' && call !== 'update')
+    refuseOption('ttlMs', call, 'pass it to put, update, batch or a put operation')
+  if (call === 'put' || call === 'del' || call === 'batch') {
+    // Other snapshots pass, as in classic-level: code that was written for it can't mean a condition.
+    if (differs(snapshot, ifUnchanged ?? batch.ifUnchanged) && Snapshot.isTracking(snapshot))
+      refuseOption('snapshot', call, 'to make the write conditional, pass the snapshot as ifUnchanged')
+  } else if (differs(ifUnchanged, snapshot))
+    refuseOption('ifUnchanged', call, 'pass it to put, del or batch. A read takes the same snapshot as `snapshot`')
+}
+
+function differs(given: unknown, inEffect: unknown): boolean {
+  return given !== undefined && given !== null && given !== inEffect
+}
+
+function refuseOption(name: keyof Options, call: Call, advice: string): never {
+  return refuse(`${name} is not an option of ${call}: ${advice}`)
+}
