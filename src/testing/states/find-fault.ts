@@ -27,6 +27,7 @@ const WITH_PAUSES_AND_WITHOUT: Contrast = (one, other) =>
 /** Hint added to the error message when a field differs but the snapshots don't. */
 const UNSEEN = ' (if this field is not state, use the `digest` option to define what is)'
 
+const MERGED = '. Does `restore` replace the whole state, instead of adding to it, and read every chunk?'
 const STALE_CACHE = '. Does something of the older state survive the restore, such as a cache?'
 
 /** Explains a state machine's own digest that differs although no other difference was found. */
@@ -189,7 +190,7 @@ class Trial {
     await lagging.applyAll(log.slice(0, quarter))
     const fault =
       (await this.#restore(restarted, original, 'after `restore`')) ??
-      (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,')) ??
+      (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,', MERGED)) ??
       (await this.#continueAndCompare(original, log.slice(middle), [
         { replica: restarted, when: 'after `restore`' },
         { replica: lagging, when: 'after `restore` over an older state,', hint: STALE_CACHE },
@@ -212,13 +213,13 @@ class Trial {
     for (const { stateMachine } of replicas) await this.#tried.release?.(stateMachine)
   }
 
-  async #restore(replica: Replica, original: Replica, when: string): Promise<string | null> {
+  async #restore(replica: Replica, original: Replica, when: string, hint = ''): Promise<string | null> {
     const bytes = await original.snapshot()
     const isLagging = replica.changed().size > 0
     const problem = await replica.restore(bytes, original, isLagging ? Math.ceil(bytes.length / 7) : bytes.length)
     if (problem !== null) return `\`restore\` failed on the output of \`snapshot\`: ${problem}`
     const difference = await this.stateThatDiffers([original, replica], BEFORE_AND_AFTER)
-    return difference === null ? null : `${when} the state differs: ${difference}`
+    return difference === null ? null : `${when} the state differs: ${difference}${hint}`
   }
 
   async #continueAndCompare(

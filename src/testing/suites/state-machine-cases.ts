@@ -24,7 +24,7 @@ const applying: readonly StateMachineCase[] = [
   // state machine.
   rule({
     name: 'all nodes hold the same state',
-    contract: 'apply depends only on its commands, and a snapshot holds the whole state',
+    contract: 'apply never throws and depends only on its commands, and a snapshot holds the whole state',
     input: (fixture) => fixture.longLog(),
     upgradeAfter: (log) => Math.floor(log.length / 2),
     body: async (fixture, log) => {

@@ -191,7 +191,7 @@ describe('findFault on faulty state machines', () => {
     [
       'merges a snapshot into its old state',
       () => new Appends(),
-      /^after `restore` over an older state.*: `items.get\('nuts'\)` was \d+ and is \d+$/,
+      /^after `restore` over an older state.*: `items.get\('nuts'\)` was \d+ and is \d+\. Does `restore` replace the whole state/,
     ],
     [
       'keeps its cache across a restore',
