@@ -108,7 +108,8 @@ describe('the guide to the replicated Level database', () => {
 
   it('mirror.mjs copies puts and deletions, and reloads all data after a gap in the change feed', async () => {
     const state = new LevelState({ feedBytes: 0 })
-    const [{ mirror }, { db }] = [await sample('mirror.mjs'), await openShop(state)]
+    const [{ mirror }, { cluster }] = [await sample('mirror.mjs'), await openShop(state)]
+    const db: Shop = new ReplicatedLevel(cluster.state('data'), 'shop', { valueEncoding: 'json', retentionBytes: 0 })
     await db.put('old', 1)
     // Cause a gap: write twice after the mirror's first snapshot and before it subscribes to the change feed, which
     // retains only the second write.
@@ -127,6 +128,24 @@ describe('the guide to the replicated Level database', () => {
     stop.abort()
     await following
     expect([[...copy], state.stats().openViews]).toEqual([[['new', 3]], 0])
+  })
+
+  it('mirror.mjs continues after its last cursor, without reloading, when its feed has lost the connection', async () => {
+    const [{ mirror }, { db }] = [await sample('mirror.mjs'), await openShop()]
+    const changes = db.changes.bind(db)
+    const snapshots = vi.spyOn(db, 'snapshot')
+    vi.spyOn(db, 'changes').mockImplementationOnce(async function* (options) {
+      await db.put('seen', 1)
+      yield (await changes(options).next()).value!
+      await db.put('during the outage', 2)
+      throw new LevelError('LEVEL_CONNECTION_LOST', 'cut off', { retryable: true })
+    })
+    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const following = mirror(db, copy, stop.signal)
+    await poll(() => copy.has('during the outage'))
+    stop.abort()
+    await following
+    expect([copy.size, snapshots.mock.calls.length]).toEqual([2, 1])
   })
 
   it('mirror.mjs accepts a database that is still opening', async () => {
