@@ -14,7 +14,7 @@ const DETAILS_BYTES = 20
 const HASH_BYTES = 32
 
 /** What a write says about its value besides the bytes. */
-export interface Details {
+interface Details {
   /** 0 for none, a time to live in ms if positive, and otherwise a log time with its sign reversed. */
   readonly expiry: number
   /** The size of the whole value, of which an upload may send one fragment at a time. */
@@ -149,7 +149,7 @@ export function decodeCommand({ $level }: WriteCommand): DecodedCommand {
 }
 
 /** Decodes one or more concatenated results of `encodeBatch`. @throws RangeError */
-export function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
+function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
   const reader = new PairReader(bytes)
   const batches: Batch[] = []
   while (!reader.isAtEnd) {
