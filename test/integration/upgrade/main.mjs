@@ -5,12 +5,14 @@
 // - If the release has `openCluster`: an application that sets `maxVersion` is upgraded, leader first and leader last.
 // - If it has queues: one application uses queues, and another moves to the newest state version automatically.
 // - If it has queues but no states on disk: two programs move their state machines to disk.
+// - If it has states on disk: a Level database moves to its newest format.
 // Exits with 0 only if no acknowledged write or job was lost, duplicated or given a wrong result, and none of the
 // `openCluster` application's writes was rejected.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { upgradeLevelFormat } from './level-format.mjs'
 import { upgradeToNewestVersion } from './newest-version.mjs'
 import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
 import { hasQueues, upgradeQueues } from './queues.mjs'
@@ -104,6 +106,7 @@ try {
     verdicts.push(await runScenario('disk', upgradeToDisk))
     verdicts.push(await runScenario('openCluster-disk', upgradeStatesToDisk))
   }
+  if (hasStatesOnDisk(folder)) verdicts.push(await runScenario('level-format', upgradeLevelFormat))
   process.exitCode = verdicts.includes(false) ? 1 : 0
 } finally {
   await rm(directory, { recursive: true, force: true })

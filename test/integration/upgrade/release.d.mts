@@ -13,3 +13,6 @@ export const FIXED_VOTES_RELEASE: string
 
 /** The commit of a release from before state machines could have a `disk`. */
 export const MEMORY_STATES_RELEASE: string
+
+/** The last release whose LevelState has only format 1. */
+export const FIRST_LEVEL_RELEASE: string

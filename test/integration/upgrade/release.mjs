@@ -12,6 +12,8 @@ export const FIRST_RELEASE = 'dc1e10d'
 export const FIXED_VOTES_RELEASE = 'c9dd51dd'
 /** The git commit of a release that doesn't support on-disk state machines yet. */
 export const MEMORY_STATES_RELEASE = 'bf12cc6a'
+/** The last release whose LevelState has only format 1. */
+export const FIRST_LEVEL_RELEASE = '9c1063a6'
 /**
  * The node's state version once the built-in state machine of `openCluster` is at its newest version. A node's state
  * version is the sum of its state machines' versions, plus one.

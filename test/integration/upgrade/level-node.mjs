@@ -1,0 +1,50 @@
+// Like node.mjs, for a program that writes through a ReplicatedLevel and follows its change feed.
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { answerCalls } from '../support/answer-calls.mjs'
+import { listening } from '../support/node-handlers.mjs'
+
+const release = createRequire(join(process.argv[2], 'package.json'))
+const load = (name) => import(pathToFileURL(release.resolve(name)))
+const { RaftNode } = await load('helios-raft')
+const { LevelState, ReplicatedLevel } = await load('helios-raft/abstract-level')
+const { TcpTransport } = await load('helios-raft/tcp')
+const { walStorage } = await load('helios-raft/wal')
+
+const LARGE_VALUE = 'large'.repeat(500_000)
+const machine = new LevelState()
+const { listen, transportOf } = listening(TcpTransport)
+let node
+let db
+
+answerCalls({
+  listen,
+  async start({ id, directory, ...options }) {
+    const snapshot = { everyEntries: 100, trailingEntries: 10 }
+    const storage = walStorage({ directory })
+    node = new RaftNode({ id, stateMachine: machine, transport: transportOf(), snapshot, ...storage, ...options })
+    await node.start()
+    db = new ReplicatedLevel({ node, machine }, 'db')
+    await node.ready({ timeoutMs: 60_000 })
+    // A feed asks for a history, which must wait for the new format.
+    db.changes({ sublevel: db.sublevel('idle') })
+      .next()
+      .catch(() => {})
+  },
+  startCount: async () => null,
+  async open() {},
+  async write({ id, sequence }) {
+    await db.put(`${id}/${sequence}`, '')
+    return sequence
+  },
+  read: async ({ id }) => (await db.keys({ gt: `${id}/`, lt: `${id}0` }).all()).length,
+  writeLarge: () =>
+    db.put('large', LARGE_VALUE, { ttlMs: 3_600_000 }).then(
+      () => 'stored',
+      ({ code }) => code,
+    ),
+  hasLarge: async () => (await db.get('large')) === LARGE_VALUE,
+  format: async () => machine.stats().format ?? 1,
+  stop: () => node.stop(),
+})
