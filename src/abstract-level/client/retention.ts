@@ -49,6 +49,7 @@ export class Retention {
 
   async #request(): Promise<void> {
     const link = this.#link
+    if (!link.store.isReachable && link.retentionBytes === undefined) await link.store.reachable
     if (link.store.catalog.header === null && (await link.upgrade()).length > 0) return
     const replaces = this.#link.retentionBytes !== undefined
     const sizeBytes = this.#link.retentionBytes ?? LEVEL_LIMITS.retentionBytes

@@ -22,7 +22,7 @@ import { applyWrite } from './apply-write.js'
 import { Draft } from './draft.js'
 import { LevelDatabases } from './level-databases.js'
 import { LevelStore } from './level-store.js'
-import { Maintenance } from './maintenance.js'
+import { Maintenance, passesWrites } from './maintenance.js'
 import { OutsideReads, recordingDisk } from './outside-reads.js'
 import { Transaction } from './transaction.js'
 import { TypedDatabase } from './typed-database.js'
@@ -80,7 +80,10 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
     this.#store = new LevelStore({ databasesIn: onDisk, feedBytes })
     storeOfState.set(this, this.#store)
-    hostListeners.set(this, (host) => void Maintenance.of(this.#store, host))
+    hostListeners.set(this, (host) => {
+      if (passesWrites(this)) this.#store.markReachable()
+      Maintenance.of(this.#store, host)
+    })
     const disk = recordingDisk(this.#store)
     let reportApply: (() => void) | undefined
     this.disk = {
@@ -199,6 +202,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   #apply(command: Command, context: ApplyContext): Result | Promise<Result> {
     const { opening } = this.#store
+    if (isWriteCommand(command)) this.#store.markReachable()
     const retry = (error: unknown): Promise<Result> => {
       if (!isShortage(error)) throw error
       return retryOnExhaustion(async () => this.#attempt(command, context, opening), isShortage)

@@ -72,6 +72,13 @@ export class LevelStore {
   logTime = 0
   /** Called when the store has been opened, restored or closed. */
   onReset: () => void = ignore
+  /**
+   * Whether write commands are known to reach this state unchanged. Until then it must propose none for itself: a
+   * wrapper or subclass might pass one to `execute`, which would stop every node.
+   */
+  isReachable = false
+  /** Resolves when `isReachable` is set. */
+  readonly reachable: Promise<void>
   /** The calls of this process that were refused, by cause. */
   readonly refusals: Record<'overloads' | 'conflicts' | 'feedGaps', number> = {
     overloads: 0,
@@ -86,6 +93,7 @@ export class LevelStore {
   readonly #databasesIn: LevelStoreOptions['databasesIn']
   readonly #generations = new Generations<VersionedDatabase>()
   readonly #views = new ViewBudget()
+  #resolveReachable: () => void = ignore
   #opened: Opened | null = null
   #scrubber: Scrubber | undefined
   #summary: Summary = { hash: 0, index: 0 }
@@ -93,6 +101,7 @@ export class LevelStore {
   constructor({ databasesIn, feedBytes }: LevelStoreOptions) {
     this.#databasesIn = databasesIn
     this.changes = new ChangeLog(feedBytes)
+    this.reachable = new Promise((resolve) => (this.#resolveReachable = resolve))
   }
 
   get isOpen(): boolean {
@@ -114,6 +123,11 @@ export class LevelStore {
 
   log(fields: object, message: string): void {
     this.#opened?.log(fields, message)
+  }
+
+  markReachable(): void {
+    if (!this.isReachable) this.#resolveReachable()
+    this.isReachable = true
   }
 
   /** Makes the writes of one log entry take effect. If it throws, none has. @throws LevelError */
@@ -329,6 +343,7 @@ export class LevelStore {
   }
 
   #reset(): void {
+    if (this.catalog.header !== null) this.markReachable()
     this.changes.reset(this.#summary)
     this.onReset()
   }

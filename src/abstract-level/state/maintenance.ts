@@ -3,13 +3,14 @@
 // leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
 import type { Clock } from '../../interfaces/clock.js'
+import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
 import { systemClock } from '../../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
-import { writeCommand } from '../write-command.js'
+import { isWriteCommand, writeCommand } from '../write-command.js'
 import type { LevelStore } from './level-store.js'
 
 /** How long due work may wait before followers propose ticks, and before reads wait for one. */
@@ -93,6 +94,7 @@ export class Maintenance {
 
   #nextDue(): number | null {
     const { header, nextDue } = this.#store.catalog
+    if (!this.#store.isReachable) return null
     if (header === null) return layerAccess.get(this.#node)?.formatPoll()?.holdsBack === true ? null : 0
     if (nextDue === Number.POSITIVE_INFINITY) return null
     return this.#node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
@@ -102,5 +104,15 @@ export class Maintenance {
     if (this.#store.catalog.header !== null) while (await this.tick());
     else if ((await this.upgrade()).length > 0)
       await new Promise<void>((resolve) => this.#clock.schedule(this.#clock.now() + OVERDUE_MS, resolve))
+  }
+}
+
+/** Whether a state's `beforePropose`, which a subclass may override, lets a tick through. */
+export function passesWrites(machine: Pick<StateMachine<never, unknown>, 'beforePropose' | 'version'>): boolean {
+  try {
+    const tick = writeCommand([], { type: 'tick' }) as never
+    return isWriteCommand(machine.beforePropose?.(tick, { version: machine.version ?? 1 }))
+  } catch {
+    return false
   }
 }

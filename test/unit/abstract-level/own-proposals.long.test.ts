@@ -1,0 +1,92 @@
+// The entries that a LevelState proposes for itself must not reach code that knows only the application's commands.
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { LevelState, type LevelTransaction, ReplicatedLevel } from '../../../src/abstract-level/index.js'
+import { openCluster } from '../../../src/cluster/index.js'
+import { combine, MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { walStorage } from '../../../src/stores/wal/index.js'
+import { SILENT } from '../../support/fake-runtime.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+const CALL = { timeoutMs: 20_000 }
+
+class Names extends LevelState<any, void> {
+  protected override execute({ name }: { name: string }, transaction: LevelTransaction): void {
+    transaction.database('db').put(name.toLowerCase(), '1')
+  }
+}
+
+class WrappingNames extends Names {
+  override beforePropose(name: unknown): unknown {
+    return { name }
+  }
+}
+
+class LoggingNames extends Names {
+  override beforePropose(command: unknown, context: { readonly version: number }): unknown {
+    return super.beforePropose(command, context)
+  }
+}
+
+async function startNode(stateMachine: object): Promise<RaftNode<any, any>> {
+  const node = new RaftNode<any, any>({
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    stateMachine: stateMachine as never,
+    logger: SILENT,
+    transport: new MemoryNetwork().transport('a'),
+    ...walStorage({ directory: tempDirectory() }),
+  })
+  onTestFinished(() => node.stop({ transferMs: 0 }))
+  await node.start()
+  await node.ready(CALL)
+  return node
+}
+
+const upgradeOf = (state: LevelState<any, any>) =>
+  expect.poll(() => state.stats().format, { timeout: CALL.timeoutMs }).toBe(2)
+
+describe("a LevelState's own proposals", () => {
+  it('a subclass whose beforePropose wraps every command gets none from openCluster or from a feed', async () => {
+    const [names, plain] = [new WrappingNames(), new LoggingNames()]
+    const cluster = await openCluster({
+      directory: tempDirectory(),
+      transport: new MemoryNetwork().transport('a'),
+      node: { logger: SILENT },
+      states: { names, plain },
+    })
+    onTestFinished(() => cluster.close())
+    cluster.node.on('fatal', () => {})
+    const feed = new ReplicatedLevel(cluster.state('names'), 'db').changes()
+    await upgradeOf(plain)
+    await cluster.state('names').propose('Ada', CALL)
+    expect([(await feed.next()).value!.operations[0]!.key, names.stats().format]).toEqual(['ada', 1])
+  })
+
+  it('a state behind a wrapper gets none from a database that only reads', async () => {
+    const [names, plain] = [new Names(), new Names()]
+    const wrapper = {
+      disk: names.disk,
+      apply: (name: unknown, context: any) => names.apply({ name }, context),
+      snapshot: () => names.snapshot(),
+      restore: (chunks: any) => names.restore(chunks),
+    }
+    const node = await startNode(combine({ names: wrapper, plain }))
+    node.on('fatal', () => {})
+    const db = new ReplicatedLevel({ node, machine: names, part: 'names' }, 'db')
+    new ReplicatedLevel({ node, machine: plain, part: 'plain' }, 'db')
+    await upgradeOf(plain)
+    await node.propose({ part: 'names', command: 'Ada' }, CALL)
+    expect([await db.keys().all(), names.stats().format]).toEqual([['ada'], 1])
+  })
+
+  it("a source with its own propose upgrades the state with its first write, in time for a feed's history", async () => {
+    const machine = new LevelState()
+    const node = await startNode(machine)
+    const session = await node.openSession(CALL)
+    const propose = async (command: never) => (await session.propose(command, CALL)).result
+    const db = new ReplicatedLevel({ node, machine, propose }, 'db')
+    const feed = db.changes()
+    await db.put('large', 'x'.repeat(2_000_000))
+    expect((await feed.next()).value!.operations[0]!.key).toBe('large')
+  })
+})
