@@ -52,6 +52,16 @@ describe("a LevelState's format 2", () => {
     expect(await new ReplicatedLevel(c!, 'db').get('large')).toBe(LARGE)
   })
 
+  it("a member's earlier acceptance doesn't count once it holds the format back", async () => {
+    const [a, b, c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
+    const db = new ReplicatedLevel(a!, 'db')
+    await errorOf(db.put('large', LARGE))
+    b!.node.reconfigure({ maxVersion: 1 })
+    c!.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
+    await errorOf(db.put('large', LARGE))
+    expect(a!.machine.stats().format).toBe(1)
+  })
+
   it('a member that is down holds the format back', async () => {
     const [a, , c] = await startNodes()
     await c!.node.stop()
