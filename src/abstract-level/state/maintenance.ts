@@ -2,7 +2,7 @@
 // delete expired keys and trim histories. The leader does so at once. Another member steps in after a delay, because the
 // leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
-import type { Clock } from '../../interfaces/clock.js'
+import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -16,6 +16,9 @@ import type { LevelStore } from './level-store.js'
 /** How long due work may wait before followers propose ticks, and before reads wait for one. */
 const OVERDUE_MS = 1_000
 
+/** The pause after a poll that members hold back, and after a failure. */
+const RETRY_MS = 1_000
+
 const maintenances = new WeakMap<LevelStore, Maintenance>()
 
 export class Maintenance {
@@ -24,6 +27,9 @@ export class Maintenance {
   readonly #node: AnyRaftNode
   readonly #clock: Clock
   #ticker: DueTicker | null = null
+  /** Counts the tickers that were stopped, so that their work doesn't begin a pause. */
+  #stopCount = 0
+  #pause: Timer | null = null
   #ticking: Promise<boolean> | null = null
   #upgrading: Promise<readonly NodeId[]> | null = null
 
@@ -38,7 +44,7 @@ export class Maintenance {
   static of(store: LevelStore, host: StateHost): Maintenance {
     const existing = maintenances.get(store)
     if (existing !== undefined && existing.#node === host.node) return existing
-    if (existing !== undefined) existing.#ticker?.stop()
+    if (existing !== undefined) existing.#stop()
     const maintenance = new Maintenance(store, host)
     maintenances.set(store, maintenance)
     store.onReset = () => maintenance.#restart()
@@ -80,8 +86,7 @@ export class Maintenance {
 
   #restart(): void {
     const node = this.#node
-    this.#ticker?.stop()
-    this.#ticker = null
+    this.#stop()
     if (!this.#store.isOpen || !layerAccess.has(node)) return
     this.#ticker = new DueTicker({
       node: { isLeader: true, on: node.on.bind(node), off: node.off.bind(node) } as AnyRaftNode,
@@ -90,6 +95,12 @@ export class Maintenance {
       tick: () => this.#work(),
       clock: this.#clock,
     })
+  }
+
+  #stop(): void {
+    this.#ticker?.stop()
+    this.#pause?.cancel()
+    this.#stopCount += 1
   }
 
   #nextDue(): number | null {
@@ -101,9 +112,17 @@ export class Maintenance {
   }
 
   async #work(): Promise<void> {
-    if (this.#store.catalog.header !== null) while (await this.tick());
-    else if ((await this.upgrade()).length > 0)
-      await new Promise<void>((resolve) => this.#clock.schedule(this.#clock.now() + OVERDUE_MS, resolve))
+    const stopCount = this.#stopCount
+    const isDone = await this.#tryWork().catch(() => false)
+    if (isDone || stopCount !== this.#stopCount) return
+    await new Promise<void>((resolve) => (this.#pause = this.#clock.schedule(this.#clock.now() + RETRY_MS, resolve)))
+  }
+
+  /** Resolves with false if members hold the format back. @throws RaftError */
+  async #tryWork(): Promise<boolean> {
+    if (this.#store.catalog.header === null) return (await this.upgrade()).length === 0
+    while (await this.tick());
+    return true
   }
 }
 

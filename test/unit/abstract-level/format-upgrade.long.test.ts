@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
 import { openCluster } from '../../../src/cluster/index.js'
 import { MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
@@ -60,6 +61,20 @@ describe("a LevelState's format 2", () => {
     c!.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     await errorOf(db.put('large', LARGE))
     expect(a!.machine.stats().format).toBe(1)
+  })
+
+  it('stopping a node during a poll leaves no timer that keeps the process alive', async () => {
+    const timers = new Set<object>()
+    const schedule = (atMs: number, fire: () => void) => {
+      const timer = systemClock.schedule(atMs, () => (timers.delete(timer), fire()))
+      timers.add(timer)
+      return { cancel: () => (timers.delete(timer), timer.cancel()) }
+    }
+    const [a, , c] = await startNodes((id) => (id === 'a' ? { clock: { ...systemClock, schedule } } : {}))
+    await c!.node.stop()
+    await new ReplicatedLevel(a!, 'db').get('key')
+    await a!.node.stop({ transferMs: 0 })
+    expect(timers.size).toBe(0)
   })
 
   it('a member that is down holds the format back', async () => {
