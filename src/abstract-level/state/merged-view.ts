@@ -66,7 +66,9 @@ export class MergedView {
     const overlays = this.#catalog.overlaysOf(range.gte)
     if (overlays.length === 0) return yield* this.#view.pages(range, limit, keysOnly)
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
-      const page = await this.page(left, count, keysOnly)
+      // Keep to the first overlays. One that the database gains meanwhile is outside the narrowed ranges, so the view
+      // would show its later writes.
+      const page = await this.#using(() => this.#page(overlays, { range: left, count, keysOnly }))
       left = remainder(left, page.range)
       // Values may need chunks, which are outside these ranges.
       if (keysOnly) this.#view.narrow([left, ...overlays.map(({ prefix }) => within(prefix, left))])

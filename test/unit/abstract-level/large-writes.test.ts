@@ -46,6 +46,20 @@ describe('large writes', () => {
     expect([await read(), driver.state.stats().uploads]).toEqual([expected, 0])
   })
 
+  it('a clear that began before a large batch was merged keeps the expiring keys that are written later', async () => {
+    const driver = await smallDriver()
+    lower('pageEntries', 2)
+    const db = driver.level()
+    await db.batch(rows(12))
+    driver.beforeProposal = async () => {
+      driver.beforeProposal = () => driver.commit()
+      await driver.level().put('written later', '1', { ttlMs: 1_000 })
+    }
+    await driver.commit()
+    await db.clear()
+    expect(await db.keys().all()).toEqual(['written later'])
+  })
+
   it('a large value is read back whole by every kind of read, and replacing it frees its chunks', async () => {
     const driver = await smallDriver()
     const db = driver.level('db', { consistency: 'local' })
