@@ -19,6 +19,7 @@ import type {
 } from '../types.js'
 import { decodeCommand, hasPuts, isWriteCommand } from '../write-command.js'
 import { applyWrite } from './apply-write.js'
+import { checkWrite } from './check-write.js'
 import { Draft } from './draft.js'
 import { LevelDatabases } from './level-databases.js'
 import { LevelStore } from './level-store.js'
@@ -147,7 +148,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */
   beforePropose(command: Command, context: { readonly version: number }): unknown {
     // Keep a command that can't be applied out of the log, because applying it would stop every node.
-    if (isWriteCommand(command)) decodeCommand(command)
+    if (isWriteCommand(command)) checkWrite(decodeCommand(command))
     else if (this.execute === undefined)
       refuse(
         'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',

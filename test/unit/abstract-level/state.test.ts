@@ -4,6 +4,7 @@ import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelError } from '../../../src/abstract-level/errors.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
+import { encodeBatch, writeCommand } from '../../../src/abstract-level/write-command.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Driver, gate } from '../../support/level-driver.js'
 
@@ -181,6 +182,26 @@ describe('a command of a LevelState', () => {
     expect(propose(new LevelState(), { $level: Uint8Array.of(3) })).toThrow(/format 3/)
     expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
+  })
+
+  it('a LevelState refuses to propose a write whose action, expiry or size could not be applied', () => {
+    const put = (value: string, details: object) => [
+      encodeBatch({
+        conditions: [],
+        writes: [['db\0key', Buffer.from(value), { expiry: 1, sizeBytes: value.length, offset: 0, ...details }]],
+      }),
+    ]
+    const position = { index: 1, hash: 1 }
+    for (const command of [
+      writeCommand([], { type: 'backfill', database: 'db\0' } as never),
+      writeCommand(put('x', {}), { type: 'backfill', database: 'db\0', positions: [position, position] }),
+      writeCommand([], { type: 'retain', database: '', sizeBytes: 1, replaces: true }),
+      writeCommand(put('x', { sizeBytes: 2 }), { type: 'write' }),
+      writeCommand(put('', { sizeBytes: 2 }), { type: 'stage', id: 0, offset: 0 }),
+      writeCommand(put('x', { expiry: Number.NaN }), { type: 'write' }),
+      writeCommand(put('x', {})),
+    ])
+      expect(() => new LevelState().beforePropose(command, { version: 1 })).toThrow(/malformed/)
   })
 
   it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse them after an await', () => {
