@@ -16,6 +16,8 @@ const NODE = { electionTimeoutMs: 400, heartbeatIntervalMs: 50, snapshot: { ever
 const CALL_TIMEOUT_MS = 1_500
 /** A long `aliveMs`, so that no member is removed however long its restart takes. */
 const ALIVE_MS = 600_000
+/** Too much for one log entry. No operation reads these keys. */
+const FILLER = ['x', 'y', 'z'].map((key) => ({ type: 'put', key, value: key.repeat(400_000) }))
 
 class PartitionedTransport extends TcpTransport {
   /** The ids of the nodes to which all messages are dropped. */
@@ -48,9 +50,12 @@ const logger = {
 /** Runs each operation of model.mjs on the real database. */
 const OPERATIONS = {
   get: async ({ group, key }) => (await db.get(group + key)) ?? null,
-  put: ({ group, key, value }) => db.put(group + key, value).then(() => true),
+  expiringGet: (input) => OPERATIONS.get(input),
+  put: ({ group, key, value, ttlMs }) => db.put(group + key, value, { ttlMs }).then(() => true),
   del: ({ group, key }) => db.del(group + key).then(() => true),
   batch: (input) => db.batch(batchOf(input)).then(() => true),
+  // The filler puts the first write in another log entry than the rest.
+  largeBatch: (input) => db.batch(batchOf(input).toSpliced(1, 0, ...FILLER)).then(() => true),
   update: ({ group, key, value }) => db.update(group + key, (previous) => updated(previous, value)),
   range: (input) => readRange(input, { reverse: false }),
   reverseRange: (input) => readRange(input, { reverse: true }),

@@ -1,6 +1,6 @@
 // Generates the clients' random operations. Every written value is unique, so that a read identifies the write that it
 // saw.
-import { KEYS } from './model.mjs'
+import { EXPIRING_KEY, KEYS } from './model.mjs'
 
 /**
  * Clients move to a new group of keys after this many operations, which bounds the linearizability checker's search.
@@ -10,7 +10,25 @@ const OPERATIONS_PER_GROUP = 120
  * The operation types to pick from; a repeated type is more likely. Each `snapshot` is followed by a `conditional`
  * write.
  */
-const MIX = ['get', 'get', 'put', 'put', 'del', 'batch', 'snapshot', 'snapshot', 'update', 'range', 'reverseRange']
+const MIX = [
+  'get',
+  'get',
+  'put',
+  'put',
+  'del',
+  'batch',
+  'snapshot',
+  'snapshot',
+  'update',
+  'range',
+  'reverseRange',
+  'expiringPut',
+  'expiringGet',
+]
+const LARGE_CHANCE = 0.03
+/** About the time between two operations on a key. */
+const MAX_SHORT_TTL_MS = 200
+const LONG_TTL_MS = 1e9
 
 export class Operations {
   #random
@@ -30,11 +48,16 @@ export class Operations {
   next() {
     const random = this.#random
     this.#count += 1
-    const type = random.pick(MIX)
+    const type = random.chance(LARGE_CHANCE) ? 'largeBatch' : random.pick(MIX)
     const common = { type, group: `${this.currentGroup + random.integer(0, 1)}/` }
     if (type === 'get' || type === 'del') return { ...common, key: random.pick(KEYS) }
-    if (type === 'put' || type === 'update') return { ...common, key: random.pick(KEYS), value: `v${this.#count}` }
-    if (type === 'batch') return { ...common, writes: this.#writes() }
+    const value = `v${this.#count}`
+    if (type === 'expiringGet') return { ...common, key: EXPIRING_KEY }
+    if (type === 'expiringPut')
+      return { ...common, type: 'put', key: EXPIRING_KEY, value, ttlMs: random.integer(1, MAX_SHORT_TTL_MS) }
+    if (type === 'put' && random.chance(0.5)) return { ...common, key: random.pick(KEYS), value, ttlMs: LONG_TTL_MS }
+    if (type === 'put' || type === 'update') return { ...common, key: random.pick(KEYS), value }
+    if (type === 'batch' || type === 'largeBatch') return { ...common, writes: this.#writes() }
     if (type === 'snapshot') return { ...common, keys: this.#keys() }
     const [low, high] = [random.pick(KEYS.slice(0, 2)), random.pick(KEYS.slice(2))]
     const bounds = { [random.pick(['gt', 'gte'])]: low, [random.pick(['lt', 'lte'])]: high }
