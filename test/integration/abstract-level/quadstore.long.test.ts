@@ -92,3 +92,13 @@ it(
   },
   TIMEOUT_MS,
 )
+
+it(
+  "quadstore's multiPut of 1,500 quads, which exceeds a log entry, is readable on three nodes",
+  async () => {
+    const members = await Promise.all([0, 1, 2].map(await threeMembers()))
+    await members[0]!.store.multiPut(numbers(0, 1_500).map(weightOf))
+    await expectOnEach(members, numbers(0, 1_500))
+  },
+  TIMEOUT_MS,
+)
