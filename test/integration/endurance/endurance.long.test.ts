@@ -26,10 +26,11 @@ async function run(...args: readonly string[]) {
 
 describe.skipIf(!canMount)('npm run endurance (needs unshare)', () => {
   test(
-    'a LevelState keeps every value through reboots, a long iterator, a backup, a replaced member and a slow link',
+    'a LevelState keeps every value through reboots, a long iterator, a backup, a replaced member, a slow link and large writes',
     async () => {
       const { code, stdout, stderr, left } = await run('--state-mib', '16')
       expect(stdout, stderr).toMatch(/^minutes=\S+ rounds=1 .* violations=0$/m)
+      expect(stdout).toMatch(/ largeWrites=3 .* killedWriters=1 .* expiredKeys=[1-9]\d* feedChanges=[1-9]/)
       expect({ code, left }).toEqual({ code: 0, left: [] })
     },
     TIMEOUT_MS,

@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RaftStatus } from '../../../../dist/index.js'
+import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { freePort, HOST, Links } from './links.js'
 import { CallError, Member } from './member.js'
 
@@ -58,6 +59,10 @@ export class Cluster {
 
   member(id: MemberId): Member {
     return this.members[MEMBER_IDS.indexOf(id)] as Member
+  }
+
+  anyServing(random: SimulationRandom): Member {
+    return random.pick(this.members.filter(({ isServing }) => isServing))
   }
 
   /** Returns a new node outside the cluster, on which to restore a backup. */

@@ -5,12 +5,14 @@ import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Cluster, MEMBER_IDS } from './cluster.js'
 import { driftOf } from './drift.js'
 import { type EnduranceArguments, MIB } from './endurance-arguments.js'
+import { largeSizesOf, LargeWrites } from './large-writes.js'
 import { createWriters } from './model.js'
 import { Monitor, processorMsOf } from './monitor.js'
 import { describeStep, drawRound } from './schedule.js'
 import { Steps } from './steps.js'
 import { type CheckedSeries, type Results, usageText } from './summary.js'
 import { mountVolume } from './volumes.js'
+import { WatchedLoad } from './watched-load.js'
 import { Workload } from './workload.js'
 
 const MINUTE_MS = 60_000
@@ -30,6 +32,8 @@ export class EnduranceRun {
   readonly #cluster: Cluster
   readonly #monitor: Monitor
   readonly #workload: Workload
+  readonly #watched: WatchedLoad
+  readonly #largeWrites: LargeWrites
   readonly #steps: Steps
   #end: (violation: Error | null) => void = () => {}
   #activity = 'start'
@@ -48,6 +52,11 @@ export class EnduranceRun {
     const monitor = new Monitor(cluster, stateBytes)
     const onLatency = monitor.recordLatency.bind(monitor)
     const workload = new Workload({ cluster, writers, random: random.fork('calls'), onLatency, onFailure })
+    const sizes = largeSizesOf(stateBytes)
+    // Some keys outlive an outage.
+    const maxTtlMs = Math.round(2 * outageMs)
+    const watched = new WatchedLoad({ cluster, random: random.fork('watched'), maxTtlMs, onFailure, ...sizes })
+    const largeWrites = new LargeWrites({ cluster, watched, random: random.fork('large'), ...sizes })
     this.#options = options
     this.#onProgress = onProgress
     this.#random = random.fork('schedule')
@@ -55,7 +64,9 @@ export class EnduranceRun {
     this.#cluster = cluster
     this.#monitor = monitor
     this.#workload = workload
-    this.#steps = new Steps({ cluster, workload, writers, directory, stateBytes, outageMs })
+    this.#watched = watched
+    this.#largeWrites = largeWrites
+    this.#steps = new Steps({ cluster, workload, largeWrites, writers, directory, stateBytes, outageMs })
   }
 
   /** Resolves when all members have exited. */
@@ -72,6 +83,7 @@ export class EnduranceRun {
       minutes,
       roundCount: this.#roundCount,
       writtenBytes: this.#workload.writtenBytes - this.#loadedBytes,
+      counts: { ...this.#largeWrites.counts, ...this.#watched.counts },
       cores: (await processorMsOf(process.pid)) / (performance.now() - startMs),
       series: this.#series,
       figures: this.#steps.figures,
@@ -90,6 +102,7 @@ export class EnduranceRun {
     await this.#do('loading', async () => {
       await this.#workload.fill()
       await this.#cluster.catchUp()
+      await this.#watched.start()
     })
     this.#loadedBytes = this.#workload.writtenBytes
     this.#monitor.begin()
@@ -97,6 +110,7 @@ export class EnduranceRun {
     await this.#takeRounds()
     const durationMs = this.#monitor.elapsedMs
     await this.#workload.stop()
+    await this.#do('last expiries and mirrors', () => this.#watched.finish())
     for (const member of this.#cluster.members)
       await this.#do(`full read of ${member.id}`, () => this.#steps.readInFull(member))
     this.#checkDrift(durationMs)
@@ -107,7 +121,10 @@ export class EnduranceRun {
     for (; ; this.#roundCount += 1) {
       for (const step of drawRound(this.#random)) {
         if (isOver()) return
-        await this.#do(describeStep(step), () => this.#steps.take(step))
+        await this.#do(describeStep(step), async () => {
+          await this.#steps.take(step)
+          await this.#watched.resumeOn(this.#cluster.member(step.member))
+        })
         this.#activity = `steady load after ${this.#activity}`
         for (let part = 0; part < QUIET_PARTS; part++) await this.#monitor.measureQuiet(this.#outageMs / QUIET_PARTS)
       }

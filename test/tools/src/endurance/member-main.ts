@@ -5,17 +5,20 @@ import { createRequire } from 'node:module'
 import { Socket } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Level from '../../../../dist/abstract-level/index.js'
 import type * as Raft from '../../../../dist/index.js'
 import type * as Wal from '../../../../dist/stores/wal/index.js'
 import type * as Tcp from '../../../../dist/transports/tcp/index.js'
+import { MemberFeeds } from './member-feeds.js'
 import type { CallFailure, MemberCalls, MemberMessage, MemberSettings, Request } from './member-protocol.js'
-import { MISSING, valueOf, type Versioned, versionOf } from './values.js'
+import { BULK, EXPIRING, MISSING, valueOf, versionOf, versionsOf, WATCHED } from './values.js'
 
 /** Long enough that other programs on the machine cause no election. */
 const TIMING = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 }
 const PAGE_ENTRIES = 128
+const UPLOAD_POLL_MS = 2
 
 const { id, address, library, directory, proxyPorts } = JSON.parse(process.argv[2] as string) as MemberSettings
 const { RaftNode, restoreBackup } = await load<typeof Raft>('helios-raft')
@@ -23,13 +26,16 @@ const { LevelState, ReplicatedLevel } = await load<typeof Level>('helios-raft/ab
 const { TcpTransport } = await load<typeof Tcp>('helios-raft/tcp')
 const { walStorage } = await load<typeof Wal>('helios-raft/wal')
 
+type Database = Level.ReplicatedLevel<string, Buffer>
+
+const machine = new LevelState()
 let node: Raft.RaftNode<unknown, unknown>
-let db: Level.ReplicatedLevel<string, Buffer>
+let databases: Readonly<Record<'main' | 'watched' | 'bulk', Database>>
+let feeds: MemberFeeds
 let iterator: { nextv(size: number): Promise<[string, Buffer][]>; close(): Promise<void> } | null = null
 
 const calls: MemberCalls = {
   async start(bootstrap) {
-    const machine = new LevelState()
     node = new RaftNode({
       id,
       stateMachine: machine,
@@ -44,43 +50,71 @@ const calls: MemberCalls = {
     node.on('snapshot', (_meta, origin) => origin === 'leader' && send({ type: 'snapshotReceived' }))
     process.once('SIGTERM', () => void node.stop().then(() => process.exit(0)))
     await node.start()
-    db = new ReplicatedLevel<string, Buffer>({ node, machine }, 'endurance', { valueEncoding: 'buffer' })
-    await db.open()
+    databases = { main: await open('endurance'), watched: await open('watched'), bulk: await open('bulk') }
+    feeds = new MemberFeeds(databases.watched, ({ message }) =>
+      send({ type: 'fatal', reason: `has an idle feed that failed: ${message}` }),
+    )
   },
   status: async () => node.status(),
   transferLeadership: async (to) => void (await node.transferLeadership(to)),
   addMember: async (member) => void (await node.addMember(member)),
   removeMember: async (member) => void (await node.removeMember(member)),
-  async write([counterKey, expected], writes) {
+  async write([counterKey, expected], writes, ttlMs) {
+    const db = databaseOf(counterKey)
     const snapshot = db.snapshot({ track: true })
     try {
-      const found = versionOf(counterKey, await db.get(counterKey, { snapshot }))
+      const found = await versionOf(counterKey, await db.get(counterKey, { snapshot }))
       if (found !== expected) return { found, sizeBytes: 0 }
-      const operations = writes.map(([key, version]) =>
-        version === MISSING
-          ? { type: 'del' as const, key }
-          : { type: 'put' as const, key, value: valueOf([key, version]) },
-      )
+      const operations = []
+      for (const [key, version] of writes) {
+        const expiry = ttlMs !== null && key.startsWith(EXPIRING) && { ttlMs }
+        if (version === MISSING) operations.push({ type: 'del' as const, key })
+        else operations.push({ type: 'put' as const, key, value: await valueOf([key, version]), ...expiry })
+      }
       await db.batch(operations, { ifUnchanged: snapshot })
-      return { found, sizeBytes: operations.reduce((sum, { value }) => sum + (value?.length ?? 0), 0) }
+      return {
+        found,
+        sizeBytes: operations.reduce((sum, each) => sum + (each.type === 'put' ? each.value.length : 0), 0),
+      }
     } finally {
       await snapshot.close()
     }
   },
   async get(keys) {
-    const values = await db.getMany([...keys])
-    return keys.map((key, at) => [key, versionOf(key, values[at])])
+    const values = await databaseOf(keys[0] ?? '').getMany([...keys])
+    return await versionsOf(keys.map((key, at) => [key, values[at]] as const))
   },
-  first: async (prefix) => versionsOf(await db.iterator({ gte: prefix, lt: `${prefix}~`, limit: 1 }).all()),
+  first: async (prefix) => versionsOf(await databases.main.iterator({ gte: prefix, lt: `${prefix}~`, limit: 1 }).all()),
   async scan() {
-    iterator ??= db.iterator()
+    iterator ??= databases.main.iterator()
     const entries = await iterator.nextv(PAGE_ENTRIES)
     if (entries.length === 0) {
       await iterator.close()
       iterator = null
     }
-    return { page: versionsOf(entries), sizeBytes: entries.reduce((sum, [, value]) => sum + value.length, 0) }
+    return { page: await versionsOf(entries), sizeBytes: entries.reduce((sum, [, value]) => sum + value.length, 0) }
   },
+  range: (prefix) => versionsOf(databaseOf(prefix).iterator({ gte: prefix, lt: `${prefix}~` })),
+  async compactedSize(prefix) {
+    await databaseOf(prefix).compactRange(prefix, `${prefix}~`)
+    return await databaseOf(prefix).approximateSize(prefix, `${prefix}~`)
+  },
+  uploadCount: async () => machine.stats().uploads,
+  async awaitUpload(entryCount) {
+    while (machine.stats().uploads === 0) await sleep(UPLOAD_POLL_MS)
+    const goal = node.status().lastApplied + entryCount
+    while (node.status().lastApplied < goal) await sleep(UPLOAD_POLL_MS)
+  },
+  async startHistory(retentionBytes) {
+    const db = await open('watched', { retentionBytes })
+    return await db
+      .snapshot()
+      .cursor()
+      .finally(() => db.close())
+  },
+  nextChange: (consumer, after) => feeds.next(consumer, after),
+  closeFeed: (consumer) => feeds.close(consumer),
+  idleIndex: async () => feeds.idleIndex(),
   backUp: (file) => pipeline(node.backup(), createWriteStream(file)),
   async restore(file) {
     await restoreBackup({ ...walStorage({ directory }), member: { id, address }, backup: createReadStream(file) })
@@ -93,12 +127,19 @@ async function load<Module>(name: string): Promise<Module> {
   return (await import(pathToFileURL(file).href)) as Module
 }
 
-function logAt(level: string): (fields: object, message: string) => void {
-  return (fields, message) => console.log(new Date().toISOString(), level, message, JSON.stringify(fields))
+async function open(name: string, options: { retentionBytes?: number } = {}): Promise<Database> {
+  const db = new ReplicatedLevel<string, Buffer>({ node, machine }, name, { valueEncoding: 'buffer', ...options })
+  await db.open()
+  return db
 }
 
-function versionsOf(entries: readonly (readonly [string, Buffer])[]): Versioned[] {
-  return entries.map(([key, value]) => [key, versionOf(key, value)])
+function databaseOf(key: string): Database {
+  if (key.startsWith(WATCHED)) return databases.watched
+  return key.startsWith(BULK) ? databases.bulk : databases.main
+}
+
+function logAt(level: string): (fields: object, message: string) => void {
+  return (fields, message) => console.log(new Date().toISOString(), level, message, JSON.stringify(fields))
 }
 
 function send(message: MemberMessage): void {

@@ -14,7 +14,7 @@ export interface Reboot {
 export type Step =
   | Reboot
   | {
-      readonly type: 'iterator' | 'backup' | 'replacement' | 'slow link'
+      readonly type: 'iterator' | 'backup' | 'replacement' | 'slow link' | 'large writes' | 'killed writer'
       readonly member: MemberId
       readonly leader: MemberId
     }
@@ -36,6 +36,8 @@ export function drawRound(random: SimulationRandom): Step[] {
     { type: 'backup', member: 'a', leader: random.pick(MEMBER_IDS) },
     { type: 'replacement', member: 'c', leader: 'a' },
     { type: 'slow link', member: slowMember, leader: anyBut(slowMember) },
+    { type: 'large writes', member: 'a', leader: random.pick(MEMBER_IDS) },
+    { type: 'killed writer', member: anyBut('a'), leader: random.pick(MEMBER_IDS) },
   ])
   // A quick and demanding step comes first, so that a run that will fail it fails early.
   return [reboot('follower', one, 'peak'), ...rest]

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from './cluster.js'
 import { MIB } from './endurance-arguments.js'
+import type { LargeWrites } from './large-writes.js'
 import type { Member } from './member.js'
 import { ViewChecker, type WriterModel } from './model.js'
 import type { Reboot, Step } from './schedule.js'
@@ -17,6 +18,7 @@ const GET_COUNT = 128
 interface StepsOptions {
   readonly cluster: Cluster
   readonly workload: Workload
+  readonly largeWrites: LargeWrites
   readonly writers: readonly WriterModel[]
   readonly directory: string
   readonly stateBytes: number
@@ -34,7 +36,7 @@ export class Steps {
   }
 
   async take(step: Step): Promise<void> {
-    const { cluster } = this.#options
+    const { cluster, largeWrites } = this.#options
     const member = cluster.member(step.member)
     await cluster.makeLeader(step.leader)
     switch (step.type) {
@@ -48,6 +50,10 @@ export class Steps {
         return await this.#replace(member)
       case 'slow link':
         return await this.#slowDown(member)
+      case 'large writes':
+        return await this.#time('large writes', () => largeWrites.write())
+      case 'killed writer':
+        return await largeWrites.killWriter(member)
     }
   }
 

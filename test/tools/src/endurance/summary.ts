@@ -18,6 +18,8 @@ export interface Results {
   readonly roundCount: number
   /** The size of the values written since the state was loaded. */
   readonly writtenBytes: number
+  /** The counts of large writes, expired keys and feeds, by name. */
+  readonly counts: Readonly<Record<string, number>>
   /** The processor time of all processes, divided by the time of the whole run. */
   readonly cores: number
   /** Empty if the run was too short to check for drift. */
@@ -42,6 +44,7 @@ export function summaryOf(results: Results): string {
     batches: workload.batchCount,
     unknownOutcomes: workload.unknownCount,
     writtenMib: Math.round(results.writtenBytes / MIB),
+    ...results.counts,
     cores: results.cores.toFixed(2),
     driftChecked: isDriftChecked ? 'yes' : 'no',
     violations: violation === null ? 0 : 1,

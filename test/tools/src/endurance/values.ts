@@ -1,9 +1,11 @@
 // The keys and values of the run. A value follows from its key and version, so a member can check every byte of it,
 // and only versions are sent to the model.
 import { createCipheriv, createHash } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 
 /** A key, and the number of the batch that wrote its value, or else MISSING or DAMAGED. */
 export type Versioned = readonly [key: string, version: number]
+type Entry = readonly [key: string, value: Buffer | undefined]
 
 export const MISSING = 0
 export const DAMAGED = -1
@@ -13,6 +15,14 @@ const SMALL_BYTES = 64
 const MAX_ITEM_BYTES = 16 * 1024
 export const MEAN_ITEM_BYTES: number = MAX_ITEM_BYTES / 2
 const ZEROS = Buffer.alloc(VERSION_BYTES + MAX_ITEM_BYTES)
+/** Generating a large write in one turn of the event loop could cause an election on a busy machine. */
+const MAX_TURN_BYTES = 1024 * 1024
+let bytesInTurn = 0
+
+/** The keys with each of these two prefixes are in a database of their own. */
+export const WATCHED = 'watched/'
+export const BULK = 'bulk/'
+export const EXPIRING: string = `${WATCHED}expiring/`
 
 const padded = (number: number): string => String(number).padStart(9, '0')
 
@@ -21,21 +31,38 @@ export const counterKey = (writer: number): string => `counter/${writer}`
 export const itemKey = (writer: number, item: number): string => `item/${writer}/${padded(item)}`
 export const queuePrefix = (writer: number): string => `queue/${writer}/`
 export const queueKey = (writer: number, position: number): string => queuePrefix(writer) + padded(position)
+/** Returns a key whose values have the given size. */
+export const sizedKey = (name: string, sizeBytes: number): string => `${name}#${sizeBytes}`
 
 /** Returns the version, followed by incompressible bytes. */
-export function valueOf([key, version]: Versioned): Buffer {
+export async function valueOf([key, version]: Versioned): Promise<Buffer> {
   const digest = createHash('sha256').update(`${key}@${version}`).digest()
-  const sizeBytes = key.startsWith('item/') ? VERSION_BYTES + (digest.readUInt32BE() % MAX_ITEM_BYTES) : SMALL_BYTES
-  const value = createCipheriv('aes-256-ctr', digest, ZEROS.subarray(0, 16)).update(ZEROS.subarray(0, sizeBytes))
+  const sizeBytes = key.startsWith('item/')
+    ? VERSION_BYTES + (digest.readUInt32BE() % MAX_ITEM_BYTES)
+    : Number(key.split('#')[1] ?? SMALL_BYTES)
+  const cipher = createCipheriv('aes-256-ctr', digest, ZEROS.subarray(0, 16))
+  const value = Buffer.allocUnsafe(sizeBytes)
+  for (let offset = 0; offset < sizeBytes; offset += ZEROS.length) {
+    bytesInTurn += cipher.update(ZEROS.subarray(0, sizeBytes - offset)).copy(value, offset)
+    if (bytesInTurn < MAX_TURN_BYTES) continue
+    bytesInTurn = 0
+    await nextTurn()
+  }
   value.writeUInt32BE(version)
   return value
 }
 
 /** Returns the version of a value that was read; DAMAGED if no version of this key has these bytes. */
-export function versionOf(key: string, value: Buffer | undefined): number {
+export async function versionOf(key: string, value: Buffer | undefined): Promise<number> {
   if (value === undefined) return MISSING
   const version = value.length < VERSION_BYTES ? MISSING : value.readUInt32BE()
-  return version !== MISSING && value.equals(valueOf([key, version])) ? version : DAMAGED
+  return version !== MISSING && value.equals(await valueOf([key, version])) ? version : DAMAGED
+}
+
+export async function versionsOf(entries: Iterable<Entry> | AsyncIterable<Entry>): Promise<Versioned[]> {
+  const versions: Versioned[] = []
+  for await (const [key, value] of entries) versions.push([key, await versionOf(key, value)])
+  return versions
 }
 
 export function describeVersion(version: number): string {

@@ -88,7 +88,7 @@ export class Workload {
     let mayBeApplied = false
     await this.#onAnyMember('write', async (member) => {
       try {
-        const { found, sizeBytes } = await member.call('write', counter, writes)
+        const { found, sizeBytes } = await member.call('write', counter, writes, null)
         this.writtenBytes += sizeBytes
         if (found === writer.acknowledged || (mayBeApplied && found === writer.issued)) return
         const text = `${member.id} has ${describeVersion(found)} for '${counter[0]}'`
@@ -121,7 +121,7 @@ export class Workload {
   async #onAnyMember(operation: Operation, call: (member: Member) => Promise<void>): Promise<void> {
     const { cluster, random, onLatency } = this.#options
     const startMs = performance.now()
-    await cluster.retry(() => call(random.pick(cluster.members.filter(({ isServing }) => isServing))))
+    await cluster.retry(() => call(cluster.anyServing(random)))
     onLatency(operation, performance.now() - startMs)
   }
 }

@@ -76,18 +76,18 @@ describe('ViewChecker', () => {
   })
 })
 
-describe('versionOf', () => {
+describe('versionOf', async () => {
   const KEY = 'item/0/1'
-  const value = valueOf([KEY, 7])
+  const value = await valueOf([KEY, 7])
 
-  it('an intact value gives the version that it was derived from', () => {
-    expect(versionOf(KEY, value)).toBe(7)
+  it('an intact value gives the version that it was derived from', async () => {
+    expect(await versionOf(KEY, value)).toBe(7)
   })
 
-  it("a value that is changed, cut short, empty or another key's counts as damaged", () => {
+  it("a value that is changed, cut short, empty or another key's counts as damaged", async () => {
     const changed = Buffer.from(value)
     changed[value.length - 1]! ^= 1
-    const wrong = [changed, value.subarray(0, -1), Buffer.alloc(0), valueOf(['item/0/2', 7])]
-    expect(wrong.map((each) => versionOf(KEY, each))).toEqual(wrong.map(() => DAMAGED))
+    const wrong = [changed, value.subarray(0, -1), Buffer.alloc(0), await valueOf(['item/0/2', 7])]
+    expect(await Promise.all(wrong.map((each) => versionOf(KEY, each)))).toEqual(wrong.map(() => DAMAGED))
   })
 })
