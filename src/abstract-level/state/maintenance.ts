@@ -30,6 +30,8 @@ export class Maintenance {
   /** Counts the tickers that were stopped, so that their work doesn't begin a pause. */
   #stopCount = 0
   #pause: Timer | null = null
+  /** Whether a tick has succeeded since the store was opened or restored. Until then, its log time may be far behind. */
+  #hasTicked = false
   #ticking: Promise<boolean> | null = null
   #upgrading: Promise<readonly NodeId[]> | null = null
 
@@ -87,6 +89,7 @@ export class Maintenance {
   #restart(): void {
     const node = this.#node
     this.#stop()
+    this.#hasTicked = false
     if (!this.#store.isOpen || !layerAccess.has(node)) return
     this.#ticker = new DueTicker({
       node: { isLeader: true, on: node.on.bind(node), off: node.off.bind(node) } as AnyRaftNode,
@@ -108,6 +111,7 @@ export class Maintenance {
     if (!this.#store.isReachable) return null
     if (header === null) return layerAccess.get(this.#node)?.formatPoll()?.holdsBack === true ? null : 0
     if (nextDue === Number.POSITIVE_INFINITY) return null
+    if (!this.#hasTicked) return 0
     return this.#node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
   }
 
@@ -122,6 +126,7 @@ export class Maintenance {
   async #tryWork(): Promise<boolean> {
     if (this.#store.catalog.header === null) return (await this.upgrade()).length === 0
     while (await this.tick());
+    this.#hasTicked = true
     return true
   }
 }

@@ -1,8 +1,10 @@
-// The entries that a LevelState proposes for itself must not reach code that knows only the application's commands.
+// The entries that a LevelState proposes for itself: when they come, and that they never reach code that knows only the
+// application's commands.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { LevelState, type LevelTransaction, ReplicatedLevel } from '../../../src/abstract-level/index.js'
 import { openCluster } from '../../../src/cluster/index.js'
 import { combine, MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { SILENT } from '../../support/fake-runtime.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -27,16 +29,21 @@ class LoggingNames extends Names {
   }
 }
 
-async function startNode(stateMachine: object): Promise<RaftNode<any, any>> {
+function createNode(stateMachine: object, { directory = tempDirectory(), clock = systemClock } = {}) {
   const node = new RaftNode<any, any>({
     id: 'a',
     bootstrap: [{ id: 'a', address: 'a' }],
     stateMachine: stateMachine as never,
     logger: SILENT,
     transport: new MemoryNetwork().transport('a'),
-    ...walStorage({ directory: tempDirectory() }),
+    clock,
+    ...walStorage({ directory }),
   })
   onTestFinished(() => node.stop({ transferMs: 0 }))
+  return node
+}
+
+async function start(node: RaftNode<any, any>): Promise<RaftNode<any, any>> {
   await node.start()
   await node.ready(CALL)
   return node
@@ -70,7 +77,7 @@ describe("a LevelState's own proposals", () => {
       snapshot: () => names.snapshot(),
       restore: (chunks: any) => names.restore(chunks),
     }
-    const node = await startNode(combine({ names: wrapper, plain }))
+    const node = await start(createNode(combine({ names: wrapper, plain })))
     node.on('fatal', () => {})
     const db = new ReplicatedLevel({ node, machine: names, part: 'names' }, 'db')
     new ReplicatedLevel({ node, machine: plain, part: 'plain' }, 'db')
@@ -81,12 +88,27 @@ describe("a LevelState's own proposals", () => {
 
   it("a source with its own propose upgrades the state with its first write, in time for a feed's history", async () => {
     const machine = new LevelState()
-    const node = await startNode(machine)
+    const node = await start(createNode(machine))
     const session = await node.openSession(CALL)
     const propose = async (command: never) => (await session.propose(command, CALL)).result
     const db = new ReplicatedLevel({ node, machine, propose }, 'db')
     const feed = db.changes()
     await db.put('large', 'x'.repeat(2_000_000))
     expect((await feed.next()).value!.operations[0]!.key).toBe('large')
+  })
+
+  it('a key whose time passed during an outage is deleted after the restart, although the first tick came too early', async () => {
+    const directory = tempDirectory()
+    const open = async (clock = systemClock) => {
+      const machine = new LevelState()
+      const node = createNode(machine, { directory, clock })
+      const db = new ReplicatedLevel({ node, machine }, 'db')
+      return { machine, db, node: await start(node) }
+    }
+    const before = await open()
+    await before.db.put('session', '1', { ttlMs: 600_000 })
+    await before.node.stop()
+    const { machine } = await open({ ...systemClock, wallTime: () => Date.now() + 3_600_000 })
+    await expect.poll(() => machine.database('db').get('session'), { timeout: CALL.timeoutMs }).toBeUndefined()
   })
 })
