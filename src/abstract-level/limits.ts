@@ -32,6 +32,8 @@ interface LevelLimits {
   readonly pageEntries: number
   /** A page of a range read ends once it holds this many bytes. */
   readonly pageBytes: number
+  /** In one turn of the event loop, all feeds together read about this many bytes to catch up, and decode as many. */
+  readonly feedTurnBytes: number
   readonly nameLength: number
 }
 
@@ -47,6 +49,7 @@ export const LEVEL_LIMITS: LevelLimits = {
   groupBytes: MIB / 2,
   pageEntries: 4_096,
   pageBytes: MIB,
+  feedTurnBytes: MIB / 8,
   nameLength: 255,
 }
 

@@ -2,17 +2,20 @@
 import type { LogIndex } from '../../core/types.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
+import { Serial } from '../../stores/serial.js'
 import { type Coder, copyFor } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { contains, databaseOf, type Range } from '../keys.js'
-import { LEVEL_LIMITS } from '../limits.js'
+import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
+import type { LevelStore } from '../state/level-store.js'
 import type { LevelChange } from '../types.js'
-import type { Pair } from '../write-command.js'
+import { type Pair, sizeOfPair } from '../write-command.js'
 import { ChangeReader, checkCursor, Gap } from './change-reader.js'
 import { type Cursor, cursorOf } from './cursor.js'
 import { FeedHub, type Match, Subscription } from './feed-hub.js'
 import type { FeedProbe } from './feed-probe.js'
 import type { Link } from './link.js'
+import { Pacer } from './pacer.js'
 
 export interface FeedOptions<K, V> {
   readonly after: Cursor
@@ -26,6 +29,17 @@ export interface FeedOptions<K, V> {
   readonly signals: readonly AbortSignal[]
   readonly probe: FeedProbe
 }
+
+/** What all feeds of a state share. */
+interface Shared {
+  /** Feeds that are behind read one at a time, so that they don't each keep a page of the history in memory. */
+  readonly catchUps: Serial
+  readonly reading: Pacer
+  /** Separate from `reading`, so that feeds that are behind don't delay the others. */
+  readonly decoding: Pacer
+}
+
+const sharedOfStore = new WeakMap<LevelStore, Shared>()
 
 /** Creates a change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_CONNECTION_LOST, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
@@ -49,6 +63,7 @@ class Feed<K, V> {
   readonly #link: Link
   readonly #options: FeedOptions<K, V>
   readonly #database: string
+  readonly #shared: Shared
   /** The index up to which the changes have been read. */
   #position: LogIndex
   /** The index of the last change that was yielded. */
@@ -60,6 +75,7 @@ class Feed<K, V> {
     this.#link = link
     this.#options = options
     this.#database = databaseOf(options.range.gte)
+    this.#shared = sharedOf(link)
     this.#position = options.after.position.index
     this.#yielded = this.#position
   }
@@ -93,25 +109,19 @@ class Feed<K, V> {
   }
 
   async *#catchUpAndFollow(): AsyncGenerator<LevelChange<K, V>, void> {
-    const { range } = this.#options
-    const { store } = this.#link
-    const reader = new ChangeReader(store, this.#database, this.#position)
-    const isWanted = (key: string): boolean => contains(range, key)
-    for (let readBytes = 0; !reader.isAtHead(); ) {
-      const change = await reader.next()
-      const writes: Pair[] = []
-      for await (const slice of reader.slicesOf(change, isWanted))
-        for (const pair of slice) if (isWanted(pair[0])) writes.push(pair)
-      if (writes.length > 0 && !this.#hasEnded) yield await this.#decode({ change, writes })
-      // Changes in memory need no I/O, so reading them would never let the event loop turn.
-      if ((readBytes += change.sizeBytes) >= LEVEL_LIMITS.pageBytes / 8) {
-        readBytes = 0
-        await this.#link.nextTurn()
+    const reader = new ChangeReader(this.#link.store, this.#database, this.#position)
+    while (!reader.isAtHead()) {
+      const matches: Match[] = []
+      try {
+        await this.#shared.catchUps.run(() => this.#readPage(reader, matches))
+      } finally {
+        // Also yield the changes that precede a gap.
+        for (const match of matches) yield* this.#deliver(match)
       }
       if (this.#hasEnded) return
     }
-    const subscription = new Subscription(range, reader.position, this.#wake)
-    const hub = FeedHub.attach(store, this.#database, subscription)
+    const subscription = new Subscription(this.#options.range, reader.position, this.#wake)
+    const hub = FeedHub.attach(this.#link, this.#database, subscription)
     try {
       yield* this.#follow(hub, subscription)
     } finally {
@@ -120,10 +130,26 @@ class Feed<K, V> {
     this.#position = subscription.position
   }
 
+  /** Collects the feed's part of the next changes: a page of the history, or about as much from memory. */
+  async #readPage(reader: ChangeReader, matches: Match[]): Promise<void> {
+    const isWanted = (key: string): boolean => contains(this.#options.range, key)
+    for (let readBytes = 0; !this.#hasEnded && !reader.isAtHead(); ) {
+      const change = await reader.next()
+      const writes: Pair[] = []
+      for await (const slice of reader.slicesOf(change, isWanted)) {
+        for (const pair of slice) if (isWanted(pair[0])) writes.push(pair)
+        await this.#shared.reading.admit(sizeOf(slice))
+      }
+      if (writes.length > 0) matches.push({ change, writes })
+      readBytes += WRITE_OVERHEAD_BYTES + change.sizeBytes
+      if (readBytes >= LEVEL_LIMITS.feedTurnBytes && !reader.hasPage) break
+    }
+  }
+
   async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<LevelChange<K, V>, void> {
     for (let isProgressDue = false; !this.#hasEnded; ) {
       const match = subscription.take()
-      if (match !== undefined) yield await this.#decode(match)
+      if (match !== undefined) yield* this.#deliver(match)
       else if (!subscription.isAttached) return
       else {
         const progress: FeedHub['progress'] = isProgressDue ? hub.progress : null
@@ -153,19 +179,22 @@ class Feed<K, V> {
     })
   }
 
-  async #decode({ change, writes }: Match): Promise<LevelChange<K, V>> {
-    const { stepKeys } = LEVEL_LIMITS
+  /** Decodes a change and yields it, unless the feed ends first. */
+  async *#deliver({ change, writes }: Match): AsyncGenerator<LevelChange<K, V>, void> {
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
-    for (const [at, [key, value]] of writes.entries()) {
-      if (at % stepKeys === stepKeys - 1) await this.#link.nextTurn()
-      // Only an upload can write a key twice.
-      const position = positions?.get(key) ?? operations.length
-      positions?.set(key, position)
-      operations[position] = this.#operationOf(key, value)
+    for (const slice of slicesOf(writes)) {
+      await this.#shared.decoding.admit(sizeOf(slice))
+      if (this.#hasEnded) return
+      for (const [key, value] of slice) {
+        // Only an upload can write a key twice.
+        const position = positions?.get(key) ?? operations.length
+        positions?.set(key, position)
+        operations[position] = this.#operationOf(key, value)
+      }
     }
     this.#yielded = change.index
-    return { index: change.index, cursor: cursorOf(change), operations }
+    yield { index: change.index, cursor: cursorOf(change), operations }
   }
 
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {
@@ -178,4 +207,29 @@ class Feed<K, V> {
       throw new LevelError('LEVEL_DECODE_ERROR', `a change can't be decoded: ${advice}`, { cause })
     }
   }
+}
+
+function sharedOf({ store, nextTurn }: Link): Shared {
+  const shared = sharedOfStore.get(store) ?? {
+    catchUps: new Serial(),
+    reading: new Pacer(nextTurn),
+    decoding: new Pacer(nextTurn),
+  }
+  sharedOfStore.set(store, shared)
+  return shared
+}
+
+/** Splits writes into slices that each take about one turn to decode. */
+function* slicesOf(writes: readonly Pair[]): Generator<readonly Pair[]> {
+  let [first, sizeBytes] = [0, 0]
+  for (const [at, pair] of writes.entries()) {
+    sizeBytes += WRITE_OVERHEAD_BYTES + sizeOfPair(pair)
+    if (sizeBytes < LEVEL_LIMITS.feedTurnBytes && at < writes.length - 1) continue
+    yield writes.slice(first, at + 1)
+    ;[first, sizeBytes] = [at + 1, 0]
+  }
+}
+
+function sizeOf(writes: readonly Pair[]): number {
+  return writes.reduce((sum, pair) => sum + WRITE_OVERHEAD_BYTES + sizeOfPair(pair), 0)
 }

@@ -39,6 +39,11 @@ export class ChangeReader {
     this.#database = database
   }
 
+  /** Whether the reader holds changes from the history that it hasn't returned yet. */
+  get hasPage(): boolean {
+    return (this.#page.last?.index ?? 0) > this.position
+  }
+
   /** Whether this node has applied no later change. @throws LevelError LEVEL_DATABASE_NOT_OPEN */
   isAtHead(): boolean {
     const { changes, catalog, summary, isOpen } = this.#store

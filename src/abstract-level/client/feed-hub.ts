@@ -9,10 +9,13 @@ import type { Summary } from '../state/records.js'
 import type { Pair } from '../write-command.js'
 import { ChangeReader, type StoredChange } from './change-reader.js'
 import { cursorOf } from './cursor.js'
+import type { Link } from './link.js'
 import { RangeIndex } from './range-index.js'
 
 /** A feed is detached when its unread changes keep this much memory. */
 const MAX_QUEUED_BYTES = 1024 * 1024
+/** A hub passes this many writes to feeds in one turn of the event loop. */
+const TURN_WRITES = 16_384
 
 /** The writes of a change that are in a feed's range. */
 export interface Match {
@@ -62,20 +65,25 @@ const hubs = new WeakMap<LevelStore, Map<string, FeedHub>>()
 
 export class FeedHub {
   readonly #store: LevelStore
+  readonly #nextTurn: Link['nextTurn']
   readonly #database: string
   readonly #subscriptions = new RangeIndex<Subscription>()
   /** Whether the database has changes that the feeds haven't been given yet. */
   #isBehind = false
+  /** The writes that were passed to feeds since the hub last waited for a turn. */
+  #passedCount = 0
 
-  private constructor(store: LevelStore, database: string) {
+  private constructor({ store, nextTurn }: Link, database: string) {
     this.#store = store
+    this.#nextTurn = nextTurn
     this.#database = database
   }
 
   /** Attaches a feed that has read every change that this node has applied. */
-  static attach(store: LevelStore, database: string, subscription: Subscription): FeedHub {
+  static attach(link: Link, database: string, subscription: Subscription): FeedHub {
+    const { store } = link
     const all = hubs.get(store) ?? new Map<string, FeedHub>()
-    const hub = all.get(database) ?? new FeedHub(store, database)
+    const hub = all.get(database) ?? new FeedHub(link, database)
     hubs.set(store, all.set(database, hub))
     hub.#subscriptions.add(subscription)
     store.changes.listeners.set(database, (previous) => hub.#wake(previous))
@@ -127,7 +135,11 @@ export class FeedHub {
           const writes = matched.get(subscription)
           if (writes === undefined) matched.set(subscription, [pair])
           else writes.push(pair)
+          this.#passedCount += 1
         }
+        if (this.#passedCount < TURN_WRITES) continue
+        this.#passedCount = 0
+        await this.#nextTurn()
       }
     }
     for (const [subscription, writes] of matched)
