@@ -70,6 +70,8 @@ export class FeedHub {
   readonly #subscriptions = new RangeIndex<Subscription>()
   /** Whether the database has changes that the feeds haven't been given yet. */
   #isBehind = false
+  /** The last change that the feeds have been given. */
+  #served: Summary | null = null
   /** The writes that were passed to feeds since the hub last waited for a turn. */
   #passedCount = 0
 
@@ -90,9 +92,9 @@ export class FeedHub {
     return hub
   }
 
-  /** The cursor up to which the attached feeds have been served; null while a change is on its way to them. */
+  /** The cursor up to which the attached feeds have been served; null until the hub has served a change or caught up. */
   get progress(): { readonly index: LogIndex; readonly cursor: string } | null {
-    if (this.#isBehind) return null
+    if (this.#isBehind) return this.#served && { index: this.#served.index, cursor: cursorOf(this.#served) }
     const { summary, catalog } = this.#store
     return { index: summary.index, cursor: cursorOf(summary, catalog.infoOf(this.#database).history?.head) }
   }
@@ -144,6 +146,7 @@ export class FeedHub {
     }
     for (const [subscription, writes] of matched)
       if (!subscription.offer({ change, writes })) this.#detach(subscription, served)
+    this.#served = { index: change.index, hash: change.hash }
   }
 
   #detach(subscription: Subscription, position: LogIndex): void {

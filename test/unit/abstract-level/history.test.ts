@@ -2,8 +2,9 @@
 import { RaftError } from 'helios-raft'
 import { type LevelChange, LevelState } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ChangeReader } from '../../../src/abstract-level/client/change-reader.js'
 import { systemClock } from '../../../src/node/platform/system-clock.js'
-import { Driver, smallDriver, turn } from '../../support/level-driver.js'
+import { Driver, gate, smallDriver, turn } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 type Feed = AsyncGenerator<LevelChange<string, string>, void>
@@ -193,6 +194,32 @@ describe('feeds with a history', () => {
     for (const key of ['other', 'watched']) await db.put(key, '')
     expect([operations, await keysOf(db.changes({ key: 'watched', after: cursor }), 1)]).toEqual([[], ['watched']])
     expect(await errorOf(db.changes({ after: start }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+  })
+
+  it('a feed with progress yields a cursor although a later change is still being read', async () => {
+    const driver = await smallDriver()
+    const fire = captureTimers()
+    const db = driver.level()
+    await cursorOf(driver)
+    const feed = db.changes({ key: 'watched', progress: true })
+    const progress = next(feed)
+    await turn()
+    await db.put('other', '')
+    await turn()
+    const [{ index }, reading] = [driver, gate()]
+    const read = ChangeReader.prototype.next
+    const spy = vi.spyOn(ChangeReader.prototype, 'next').mockImplementationOnce(async function (this: ChangeReader) {
+      await reading.opened
+      return read.call(this)
+    })
+    onTestFinished(() => spy.mockRestore())
+    await db.put('watched', '')
+    await fire()
+    await turn()
+    reading.open()
+    const { cursor, ...rest } = await progress
+    expect(rest).toEqual({ index, operations: [] })
+    for (const each of [feed, db.changes({ after: cursor })]) expect(await keysOf(each, 1)).toEqual(['watched'])
   })
 
   it('a waiting feed fails once its process cannot reach a majority', async () => {
