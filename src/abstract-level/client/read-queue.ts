@@ -24,6 +24,11 @@ interface Waiter<T> {
   readonly reject: (error: unknown) => void
 }
 
+interface GetWaiter extends Waiter<Values> {
+  readonly keys: readonly string[]
+  readonly keysOnly: boolean
+}
+
 interface ViewWaiter extends Waiter<MergedView> {
   readonly open: () => MergedView
 }
@@ -32,8 +37,7 @@ class ReadGroup implements PendingRead {
   /** The group's position in the queue; later groups have higher numbers. */
   readonly number: number
   readonly done: Promise<void>
-  readonly keys: string[] = []
-  readonly gets: (Waiter<Values> & { readonly count: number })[] = []
+  readonly gets: GetWaiter[] = []
   readonly views: ViewWaiter[] = []
   /** Set if a read needs a linearizable barrier, whatever the database's consistency level. */
   isLinearizable = false
@@ -70,17 +74,18 @@ export class ReadQueue {
     this.#link = link
   }
 
-  /** Reads the keys at the database's consistency level. @throws LevelError */
-  getMany(keys: readonly string[]): Promise<Values> {
-    if (this.#link.consistency === 'local') return this.#link.store.getMany(keys)
+  /**
+   * Reads the keys at the database's consistency level.
+   * @param keysOnly - see `MergedView.getMany`
+   * @throws LevelError
+   */
+  getMany(keys: readonly string[], keysOnly: boolean): Promise<Values> {
+    if (this.#link.consistency === 'local') return this.#link.store.getMany(keys, keysOnly)
     const group = this.#group()
     return new Promise((resolve, reject) => {
-      group.gets.push({ count: keys.length, resolve, reject })
+      group.gets.push({ keys, keysOnly, resolve, reject })
       this.#lastWithGet = group
-      for (const key of keys) {
-        group.keys.push(key)
-        this.#lastOfKey.set(key, group)
-      }
+      for (const key of keys) this.#lastOfKey.set(key, group)
     })
   }
 
@@ -167,7 +172,8 @@ export class ReadQueue {
   }
 
   #end(group: ReadGroup): void {
-    for (const key of group.keys) if (this.#lastOfKey.get(key) === group) this.#lastOfKey.delete(key)
+    for (const { keys } of group.gets)
+      for (const key of keys) if (this.#lastOfKey.get(key) === group) this.#lastOfKey.delete(key)
     if (this.#lastWithView === group) this.#lastWithView = null
     if (this.#lastWithGet === group) this.#lastWithGet = null
     group.isPending = false
@@ -187,22 +193,29 @@ export class ReadQueue {
    * LevelDB call, because an extra call costs more than an extra key.
    */
   #get(group: ReadGroup): Promise<void> {
-    if (this.#passed.push(group) === 1) this.#begun = Promise.resolve().then(() => this.#read(this.#passed.splice(0)))
+    if (this.#passed.push(group) === 1) this.#begun = Promise.resolve().then(() => this.#readPassed())
     return this.#begun
   }
 
-  #read(groups: readonly ReadGroup[]): void {
+  #readPassed(): void {
+    const [values, keysOnly]: [GetWaiter[], GetWaiter[]] = [[], []]
+    for (const { gets } of this.#passed.splice(0)) for (const get of gets) (get.keysOnly ? keysOnly : values).push(get)
+    if (values.length > 0) this.#read(values, false)
+    if (keysOnly.length > 0) this.#read(keysOnly, true)
+  }
+
+  #read(gets: readonly GetWaiter[], keysOnly: boolean): void {
     const wanted: string[] = []
-    for (const { keys } of groups) for (const key of keys) wanted.push(key)
-    const running = this.#link.store.getMany(wanted).then(
+    for (const { keys } of gets) for (const key of keys) wanted.push(key)
+    const running = this.#link.store.getMany(wanted, keysOnly).then(
       (values) => {
         this.#running.delete(running)
         let at = 0
-        for (const { gets } of groups) for (const { count, resolve } of gets) resolve(values.slice(at, (at += count)))
+        for (const { keys, resolve } of gets) resolve(values.slice(at, (at += keys.length)))
       },
       (error: unknown) => {
         this.#running.delete(running)
-        for (const { gets } of groups) for (const { reject } of gets) reject(error)
+        for (const { reject } of gets) reject(error)
       },
     )
     this.#running.add(running)

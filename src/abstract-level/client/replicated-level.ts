@@ -263,12 +263,12 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected async _has(key: Buffer, options: ReadOptions): Promise<boolean> {
-    return (await this.#read([key], options))[0] !== undefined
+    return (await this.#read([key], options, true))[0] !== undefined
   }
 
   /** @internal */
   protected async _hasMany(keys: readonly Buffer[], options: ReadOptions): Promise<boolean[]> {
-    return (await this.#read(keys, options)).map((sealed) => sealed !== undefined)
+    return (await this.#read(keys, options, true)).map((sealed) => sealed !== undefined)
   }
 
   /** @internal */
@@ -360,11 +360,14 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     return [this.#space.keyOf(keys.encode(start)), this.#space.keyOf(keys.encode(end))]
   }
 
-  #read(keys: readonly Buffer[], options: ReadOptions): Promise<readonly (Value | undefined)[]> {
+  #read(keys: readonly Buffer[], options: ReadOptions, keysOnly = false): Promise<readonly (Value | undefined)[]> {
     checkOptions('a read', options, this.#link)
     const { snapshot } = options
     const source = snapshot instanceof TrackedRead ? snapshot : (this.#snapshotIn(snapshot) ?? this.#reads)
-    return source.getMany(keys.map((key) => this.#space.keyOf(key)))
+    return source.getMany(
+      keys.map((key) => this.#space.keyOf(key)),
+      keysOnly,
+    )
   }
 
   /** @param batch - the options of the whole batch */

@@ -55,12 +55,12 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     return await this.#feeds.cursorOf(await this.#pinned.ready)
   }
 
-  async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
+  async getMany(keys: readonly string[], keysOnly: boolean): Promise<readonly (Value | undefined)[]> {
     // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own reference too early in `has`
     // and `hasMany`.
     this.ref()
     try {
-      const values = await (await this.#pinned.ready).getMany(keys)
+      const values = await (await this.#pinned.ready).getMany(keys, keysOnly)
       keys.forEach((key, at) => this.#track(key, values[at]))
       return values
     } finally {
@@ -116,8 +116,8 @@ export class TrackedRead {
 
   unref(): void {}
 
-  async getMany(keys: readonly string[]): Promise<readonly (Value | undefined)[]> {
-    const values = await this.#reads.getMany(keys)
+  async getMany(keys: readonly string[], keysOnly: boolean): Promise<readonly (Value | undefined)[]> {
+    const values = await this.#reads.getMany(keys, keysOnly)
     this.conditions = [...this.conditions, ...keys.map((key, at): Pair => [key, fingerprintOf(values[at])])]
     for (const [at, value] of values.entries())
       if (value instanceof ExtendedValue) this.#expiries.set(keys[at] as string, value.record.expiry)

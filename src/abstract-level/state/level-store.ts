@@ -167,14 +167,15 @@ export class LevelStore {
   /**
    * Reads the values that the keys have at the time of the call. If the read must wait for a free file descriptor, it
    * may return later values.
+   * @param keysOnly - see `MergedView.getMany`
    * @throws LevelError
    */
-  getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
+  getMany(keys: readonly string[], keysOnly: boolean = false): Promise<(Value | undefined)[]> {
     return retryOnExhaustion(async () => {
       const opened = this.#required()
       if (hasOverlays(this.catalog, keys)) {
         const view = this.#merged()
-        return await view.getMany(keys).finally(() => view.close())
+        return await view.getMany(keys, keysOnly).finally(() => view.close())
       }
       try {
         return await lookUpMany(opened.database, opened.layers, keys)

@@ -3,11 +3,13 @@
 import { contains, isEmpty, type Range, remainder, successor, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import { type Catalog, type DatabaseInfo, type Header, type Overlay, parseRecord } from './catalog.js'
-import { assemble, type Found, find, liveRecord, readValue, type Value } from './extended-values.js'
+import { assemble, ExtendedValue, type Found, find, liveRecord, readValue, type Value } from './extended-values.js'
 import { NO_VALUE, type Sealed, type Summary } from './records.js'
 import { CATALOG } from './system-keys.js'
 import type { PageRequest } from './verified-pages.js'
 import type { View } from './view.js'
+
+const NO_BYTES = Buffer.alloc(0)
 
 export type ValueEntry = readonly [key: string, value: Value]
 
@@ -46,8 +48,10 @@ export class MergedView {
     return readValue(key, this.#catalog, (each) => this.#view.getSync(each))
   }
 
-  getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
-    return hasOverlays(this.#catalog, keys) ? this.#using(() => this.#getMany(keys)) : this.#view.getMany(keys)
+  /** @param keysOnly - returns the values of overlays empty, so that no chunks are read */
+  getMany(keys: readonly string[], keysOnly: boolean = false): Promise<(Value | undefined)[]> {
+    if (!hasOverlays(this.#catalog, keys)) return this.#view.getMany(keys)
+    return this.#using(() => this.#getMany(keys, keysOnly))
   }
 
   /** As `View.page`, for a range within one database. */
@@ -99,14 +103,15 @@ export class MergedView {
     }
   }
 
-  async #getMany(keys: readonly string[]): Promise<(Value | undefined)[]> {
+  async #getMany(keys: readonly string[], keysOnly: boolean): Promise<(Value | undefined)[]> {
     const wanted = keys.flatMap((key) => [key, ...this.#catalog.overlaysOf(key).map(({ prefix }) => prefix + key)])
     const records = new Map((await this.#view.getMany(wanted)).map((sealed, at) => [wanted[at], sealed]))
     const readChunk = async (key: string): Promise<Sealed | undefined> => (await this.#view.getMany([key]))[0]
     const values: (Value | undefined)[] = []
     for (const key of keys) {
       const found = find(key, this.#catalog, (each) => records.get(each))
-      values.push(await assembled(key, found, readChunk))
+      if (keysOnly && found !== undefined && !Buffer.isBuffer(found)) values.push(new ExtendedValue(found, NO_BYTES))
+      else values.push(await assembled(key, found, readChunk))
     }
     return values
   }

@@ -1,7 +1,9 @@
 // Writes that don't fit in one log entry: their atomicity, and that nothing of them is left behind.
 import { RaftError } from 'helios-raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
+import { CHUNKS } from '../../../src/abstract-level/state/system-keys.js'
+import { View } from '../../../src/abstract-level/state/view.js'
 import { Driver, lower, smallDriver } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
@@ -139,5 +141,23 @@ describe('large writes', () => {
       expect.stringMatching(/a key of a large write takes 2003 bytes/),
     ])
     expect(await db.keys().all()).toEqual(['small'])
+  })
+
+  it('has and hasMany read no chunk of a large value, and can be the condition of a write', async () => {
+    const driver = await smallDriver()
+    const [db, large] = [driver.level(), 'x'.repeat(5_000)]
+    await db.put('large', large)
+    await db.put('expiring', 'small', { ttlMs: 1_000 })
+    await driver.drain()
+    const snapshot = db.snapshot({ track: true })
+    const reads = vi.spyOn(View.prototype, 'getMany')
+    onTestFinished(() => reads.mockRestore())
+    const keys = ['large', 'expiring', 'missing']
+    expect(await db.hasMany(keys, { snapshot })).toEqual([true, true, false])
+    for (const each of [db, driver.level('db', { consistency: 'local' })]) expect(await each.has('large')).toBe(true)
+    expect(reads.mock.calls.flat(2).filter((key) => key.startsWith(CHUNKS))).toEqual([])
+    expect(await Promise.all([db.has('large'), db.get('large')])).toEqual([true, large])
+    await db.put('large', 'replaced', { ifUnchanged: snapshot })
+    expect(await errorOf(db.put('a', '', { ifUnchanged: snapshot }))).toMatchObject({ code: 'LEVEL_CONFLICT' })
   })
 })
