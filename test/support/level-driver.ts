@@ -1,6 +1,6 @@
 // Runs a LevelState on real LevelDB without a node, so that a test can decide when to commit, and can delay proposals
 // and read barriers.
-import { RaftError } from 'helios-raft'
+import { type CallOptions, RaftError } from 'helios-raft'
 import { LevelState, ReplicatedLevel, type ReplicatedLevelOptions } from 'helios-raft/abstract-level'
 import { onTestFinished } from 'vitest'
 import { withPrefix } from '../../src/abstract-level/keys.js'
@@ -17,7 +17,7 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
   proposals = 0
   barriers = 0
   readonly corruptions: unknown[] = []
-  beforeProposal: () => unknown = () => undefined
+  beforeProposal: (options?: CallOptions) => unknown = () => undefined
   beforeBarrier: (consistency: string) => unknown = () => undefined
   readonly state: State
   readonly folder: string
@@ -81,10 +81,10 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
       this.barriers += 1
       await this.beforeBarrier(consistency)
     }
-    const propose = async (command: { $level: Uint8Array }) => {
+    const propose = async (command: { $level: Uint8Array }, callOptions?: CallOptions) => {
       if (command.$level.length > this.commandBytes) throw new RaftError('RAFT_TOO_LARGE', 'too large')
       this.proposals += 1
-      await this.beforeProposal()
+      await this.beforeProposal(callOptions)
       return this.apply(command)
     }
     return new ReplicatedLevel<K, V>({ node: { read } as never, machine: this.state, propose }, name, options)

@@ -1,7 +1,7 @@
 // Keys with `ttlMs`.
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { describe, expect, it } from 'vitest'
-import { Driver, smallDriver } from '../../support/level-driver.js'
+import { Driver, smallDriver, turn } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 class Lister extends LevelState<'list', unknown> {
@@ -141,5 +141,19 @@ describe('keys that expire', () => {
   it.each([0, -1, Number.NaN, '5', 1e15])('ttlMs of %s is refused', async (ttlMs) => {
     const db = (await smallDriver()).level()
     expect(await errorOf(db.put('a', '1', { ttlMs } as never))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+  })
+
+  it("reads that wait for overdue keys to expire share one proposal, which has their database's timeoutMs", async () => {
+    const driver = await Driver.open()
+    driver.now = 1_000
+    await driver.tick()
+    const db = driver.level('db', { timeoutMs: 123_000 })
+    await db.put('a', '', { ttlMs: 1 })
+    driver.now = 4e12
+    const timeouts: unknown[] = []
+    driver.beforeProposal = (options) => (timeouts.push(options?.timeoutMs), turn())
+    const first = db.get('a')
+    await Promise.resolve()
+    expect([await Promise.all([first, db.get('a')]), timeouts]).toEqual([[undefined, undefined], [123_000]])
   })
 })
