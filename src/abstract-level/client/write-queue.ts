@@ -31,7 +31,9 @@ interface Write {
   readonly sizeBytes: number
   readonly conditions: readonly Pair[]
   readonly hasPuts: boolean
+  /** Whether it has an expiring key and is no upload, which checks the format itself. */
   readonly expires: boolean
+  readonly expiringCount: number
   /** Set for a write that doesn't fit in a log entry. It uploads that write. */
   run: (() => Promise<Conflicts>) | null
   /**
@@ -68,6 +70,8 @@ export class WriteQueue {
   #groupBytes = LEVEL_LIMITS.groupBytes
   /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
+  /** The expiring keys that were sent during a backlog, minus those that this queue's ticks have deleted. */
+  #unmatchedCount = 0
   #draining: Promise<void> | null = null
 
   constructor(link: Link) {
@@ -88,8 +92,20 @@ export class WriteQueue {
       const isLarge = sizeBytes > this.#link.commandBytes()
       const bytes = isLarge && isOwned ? NO_BYTES : encodeBatch(batch)
       const run = isLarge ? this.#uploader(conditions, isOwned ? writes : bytes) : null
-      const expires = !isLarge && writes.some(hasDetails)
-      this.#queued.push({ bytes, sizeBytes, conditions, hasPuts: hasPuts(batch), expires, run, after, resolve, reject })
+      const expiringCount = writes.reduce((count, [, , details]) => (details === undefined ? count : count + 1), 0)
+      const expires = !isLarge && expiringCount > 0
+      this.#queued.push({
+        bytes,
+        sizeBytes,
+        conditions,
+        hasPuts: hasPuts(batch),
+        expires,
+        expiringCount,
+        run,
+        after,
+        resolve,
+        reject,
+      })
       this.#queuedBytes += WRITE_OVERHEAD_BYTES + sizeBytes
       this.#draining ??= this.#drain()
     })
@@ -137,6 +153,7 @@ export class WriteQueue {
     const first = group[0] as Write
     try {
       if (first.expires) await this.#requireFormat('LEVEL_NOT_SUPPORTED')
+      if (group.some(({ expiringCount }) => expiringCount > 0)) await this.#keepUpWithExpiry(group)
       this.#settle(group, await (first.run?.() ?? this.#link.propose(commandOf(group))))
       if (first.hasPuts) this.#separatesPuts = false
     } catch (error) {
@@ -150,6 +167,18 @@ export class WriteQueue {
       // size.
       else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
     }
+  }
+
+  /**
+   * While expired keys wait to be deleted, deletes as many as the group adds. A log entry can add many more keys than a
+   * tick deletes, so a steady writer would otherwise fill the disk with expired keys.
+   */
+  async #keepUpWithExpiry(group: readonly Write[]): Promise<void> {
+    const { store } = this.#link
+    const hasBacklog = (): boolean => store.catalog.nextExpiry <= (store.catalog.header?.now ?? 0)
+    let count = group.reduce((sum, { expiringCount }) => sum + expiringCount, this.#unmatchedCount)
+    for (; count >= LEVEL_LIMITS.stepKeys && hasBacklog(); count -= LEVEL_LIMITS.stepKeys) await this.#link.tick()
+    this.#unmatchedCount = hasBacklog() ? count : 0
   }
 
   /** @param writes - pairs that never change, or an encoded batch */
@@ -212,10 +241,6 @@ function commandOf(group: readonly Write[]): WriteCommand {
     group.map(({ bytes }) => bytes),
     action,
   )
-}
-
-function hasDetails([, , details]: Pair): boolean {
-  return details !== undefined
 }
 
 /**

@@ -156,4 +156,26 @@ describe('keys that expire', () => {
     await Promise.resolve()
     expect([await Promise.all([first, db.get('a')]), timeouts]).toEqual([[undefined, undefined], [123_000]])
   })
+
+  it.each([1, 9])('a steady writer of %i expiring keys at a time deletes expired ones as fast', async (size) => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    for (let round = 0; round < 20; round += 1, driver.now += 10)
+      await db.batch(
+        Array.from({ length: size }, (_, at) => ({ type: 'put', key: `${round}/${at}`, value: '', ttlMs: 1 })),
+      )
+    const storedCount = (await driver.systemKeys()).filter((table) => table === 'e').length
+    expect(storedCount).toBeLessThanOrEqual(3 * size + 3)
+  })
+
+  it('a write of one expiring key does not wait for a backlog of expired keys to be deleted', async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    await db.batch([...'abcdefghi'].map((key) => ({ type: 'put', key, value: '', ttlMs: 1 })))
+    driver.now += 10
+    await driver.tick()
+    const { proposals } = driver
+    await db.put('lease', '', { ttlMs: 1_000 })
+    expect(driver.proposals).toBe(proposals + 1)
+  })
 })
