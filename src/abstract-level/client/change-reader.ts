@@ -58,9 +58,11 @@ export class ChangeReader {
 
   /** Returns the next change. Call it right after `isAtHead` has returned false. @throws LevelError */
   async next(): Promise<StoredChange> {
-    const { changes } = this.#store
+    const { changes, catalog } = this.#store
     const isRecent = this.position >= changes.floor.index
     const recent = isRecent ? changes.firstAfter(this.position, this.#database) : undefined
+    const floor = catalog.infoOf(this.#database).history?.floor ?? Number.POSITIVE_INFINITY
+    if (recent?.bytes === null && recent.index <= floor) throw new Gap(unrecordedText(recent.index))
     const change =
       recent === undefined || recent.bytes === null
         ? await this.#nextInHistory()
@@ -141,4 +143,9 @@ export function checkCursor(store: LevelStore, database: string, { position, anc
   }
   const origin = 'it is from another cluster, state or database, or from before a backup was restored'
   throw new Gap(`no change has the cursor ${cursorOf(position, anchor)}, so ${origin}`)
+}
+
+function unrecordedText(index: LogIndex): string {
+  const problem = `the large write at index ${index} is not in the database's history, which began later or is too short`
+  return `${problem} (the option retentionBytes starts it with the database, and sets its size)`
 }

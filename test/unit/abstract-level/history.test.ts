@@ -169,6 +169,19 @@ describe('feeds with a history', () => {
     expect((await change!).operations).toEqual([{ type: 'put', key: 'big', value: 'x'.repeat(5_000) }])
   })
 
+  it('a feed yields the changes before a large write that no history has, and then a gap that names the remedy', async () => {
+    const driver = await smallDriver()
+    const db = driver.level('db', { retentionBytes: 0 })
+    const feed = db.changes()
+    await db.put('small', '')
+    await db.put('big', 'x'.repeat(5_000))
+    expect((await next(feed)).operations).toMatchObject([{ key: 'small' }])
+    expect(await errorOf(feed.next())).toMatchObject({
+      code: 'LEVEL_FEED_GAP',
+      message: expect.stringMatching(/large write.*retentionBytes/),
+    })
+  })
+
   it('a feed whose reader stalls loses nothing', async () => {
     const driver = await smallDriver(new LevelState({ feedBytes: 1_000 }))
     driver.commandBytes = 2 ** 20
