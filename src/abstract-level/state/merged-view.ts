@@ -1,11 +1,20 @@
 // A point-in-time view as an application sees it: the overlays of a database over its ordinary records, without the keys
 // that have expired, and with chunked values put together. A database without overlays is read directly.
-import { contains, isEmpty, type Range, remainder, successor, through } from '../keys.js'
+import { contains, isEmpty, type Range, remainder, successor, through, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import { type Catalog, type DatabaseInfo, type Header, type Overlay, parseRecord } from './catalog.js'
-import { assemble, ExtendedValue, type Found, find, liveRecord, readValue, type Value } from './extended-values.js'
+import {
+  assemble,
+  ExtendedValue,
+  type Found,
+  find,
+  isChunks,
+  liveRecord,
+  readValue,
+  type Value,
+} from './extended-values.js'
 import { NO_VALUE, type Sealed, type Summary } from './records.js'
-import { CATALOG } from './system-keys.js'
+import { CATALOG, CHUNKS } from './system-keys.js'
 import type { PageRequest } from './verified-pages.js'
 import type { View } from './view.js'
 
@@ -131,14 +140,20 @@ export class MergedView {
       }
     }
     const keys = [...merged.keys()].filter((key) => contains(range, key)).sort()
-    // A view that was opened for a scan can read only pages.
-    const readChunk = async (gte: string): Promise<Sealed | undefined> =>
-      (await this.#view.page({ gte, lt: successor(gte), reverse }, 1)).entries[0]?.[1]
+    const aheadCount = Math.min(count, keys.filter((key) => hasOneChunk(merged.get(key))).length)
+    let chunks = new Map<string, Sealed>()
+    // A view that was opened for a scan can read only pages. One page serves many values that have a single chunk.
+    const readChunk = async (key: string, found: Found): Promise<Sealed | undefined> => {
+      if (chunks.has(key)) return chunks.get(key)
+      const ahead = { ...withPrefix(CHUNKS), ...(reverse ? { lt: successor(key) } : { gte: key }), reverse }
+      chunks = new Map((await this.#view.page(ahead, hasOneChunk(found) ? aheadCount : 1)).entries)
+      return chunks.get(key)
+    }
     const entries: ValueEntry[] = []
     let sizeBytes = 0
     for (const key of reverse ? keys.reverse() : keys) {
       const found = merged.get(key)
-      const value = keysOnly === true ? found && NO_VALUE : await assembled(key, found, readChunk)
+      const value = keysOnly === true ? found && NO_VALUE : await assembled(key, found, (at) => readChunk(at, found))
       if (value === undefined) continue
       entries.push([key, value])
       sizeBytes += value.length
@@ -150,6 +165,11 @@ export class MergedView {
 
 export function hasOverlays(catalog: Catalog, keys: readonly string[]): boolean {
   return !catalog.isPlain && keys.some((key) => catalog.overlaysOf(key).length > 0)
+}
+
+function hasOneChunk(found: Found): boolean {
+  if (found === undefined || Buffer.isBuffer(found)) return false
+  return isChunks(found.content) && found.content.sizeBytes === found.content.chunkBytes
 }
 
 function within(prefix: string, { gte, lt, reverse }: Range): Range {

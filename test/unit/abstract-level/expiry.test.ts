@@ -1,6 +1,7 @@
 // Keys with `ttlMs`.
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { View } from '../../../src/abstract-level/state/view.js'
 import { Driver, smallDriver, turn } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
@@ -177,5 +178,20 @@ describe('keys that expire', () => {
     const { proposals } = driver
     await db.put('lease', '', { ttlMs: 1_000 })
     expect(driver.proposals).toBe(proposals + 1)
+  })
+
+  it.each([false, true])('a range (reverse: %s) reads the chunks of many expiring values together', async (reverse) => {
+    const driver = await Driver.open()
+    await driver.tick()
+    const db = driver.level()
+    // The chunks of keys that are prefixes of each other are in another order than the keys.
+    const keys = ['a', 'a ', 'a0', ...'bcdefghijklmnopqrstuvwxyz']
+    const entries = keys.map((key) => [key, key.padEnd(17_000, key)] as const)
+    for (const [key, value] of entries) await db.put(key, value, { ttlMs: 1_000 })
+    await driver.commit()
+    const pages = vi.spyOn(View.prototype, 'page')
+    onTestFinished(() => pages.mockRestore())
+    expect(await db.iterator({ reverse }).all()).toEqual(reverse ? entries.toReversed() : entries)
+    expect(pages.mock.calls.length).toBeLessThan(keys.length / 2)
   })
 })
