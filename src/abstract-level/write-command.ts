@@ -55,8 +55,11 @@ export type Action =
    * from one position to the next.
    */
   | { readonly type: 'backfill'; readonly database: string; readonly positions: readonly Position[] }
-  /** Does one step of the work that is due. Returns whether more is due. */
-  | { readonly type: 'tick' }
+  /**
+   * Does one step of the work that is due, and returns whether it could do more. Merging an upload's values takes disk
+   * space, so only a tick with `merges` does that.
+   */
+  | { readonly type: 'tick'; readonly merges?: boolean }
 
 export interface DecodedCommand {
   readonly format: 1 | 2
@@ -82,6 +85,10 @@ const ACTIONS: readonly Action['type'][] = ['write', 'stage', 'commit', 'abort',
 
 export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)
+}
+
+export function tickCommand(merges = false): WriteCommand {
+  return writeCommand([], { type: 'tick', merges })
 }
 
 export function hasPuts({ writes }: Batch): boolean {

@@ -6,7 +6,7 @@ import { onTestFinished } from 'vitest'
 import { withPrefix } from '../../src/abstract-level/keys.js'
 import { LEVEL_LIMITS } from '../../src/abstract-level/limits.js'
 import { storeOfState } from '../../src/abstract-level/state/level-state.js'
-import { writeCommand } from '../../src/abstract-level/write-command.js'
+import { tickCommand } from '../../src/abstract-level/write-command.js'
 import { tempDirectory } from './temp-directory.js'
 
 export class Driver<State extends LevelState<any, any> = LevelState> {
@@ -48,8 +48,8 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
   }
 
   /** Applies one step of the work that is due, and moves the state to format 2. Resolves with whether more is due. */
-  async tick(): Promise<boolean> {
-    return (await this.apply(writeCommand([], { type: 'tick' }))) as boolean
+  async tick(merges = true): Promise<boolean> {
+    return (await this.apply(tickCommand(merges))) as boolean
   }
 
   async drain(): Promise<void> {

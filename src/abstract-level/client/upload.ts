@@ -3,7 +3,15 @@ import { ignore } from '../../node/platform/promises.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import { type Conflicts, encodeBatch, type Pair, sizeOfBatch, sizeOfPair, writeCommand } from '../write-command.js'
+import {
+  type Conflicts,
+  encodeBatch,
+  type Pair,
+  sizeOfBatch,
+  sizeOfPair,
+  tickCommand,
+  writeCommand,
+} from '../write-command.js'
 import type { Link } from './link.js'
 
 /** An upload is lost if its writer pauses, or if a history begins meanwhile. It is sent this many times at most. */
@@ -74,7 +82,7 @@ async function mergeEarlier(link: Link): Promise<void> {
   const pending = (): number[] =>
     (link.store.catalog.header?.uploads ?? []).flatMap(({ id, stage }) => (stage === 'open' ? [] : id))
   const earlier = pending()
-  while (pending().some((id) => earlier.includes(id))) await link.tick()
+  while (pending().some((id) => earlier.includes(id))) await link.propose(tickCommand(link.store.catalog.isMerging))
 }
 
 /** Splits writes into parts of bounded size. A value that doesn't fit in one is sent in fragments of equal size. */

@@ -12,6 +12,7 @@ import {
   advanceUploads,
   commitUpload,
   newUpload,
+  nextUpload,
   openUpload,
   stagePart,
 } from './uploads.js'
@@ -43,7 +44,7 @@ export function applyWrite({ format, action, batches }: DecodedCommand, draft: D
       backfill(draft, action.database, action.positions, batches)
       return null
     case 'tick':
-      return tick(draft)
+      return tick(draft, action.merges === true)
   }
 }
 
@@ -84,13 +85,14 @@ function commit(draft: Draft, action: Extract<Action, { type: 'commit' }>, batch
   return failed === -1 ? [] : [[0, failed]]
 }
 
-async function tick(draft: Draft): Promise<boolean> {
+async function tick(draft: Draft, merges: boolean): Promise<boolean> {
   draft.updateHeader({ tickedAt: draft.timestamp })
-  await advanceUploads(draft)
+  await advanceUploads(draft, merges)
   await expireKeys(draft)
   for (const database of draft.header.trimming.slice(0, 1)) {
     const { history } = draft.catalog.infoOf(database)
     if (history !== null) trim(draft, database, history, LEVEL_LIMITS.stepKeys)
   }
-  return draft.catalog.nextDue <= draft.timestamp
+  const { catalog, header, timestamp } = draft
+  return nextUpload(draft, merges) !== undefined || catalog.nextExpiry <= timestamp || header.trimming.length > 0
 }

@@ -19,6 +19,7 @@ export interface Upload {
   readonly partCount: number
   readonly sizeBytes: number
   readonly hash: number
+  readonly hasPuts: boolean
   readonly hasChunks: boolean
   /** Whether its parts are kept for the database's history. */
   readonly isRecorded: boolean
@@ -120,6 +121,11 @@ export class Catalog {
     for (const { stage, at } of this.header.uploads)
       due = Math.min(due, stage === 'open' ? at + LEVEL_LIMITS.uploadIdleMs : at)
     return due
+  }
+
+  /** Whether an upload waits to be merged. */
+  get isMerging(): boolean {
+    return this.header?.uploads.some(({ stage }) => stage === 'committed') === true
   }
 
   infoOf(database: string): DatabaseInfo {

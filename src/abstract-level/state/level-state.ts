@@ -162,8 +162,9 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   /** The node calls this while the disks are short of space. Subclasses implement `commandAddsData` instead. */
   addsData(command: Command): boolean {
-    if (isWriteCommand(command)) return decodeCommand(command).batches.some(hasPuts)
-    return this.commandAddsData?.(command) !== false
+    if (!isWriteCommand(command)) return this.commandAddsData?.(command) !== false
+    const { action, batches } = decodeCommand(command)
+    return action.type === 'tick' ? action.merges === true : batches.some(hasPuts)
   }
 
   /** Returns a hash of all writes so far, which the node uses to compare replicas. */

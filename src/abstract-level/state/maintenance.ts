@@ -2,6 +2,7 @@
 // delete expired keys and trim histories. The leader does so at once. Another member steps in after a delay, because the
 // leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
+import { isRaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
@@ -10,7 +11,7 @@ import { ignore } from '../../node/platform/promises.js'
 import { systemClock } from '../../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
-import { isWriteCommand, writeCommand } from '../write-command.js'
+import { isWriteCommand, tickCommand } from '../write-command.js'
 import type { LevelStore } from './level-store.js'
 
 /** How long due work may wait before followers propose ticks, and before reads wait for one. */
@@ -32,7 +33,6 @@ export class Maintenance {
   #pause: Timer | null = null
   /** Whether a tick has succeeded since the store was opened or restored. Until then, its log time may be far behind. */
   #hasTicked = false
-  #ticking: Promise<boolean> | null = null
   #upgrading: Promise<readonly NodeId[]> | null = null
 
   private constructor(store: LevelStore, host: StateHost) {
@@ -70,19 +70,16 @@ export class Maintenance {
     return await this.#upgrading
   }
 
-  /** Proposes a tick, or joins the one in flight. Resolves with whether more work is due. @throws RaftError */
-  tick(): Promise<boolean> {
-    this.#ticking ??= (this.#host.propose(writeCommand([], { type: 'tick' }) as never) as Promise<boolean>).finally(
-      () => (this.#ticking = null),
-    )
-    return this.#ticking
+  /** Resolves with whether another such tick has work to do. @throws RaftError */
+  #tick(merges = false): Promise<boolean> {
+    return this.#host.propose(tickCommand(merges) as never) as Promise<boolean>
   }
 
   async #upgrade(): Promise<readonly NodeId[]> {
     const members = (await layerAccess.get(this.#node)?.formatPoll()?.membersBehind()) ?? [this.#node.id]
     if (this.#store.catalog.header !== null) return []
     const behind = [...members, ...(this.#host.restarting?.() ?? [])]
-    if (behind.length === 0) await this.tick()
+    if (behind.length === 0) await this.#tick()
     return behind
   }
 
@@ -122,20 +119,27 @@ export class Maintenance {
     await new Promise<void>((resolve) => (this.#pause = this.#clock.schedule(this.#clock.now() + RETRY_MS, resolve)))
   }
 
-  /** Resolves with false if members hold the format back. @throws RaftError */
+  /** Resolves with false if members hold the format back, or the disks lack space. @throws RaftError */
   async #tryWork(): Promise<boolean> {
     if (this.#store.catalog.header === null) return (await this.upgrade()).length === 0
-    while (await this.tick());
+    let hasSpace = true
+    for (let isMore = true; isMore; ) {
+      isMore = await this.#tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
+        // The upload stays readable as an overlay, and the other work frees space.
+        if (!hasSpace || !isRaftError(error, 'RAFT_NO_SPACE')) throw error
+        hasSpace = false
+        return true
+      })
+    }
     this.#hasTicked = true
-    return true
+    return hasSpace
   }
 }
 
 /** Whether a state's `beforePropose`, which a subclass may override, lets a tick through. */
 export function passesWrites(machine: Pick<StateMachine<never, unknown>, 'beforePropose' | 'version'>): boolean {
   try {
-    const tick = writeCommand([], { type: 'tick' }) as never
-    return isWriteCommand(machine.beforePropose?.(tick, { version: machine.version ?? 1 }))
+    return isWriteCommand(machine.beforePropose?.(tickCommand() as never, { version: machine.version ?? 1 }))
   } catch {
     return false
   }

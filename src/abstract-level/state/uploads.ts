@@ -4,7 +4,7 @@
 import { crc32 } from 'node:zlib'
 import { databaseOf, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
-import { encodeBatch, type Pair } from '../write-command.js'
+import { encodeBatch, hasPuts, type Pair } from '../write-command.js'
 import type { Upload } from './catalog.js'
 import type { Draft } from './draft.js'
 import { decodeRecord, encodeRecord, isChunks } from './extended-values.js'
@@ -21,7 +21,7 @@ export function openUpload(draft: Draft, { id, offset }: { id: number; offset?: 
 export function newUpload(draft: Draft, key: string): Upload {
   const database = databaseOf(key)
   const isRecorded = draft.catalog.infoOf(database).history !== null
-  const counts = { partCount: 0, sizeBytes: 0, hash: 0, hasChunks: false }
+  const counts = { partCount: 0, sizeBytes: 0, hash: 0, hasPuts: false, hasChunks: false }
   return { id: draft.index, database, stage: 'open', at: draft.timestamp, ...counts, isRecorded, firstKey: '' }
 }
 
@@ -41,10 +41,11 @@ export function stagePart(draft: Draft, upload: Upload, writes: readonly Pair[])
     hasChunks ||= isChunks(record.content)
     draft.set(overlay.prefix + key, encodeRecord(record))
   }
-  const part = encodeBatch({ conditions: [], writes })
+  const batch = { conditions: [], writes }
+  const part = encodeBatch(batch)
   if (upload.isRecorded) draft.set(partKey(id, partCount), part)
   const counts = { partCount: partCount + 1, sizeBytes: upload.sizeBytes + part.length, hash: crc32(part, upload.hash) }
-  moveToEnd(draft, { ...upload, ...counts, hasChunks, at: draft.timestamp })
+  moveToEnd(draft, { ...upload, ...counts, hasPuts: upload.hasPuts || hasPuts(batch), hasChunks, at: draft.timestamp })
 }
 
 export function commitUpload(draft: Draft, upload: Upload): void {
@@ -66,11 +67,19 @@ export function abortMismatched(draft: Draft, database: string): void {
       abortUpload(draft, upload)
 }
 
-/** Aborts the uploads whose writer has fallen silent, then does one step for the oldest upload that has ended. */
-export async function advanceUploads(draft: Draft): Promise<void> {
+/** Returns the upload that a tick works on. Committed ones are merged in order. @param merges - as in `Action` */
+export function nextUpload({ header: { uploads } }: Draft, merges: boolean): Upload | undefined {
+  const committed = uploads.find(({ stage }) => stage === 'committed')
+  return (
+    uploads.find(({ stage }) => stage === 'aborted') ?? (merges || committed?.hasPuts === false ? committed : undefined)
+  )
+}
+
+/** Aborts the uploads whose writer has fallen silent, then does one step for an upload that has ended. */
+export async function advanceUploads(draft: Draft, merges: boolean): Promise<void> {
   for (const upload of draft.header.uploads)
     if (upload.stage === 'open' && upload.at + LEVEL_LIMITS.uploadIdleMs <= draft.timestamp) abortUpload(draft, upload)
-  const upload = draft.header.uploads.find(({ stage }) => stage !== 'open')
+  const upload = nextUpload(draft, merges)
   if (upload === undefined) return
   const prefix = stagedTable(upload.id)
   const { entries, isAll } = await draft.readStep({ ...withPrefix(prefix), gte: prefix + upload.firstKey })

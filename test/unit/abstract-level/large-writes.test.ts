@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LEVEL_LIMITS } from '../../../src/abstract-level/limits.js'
 import { CHUNKS } from '../../../src/abstract-level/state/system-keys.js'
 import { View } from '../../../src/abstract-level/state/view.js'
+import { tickCommand } from '../../../src/abstract-level/write-command.js'
 import { Driver, lower, smallDriver } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
@@ -128,6 +129,17 @@ describe('large writes', () => {
     const [error] = await Promise.all([errorOf(db.batch(rows(20))), db.del('other')])
     await driver.drain()
     expect([error.code, await driver.systemKeys()]).toEqual(['LEVEL_NO_SPACE', []])
+  })
+
+  it('only a tick that counts as adding data merges values, and other ticks still expire keys', async () => {
+    const driver = await smallDriver()
+    const db = driver.level()
+    await db.put('expiring', '', { ttlMs: 1 })
+    await db.batch(rows(12))
+    driver.now += 1
+    while (await driver.tick(false));
+    expect([await driver.systemKeys(), (await db.keys().all()).length]).toEqual([Array(12).fill('s'), 12])
+    expect([true, false].map((merges) => driver.state.addsData(tickCommand(merges)))).toEqual([true, false])
   })
 
   it('a write above the limit, or with a key that fills a part, is refused without affecting others', async () => {
