@@ -72,7 +72,7 @@ export class DiskStates implements DiskOwner {
 
   /** Total size of what the states have buffered since startup, beyond the commands themselves, in bytes. */
   get bufferedBytes(): number {
-    let sum = this.resultBytes
+    let sum = 0
     for (const state of this.#all) sum += state.bufferedBytes
     return sum
   }

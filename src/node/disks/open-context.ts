@@ -20,6 +20,6 @@ export interface NodeOpenContext extends StateOpenContext {
   readonly declareCommands?: ((hasCommands: boolean) => () => void) | undefined
   /** Called by a state at the start of each `apply`, so that the node notices a call from another part. */
   readonly reportApply?: () => void
-  /** Reports that a command has buffered far more than its own size, so that the node commits in time. */
+  /** Reports that a command has buffered far more than its own size, so that the node commits in time and keeps its disk reserve. */
   readonly reportBuffered?: (sizeBytes: number) => void
 }

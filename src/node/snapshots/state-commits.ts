@@ -44,6 +44,8 @@ export class StateCommits {
   #round: { readonly beganAt: number; isReported: boolean } | null = null
   #lastCommitMs = 0
   #resultBytesAtSnapshot = 0
+  /** The states' `bufferedBytes` that were counted against the free space. */
+  #recordedBytes = 0
   #closing: Promise<void> | null = null
 
   constructor(runtime: NodeRuntime, log: Applied, disks: DiskStates) {
@@ -91,7 +93,10 @@ export class StateCommits {
   /** Begins a commit if one is due. Called between two applies; the next apply waits for the promise, unless it is null. */
   betweenApplies(): Promise<void> | null {
     const { state, rules } = this.#runtime
-    const { committing, isDirty } = this.#disks
+    const { committing, isDirty, bufferedBytes } = this.#disks
+    // The log doesn't show these writes, so they could otherwise outrun the measurements of the free space.
+    this.#runtime.diskSpace.recordWrite(bufferedBytes - this.#recordedBytes)
+    this.#recordedBytes = bufferedBytes
     if (!isDirty) {
       this.#markClean()
       return null
@@ -137,7 +142,12 @@ export class StateCommits {
 
   /** Size of the entries applied since startup, plus their results, which stay in memory until a commit. */
   get #appliedBytes(): number {
-    return this.#log.appliedBytes + this.#log.appliedIndex * ENTRY_COST_BYTES + this.#disks.bufferedBytes
+    return (
+      this.#log.appliedBytes +
+      this.#log.appliedIndex * ENTRY_COST_BYTES +
+      this.#disks.resultBytes +
+      this.#disks.bufferedBytes
+    )
   }
 
   #markClean(): void {

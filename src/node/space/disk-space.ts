@@ -78,7 +78,7 @@ export class DiskSpace {
     return this.aboveFloorBytes <= 0
   }
 
-  /** Payload of all entries appended since startup, in bytes. */
+  /** Payload of all entries appended since startup, and what the states on disk wrote beyond that, in bytes. */
   get writtenBytes(): number {
     return this.#writtenBytes
   }
