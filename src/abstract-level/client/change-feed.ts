@@ -101,16 +101,27 @@ class Feed<K, V> {
 
   /** A cursor from another node may be ahead of this one, which must then catch up before it can check the cursor. */
   async #checkStart(): Promise<void> {
-    const { after, signals } = this.#options
+    const { after } = this.#options
     const { store } = this.#link
-    if (after.position.index > store.summary.index)
-      await withAnySignal(signals, (signal) => unlessAborted(this.#link.barrier('linearizable'), signal))
+    if (after.position.index > store.summary.index || this.#lacksChangesAfter(after.position.index))
+      await this.#catchUpWithCluster()
     checkCursor(store, this.#database, after)
+  }
+
+  /** This is a gap only once the node has caught up, because a later entry may extend the history backwards. */
+  #lacksChangesAfter(index: LogIndex): boolean {
+    const { changes, catalog } = this.#link.store
+    return index < changes.floor.index && index < (catalog.infoOf(this.#database).history?.floor ?? Infinity)
+  }
+
+  #catchUpWithCluster(): Promise<void> {
+    return withAnySignal(this.#options.signals, (signal) => unlessAborted(this.#link.barrier('linearizable'), signal))
   }
 
   async *#catchUpAndFollow(): AsyncGenerator<LevelChange<K, V>, void> {
     const reader = new ChangeReader(this.#link.store, this.#database, this.#position)
     while (!reader.isAtHead()) {
+      if (this.#lacksChangesAfter(reader.position)) await this.#catchUpWithCluster()
       const matches: Match[] = []
       try {
         await this.#shared.catchUps.run(() => this.#readPage(reader, matches))

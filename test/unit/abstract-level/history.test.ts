@@ -1,4 +1,5 @@
 // Change feeds on a state in format 2: ranges, the history on disk, progress, and a process that is cut off.
+import { Readable } from 'node:stream'
 import { RaftError } from 'helios-raft'
 import { type LevelChange, LevelState } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -96,6 +97,27 @@ describe('feeds with a history', () => {
       ['b'],
     ])
   })
+
+  it.each(['before', 'after'])(
+    'a feed opened %s a snapshot that lacks the start of its history catches up instead of reporting a gap',
+    async (when) => {
+      const [leader, follower] = [await smallDriver(), await Driver.open()]
+      const db = leader.level()
+      await db.open()
+      const snapshot = db.snapshot()
+      await turn()
+      await leader.level().put('a', '')
+      const early = []
+      for await (const chunk of leader.state.snapshot()) early.push(chunk)
+      const after = await snapshot.cursor()
+      const open = () => keysOf(follower.level().changes({ after }), 1)
+      const waiting = when === 'before' ? open() : undefined
+      await turn()
+      follower.beforeBarrier = () => ((follower.beforeBarrier = () => undefined), follower.restoreFrom(leader))
+      await follower.state.restore(Readable.from(early))
+      expect(await (waiting ?? open())).toEqual(['a'])
+    },
+  )
 
   it('a waiting feed continues through a snapshot that its node installs', async () => {
     const [leader, follower] = [await smallDriver(), await Driver.open()]
