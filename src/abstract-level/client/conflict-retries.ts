@@ -1,10 +1,8 @@
 // Retries a read-modify-write until it has no conflict. Retries that conflicted on the same key run one after another:
 // if they ran concurrently, only one could succeed in each round, and n callers would need n² attempts.
-import { after, monotonicNow } from '../../timers.js'
+import type { Clock } from '../../interfaces/clock.js'
 import { LevelError } from '../errors.js'
 import { Conflict } from './write-queue.js'
-
-const MAX_TIMER_MS = 2 ** 31 - 1
 
 /** The retries that conflicted on one key. */
 interface Line {
@@ -15,10 +13,12 @@ interface Line {
 }
 
 export class ConflictRetries {
+  readonly #clock: Clock
   readonly #timeoutMs: number
   readonly #lines = new Map<string, Line>()
 
-  constructor(timeoutMs: number) {
+  constructor(clock: Clock, timeoutMs: number) {
+    this.#clock = clock
     this.#timeoutMs = timeoutMs
   }
 
@@ -30,15 +30,15 @@ export class ConflictRetries {
    */
   async run(attempt: () => Promise<Conflict | null>): Promise<void> {
     let conflict = await attempt()
-    let deadline = monotonicNow() + this.#timeoutMs
+    let deadline = this.#clock.now() + this.#timeoutMs
     for (let count = 1; conflict !== null; count += 1) {
       const { line, previous, end } = this.#queueFor(Conflict.keyOf(conflict))
       try {
-        deadline = await awaitTurn(line, previous, deadline)
-        const startMs = monotonicNow()
+        deadline = await awaitTurn(this.#clock, line, previous, deadline)
+        const startMs = this.#clock.now()
         if (startMs >= deadline) throw this.#contentionError(count, conflict)
         conflict = await attempt()
-        if (conflict === null) line.successMs += monotonicNow() - startMs
+        if (conflict === null) line.successMs += this.#clock.now() - startMs
       } finally {
         end()
       }
@@ -67,11 +67,11 @@ export class ConflictRetries {
   }
 }
 
-/** Resolves when `promise` does, or after `delayMs` if that is sooner. `promise` must not reject. */
-export function within(delayMs: number, promise: Promise<unknown>): Promise<void> {
+/** Resolves when `promise` does, or at `deadline` if that is sooner. `promise` must not reject. */
+export function until(clock: Clock, deadline: number, promise: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
-    const cancel = after(Math.min(Math.max(0, delayMs), MAX_TIMER_MS), resolve)
-    void promise.then(cancel).then(resolve)
+    const timer = deadline === Number.POSITIVE_INFINITY ? null : clock.schedule(deadline, resolve)
+    void promise.then(() => timer?.cancel()).then(resolve)
   })
 }
 
@@ -79,10 +79,10 @@ export function within(delayMs: number, promise: Promise<unknown>): Promise<void
  * Waits for the previous retry, and returns the deadline, postponed by the retries that succeeded in the meantime. The
  * wait ends at that deadline, because an earlier retry may hang.
  */
-async function awaitTurn(line: Line, previous: Promise<void>, deadline: number): Promise<number> {
+async function awaitTurn(clock: Clock, line: Line, previous: Promise<void>, deadline: number): Promise<number> {
   const base = deadline - line.successMs
   let hasTurn = false
   const turn = previous.then(() => (hasTurn = true))
-  while (!hasTurn && monotonicNow() < base + line.successMs) await within(base + line.successMs - monotonicNow(), turn)
+  while (!hasTurn && clock.now() < base + line.successMs) await until(clock, base + line.successMs, turn)
   return base + line.successMs
 }

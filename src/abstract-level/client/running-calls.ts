@@ -1,7 +1,7 @@
 // Makes `close` wait for the running calls of `update` and `transact`. They can't be abstract-level resources, because
 // those are closed only when the database already refuses the reads and writes that the calls still have to make.
 import type { AbstractOpenOptions } from 'abstract-level'
-import { within } from './conflict-retries.js'
+import { until } from './conflict-retries.js'
 import type { Link } from './link.js'
 import { checkOptions } from './misplaced-options.js'
 
@@ -32,11 +32,12 @@ export class RunningCalls {
    * nested in those. The wait ends after the timeout, because a call's function may hang, or itself await `close`.
    */
   close(level: Level, close: () => Promise<void>): Promise<void> {
+    const { clock, timeoutMs } = this.#link
     const calls = [...this.#calls].filter(([, each]) => isPartOf(each, level)).map(([call]) => call)
     return this.#inOrder(
       level,
       close,
-      calls.length === 0 ? null : within(this.#link.timeoutMs, Promise.allSettled(calls)),
+      calls.length === 0 ? null : until(clock, clock.now() + timeoutMs, Promise.allSettled(calls)),
     )
   }
 

@@ -32,7 +32,7 @@ export class Transactions {
     this.running = new RunningCalls(link)
     this.#link = link
     this.#reads = reads
-    this.#retries = new ConflictRetries(link.timeoutMs)
+    this.#retries = new ConflictRetries(link.clock, link.timeoutMs)
   }
 
   /** Implements `update`. One key needs no snapshot, so the limits on open snapshots don't apply. */
