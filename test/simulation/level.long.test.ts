@@ -15,7 +15,12 @@ describe('the level profile', () => {
       'level.crash.switch.lost',
       'level.iterator.spansRestore',
       'level.undoSaved',
-      'level.feed.gap.reset',
+      'level.upload.committed.restart',
+      'level.upload.abandoned',
+      'level.expiry.deleted',
+      'level.transact.retried',
+      'level.feed.fromHistory',
+      'level.feed.gap.evicted',
     ]
     for (let seed = 1n; missing.length > 0 && seed <= MAX_SEED; seed++) {
       const { violation, coverage } = await runSeed(seed, { profile })
@@ -34,6 +39,10 @@ describe('the level profile', () => {
     ['level-read-without-barrier', 'linearizability'],
     ['level-write-sent-again', 'call-count'],
     ['level-feed-hides-gap', 'watch-complete'],
+    ['level-merge-lost', 'read-value'],
+    ['level-expiries-lost', 'same-results'],
+    ['level-history-too-short', 'watch-complete'],
+    ['level-large-transaction-unchecked', 'same-results'],
   ])('the level profile detects the seeded bug %s with the check %s', async (bug, check) => {
     const found = new Set<string | null>()
     for (let seed = 1n; !found.has(check) && seed <= MAX_SEED; seed++)

@@ -109,6 +109,10 @@ export type Check =
   | 'copy-is-replaced'
   /** A LevelState keeps a view or a replaced database open that no reader uses. */
   | 'views-closed'
+  /** A key of a LevelState was deleted before its time, or not deleted after it. */
+  | 'expires-on-time'
+  /** A LevelState with no work left stores an upload, chunk, expiry or change that nothing needs. */
+  | 'nothing-left'
   // Checks on how a node handles stalls, leadership and commit announcements
   | 'stood-still'
   | 'sent-as-leader'

@@ -33,6 +33,22 @@ export const LEVEL_BUGS: BugTable = {
   }),
   'level-feed-hides-gap': bug('gapHidden', {
     hazard: 'H51',
-    description: 'a change feed continues after a restore without reporting a gap',
+    description: 'after a restart or restore, a change feed takes the changes in memory for all changes',
+  }),
+  'level-merge-lost': bug('mergeLost', {
+    hazard: 'H51',
+    description: 'a restart or restore loses the part of a committed large write that is not merged yet',
+  }),
+  'level-expiries-lost': bug('expiriesLost', {
+    hazard: 'H51',
+    description: 'after a restart or restore, a LevelState does not know that keys are due to expire',
+  }),
+  'level-history-too-short': bug('historyTooShort', {
+    hazard: 'H51',
+    description: 'a history keeps a quarter of its retention',
+  }),
+  'level-large-transaction-unchecked': bug('commitUnconditional', {
+    hazard: 'H62',
+    description: 'a large transaction commits although a key that it read has changed',
   }),
 }

@@ -1,13 +1,21 @@
-// A sequential model of one named database, used by the linearizability checker and to compute the expected contents.
-// The model shares no code with the library.
-import type { LinearizabilityModel } from '../../../../dist/testing/linearizability/model.js'
+// A sequential model of one named database: a map whose keys may expire. It shares no code with the library.
 
-export type Contents = Readonly<Record<string, string>>
+export interface Item {
+  readonly value: string
+  /** In log time; Infinity if the key doesn't expire. */
+  readonly expiresAt: number
+}
+
+export type Contents = ReadonlyMap<string, Item>
 export type Entry = readonly [key: string, value: string]
 /** A key with its value. The value is null if the key is missing or deleted. */
 export type Pair = readonly [key: string, value: string | null]
+/** A put or a deletion. An `update` without `ttlMs` keeps the key's expiry. */
+export type Edit = readonly [key: string, value: string | null, ttlMs?: number | 'kept' | undefined]
 
 export interface KeyRange {
+  /** The prefix of a sublevel. Keys and bounds include it. */
+  readonly prefix?: string
   readonly gt?: string
   readonly gte?: string
   readonly lt?: string
@@ -32,93 +40,87 @@ export interface Write {
   readonly type: 'write'
   readonly database: string
   readonly conditions: readonly Pair[]
-  readonly writes: readonly Pair[]
+  readonly writes: readonly Edit[]
 }
 
-export type Input =
+export type Read =
   | { readonly type: 'read'; readonly database: string; readonly keys: readonly string[] }
-  | { readonly type: 'range'; readonly database: string; readonly range: KeyRange }
-  | Write
-  | OwnCommand
+  | { readonly type: 'range' | 'keys'; readonly database: string; readonly range: KeyRange }
+
+export interface Clear {
+  readonly type: 'clear'
+  readonly database: string
+  readonly range: KeyRange
+}
+
+export type Input = Read | Write | OwnCommand | Clear
 
 /** The output of a call: the pairs that it read, or whether the conditions of a write held. */
 export type Output = readonly Pair[] | boolean
 
-/** A write or a command in the log, and the contents of its database afterwards. */
-export interface LogStep {
-  readonly signature: string
-  readonly contents: Contents
-}
+/** Every value is unique in a run, and this many characters show that. */
+const UNIQUE_LENGTH = 12
 
-/**
- * Returns a model that accepts each database's writes and commands only in log order. The model's state is the number
- * of writes and commands accepted so far. Any history that this model accepts is linearizable. Fixing the order spares
- * the checker from trying every order of concurrent writes, which would take factorial time.
- */
-export function logOrderModel(
-  stepsByDatabase: ReadonlyMap<string, readonly LogStep[]>,
-): LinearizabilityModel<number, Input, Output> {
-  return {
-    init: () => 0,
-    key: ({ database }) => database,
-    step: (taken, input, output) => {
-      const steps = stepsByDatabase.get(input.database) ?? []
-      if (isChange(input) && steps[taken]?.signature !== signatureOf(input)) return null
-      const due = outcomeOf(steps[taken - 1]?.contents ?? {}, input)
-      if (output !== undefined && !isSame(output, due.output)) return null
-      return isChange(input) ? taken + 1 : taken
-    },
-    effect: (input) => (isChange(input) ? 'depends' : 'none'),
-  }
-}
-
-export function isChange(input: Input): input is Write | OwnCommand {
-  return input.type === 'write' || input.type === 'command'
-}
-
-/** Identifies a call in the log. Values are unique, so only plain deletions of one key share a signature. */
+/** Identifies a call in the log. Only plain deletions of one key share a signature. */
 export function signatureOf(input: Write | OwnCommand): string {
-  return JSON.stringify([input.database, input.type === 'write' ? input.writes : input.value])
+  const what = input.type === 'write' ? input.writes.map(([key, value]) => [key, value]) : input.value
+  return `${input.database} ${brief(what)}`
 }
 
-export function outcomeOf(contents: Contents, input: Input): { output: Output; writes: readonly Pair[] } {
-  const pairOf = (key: string): Pair => [key, contents[key] ?? null]
+/** Formats keys, values or calls, with long values cut. */
+export function brief(data: unknown): string {
+  return JSON.stringify(data, (_, each: unknown) => (typeof each === 'string' ? each.slice(0, UNIQUE_LENGTH) : each))
+}
+
+export function outcomeOf(
+  contents: Contents,
+  input: Read | Write | OwnCommand,
+): { readonly output: Output; readonly writes: readonly Edit[] } {
+  const pairOf = (key: string): Pair => [key, contents.get(key)?.value ?? null]
   switch (input.type) {
     case 'read':
       return { output: input.keys.map(pairOf), writes: [] }
     case 'range':
       return { output: entriesIn(contents, input.range), writes: [] }
+    case 'keys':
+      return { output: entriesIn(contents, input.range).map(([key]) => [key, null]), writes: [] }
     case 'write': {
       const holds = input.conditions.every(([key, value]) => pairOf(key)[1] === value)
       return { output: holds, writes: holds ? input.writes : [] }
     }
     case 'command': {
-      const put: Pair = [input.key, input.value]
-      const entries = input.range === null ? [] : entriesIn(withWrites(contents, [put]), input.range)
-      const deleted = entries.slice(-1).map(([key]): Pair => [key, null])
+      const put: Edit = [input.key, input.value]
+      const entries = input.range === null ? [] : entriesIn(withWrites(contents, [put], 0), input.range)
+      const deleted = entries.slice(-1).map(([key]): Edit => [key, null])
       return { output: [pairOf(input.key), ...entries], writes: [put, ...deleted] }
     }
   }
 }
 
-export function withWrites(contents: Contents, writes: readonly Pair[]): Contents {
-  if (writes.length === 0) return contents
-  const next = new Map(Object.entries(contents))
-  for (const [key, value] of writes) {
+/** @param now - the log time at which the times to live begin */
+export function withWrites(contents: Contents, writes: readonly Edit[], now: number): Contents {
+  const next = new Map(contents)
+  for (const [key, value, ttlMs = Infinity] of writes) {
+    const expiresAt = ttlMs === 'kept' ? (next.get(key)?.expiresAt ?? Infinity) : Math.ceil(now + ttlMs)
     if (value === null) next.delete(key)
-    else next.set(key, value)
+    else next.set(key, { value, expiresAt })
   }
-  return Object.fromEntries(next)
+  return next
 }
 
-export function entriesIn(contents: Contents, { gt, gte, lt, lte, reverse, limit }: KeyRange = {}): readonly Entry[] {
-  const isAbove = (key: string): boolean => (gt === undefined || key > gt) && (gte === undefined || key >= gte)
-  const isBelow = (key: string): boolean => (lt === undefined || key < lt) && (lte === undefined || key <= lte)
-  const entries = Object.entries(contents).filter(([key]) => isAbove(key) && isBelow(key))
-  entries.sort(([one], [other]) => (one < other ? -1 : 1))
-  return (reverse === true ? entries.reverse() : entries).slice(0, limit)
+export function entriesIn(contents: Contents, range: KeyRange = {}): readonly Entry[] {
+  const keys = [...contents.keys()].filter((key) => isIn(range, key)).sort()
+  if (range.reverse === true) keys.reverse()
+  return keys.slice(0, range.limit).map((key) => [key, (contents.get(key) as Item).value])
 }
 
+export function isIn({ prefix = '', gt, gte, lt, lte }: KeyRange, key: string): boolean {
+  const isAbove = (gt === undefined || key > gt) && (gte === undefined || key >= gte)
+  return key.startsWith(prefix) && isAbove && (lt === undefined || key < lt) && (lte === undefined || key <= lte)
+}
+
+/** Compares primitives, or arrays of them at any depth. */
 export function isSame(one: unknown, other: unknown): boolean {
-  return JSON.stringify(one) === JSON.stringify(other)
+  if (!Array.isArray(one) || !Array.isArray(other)) return one === other
+  return one.length === other.length && one.every((each, at) => isSame(each, other[at]))
 }

@@ -23,6 +23,19 @@ export interface LevelSettings
   /** Whether the run also isolates one node after another, each for so long that it needs a snapshot. */
   readonly hasLaggards: boolean
   readonly feedBytes: number
+  /** The values of the option `retentionBytes` that each process draws from. */
+  readonly retentions: readonly (number | undefined)[]
+  /** Whether the run ends by isolating a node until its feeds fail. */
+  readonly cutsOffFeeds: boolean
+  /** The nodes' `limits.commandBytes`. */
+  readonly commandBytes: number
+  /** The values that replace those of `LEVEL_LIMITS`, so that small writes take many steps. */
+  readonly limits: { readonly stepKeys: number; readonly pageBytes: number; readonly uploadIdleMs: number }
+  /** The longest delay of a tick during the faults. It keeps uploads unmerged, and expired keys undeleted. */
+  readonly tickDelayMs: number
+  /** The fractions of the writes that are large, and of the puts that have `ttlMs`. */
+  readonly largeRatio: number
+  readonly expiryRatio: number
   readonly databases: readonly string[]
   /** The keys of each database, sorted. */
   readonly keys: readonly string[]
@@ -37,6 +50,15 @@ const MAX_EVENTS = 1_600
 /** A change feed buffer of this size is large enough to hold every change of a run. */
 export const AMPLE_FEED_BYTES = 16 * 1024 * 1024
 
+/** The usual `limits.commandBytes` of a run. */
+export const SMALL_COMMAND_BYTES = 1_024
+
+/** A time to live that outlasts every run. */
+export const LONG_TTL_MS = 1e9
+
+/** The name of each database's sublevel. */
+export const SUBLEVEL = 'sub'
+
 /** The database names. One name is a prefix of the other, which exposes a range that reads beyond its database. */
 const DATABASES = ['shop', 'shops']
 
@@ -48,6 +70,7 @@ const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
   ['wipe', 'crash', 'partition', 'installLate'],
   ['stop', 'stop', 'failWrite', 'fullDisk', 'hangDisk', 'slowDisk'],
   ['deafLeader', 'strandWrites', 'clog', 'reset', 'transfer', 'partition'],
+  ['wallClock', 'clockRate', 'crashLeader', 'isolateLeader'],
 ]
 
 export function drawLevel(random: SimulationRandom): LevelSettings {
@@ -58,10 +81,12 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
   // The number of keys matters, because an iterator's first page has 16 entries, and a write buffer sorts its keys once
   // more than 64 are unsorted.
   const keyCount = random.pick([3, 10, 45])
+  const commandBytes = random.pick([1, 1, 1, 1, 1, 1_024]) * SMALL_COMMAND_BYTES
+  const options = { ...shape.options, snapshot, limits: { commandBytes } }
   return {
-    ...{ links, disk, unitMs },
+    ...{ links, disk, unitMs, commandBytes },
     maxEvents: MAX_EVENTS,
-    shape: { voters: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 5]), options: { ...shape.options, snapshot } },
+    shape: { voters: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 5]), options },
     nemesis: {
       kinds: random.pick(FAULT_MIXES),
       intervalMs: [unitMs / 2, 3 * unitMs],
@@ -75,9 +100,19 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
     slowReadRatio: random.pick([0, 0.1, 0.5]),
     hasLaggards: random.chance(0.7),
     feedBytes: random.pick([AMPLE_FEED_BYTES, AMPLE_FEED_BYTES, 4_000]),
+    retentions: random.pick([[undefined], [undefined], [3_000], [600, 6_000, undefined]]),
+    cutsOffFeeds: random.chance(0.1),
+    limits: {
+      stepKeys: random.pick([2, 2, 4, 1_024]),
+      pageBytes: random.pick([1_000, 2 ** 20]),
+      uploadIdleMs: unitMs * random.pick([1, 4]),
+    },
+    tickDelayMs: unitMs * random.pick([0, 1, 3]),
+    largeRatio: random.pick([0.02, 0.15, 0.4]),
+    expiryRatio: random.pick([0, 0.3, 0.7]),
     databases: DATABASES.slice(0, random.integer(1, 2)),
     // The keys are not ASCII, and many are prefixes of other keys.
-    keys: Array.from({ length: keyCount }, (_, at) => `é${at}`).sort(),
+    keys: Array.from({ length: keyCount }, (_, at) => `${at % 3 === 1 ? `!${SUBLEVEL}!` : ''}é${at}`).sort(),
     clientsPerNode: random.integer(1, 3),
     thinkMs: unitMs * random.pick([0.1, 0.3, 0.6]),
     timeoutMs: unitMs * random.pick([0.5, 2, 8]),
@@ -96,6 +131,7 @@ export const LEVEL_BUCKETS: readonly string[] = [
   // Calls
   'level.read.ok',
   'level.range.ok',
+  'level.keys.ok',
   'level.write.ok',
   'level.write.rejected',
   'level.write.unknown',
@@ -106,6 +142,19 @@ export const LEVEL_BUCKETS: readonly string[] = [
   'level.sharedEntry',
   'level.unknownWasApplied',
   'level.appliedDuringCommit',
+  'level.update.ok',
+  'level.update.retried',
+  'level.transact.ok',
+  'level.transact.retried',
+  'level.clear.ok',
+  'level.clear.unknown',
+  // Large writes and expiry
+  ...['committed', 'conflict', 'abandoned'].map((end) => `level.upload.${end}`),
+  ...['open', 'committed', 'aborted'].flatMap((stage) => [
+    `level.upload.${stage}.restart`,
+    `level.upload.${stage}.restore`,
+  ]),
+  'level.expiry.deleted',
   // Iterators
   'level.iterator.forward',
   'level.iterator.reverse',
@@ -116,5 +165,8 @@ export const LEVEL_BUCKETS: readonly string[] = [
   'level.feed.change',
   'level.feed.fromNodeAhead',
   'level.feed.gap.evicted',
-  'level.feed.gap.reset',
+  'level.feed.upload',
+  'level.feed.progress',
+  'level.feed.fromHistory',
+  'level.feed.cutOff',
 ]

@@ -1,5 +1,6 @@
 // One run of the `level` profile: clients and change feeds of ReplicatedLevel on every node, a fault phase with power
 // cuts around the writes to LevelDB, and then a recovery check.
+import { LEVEL_LIMITS } from '../../../../dist/abstract-level/limits.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { DISK_RULES, type DiskRules } from '../../../../dist/node/rules/disk-rules.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -16,10 +17,12 @@ import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
 import { FeedReader } from './feed-reader.js'
 import { LevelClient } from './level-client.js'
-import { type LevelCommand, LevelLedger } from './level-ledger.js'
+import { LevelLedger } from './level-ledger.js'
 import { type LevelContext, LevelMachine } from './level-machine.js'
 import { type LevelIncarnation, LevelProcess } from './level-process.js'
-import { drawLevel, type LevelSettings } from './level-settings.js'
+import { drawLevel, type LevelSettings, LONG_TTL_MS } from './level-settings.js'
+import type { LevelCommand } from './log-replay.js'
+import { problemOf, readRecords } from './stored-records.js'
 import { VirtualLevels } from './virtual-levels.js'
 
 export type LevelCluster = Cluster<LevelCommand, unknown, LevelMachine>
@@ -27,19 +30,29 @@ export type LevelCluster = Cluster<LevelCommand, unknown, LevelMachine>
 /** The deadline of each step of the recovery, in election timeouts. */
 const RECOVERY_TIMEOUTS = 60
 
+/** How often a waiting feed checks that its process can reach a majority. */
+const FEED_PROBE_MS = 1_000
+
 interface Member {
   readonly process: LevelProcess
   readonly clients: readonly LevelClient[]
   readonly feeds: readonly FeedReader[]
 }
 
-/** Runs one seed, and returns the cluster with the checkers' findings. */
+/** Runs one seed, and returns the cluster with the checkers' findings. Runs must not overlap, because each changes `LEVEL_LIMITS`. */
 export async function runLevel(seed: bigint, options: LayerRunOptions): Promise<LevelCluster> {
   const random = new SimulationRandom(seed)
-  const run = new LevelRun(drawLevel(random.fork('level')), random, options)
-  await run.injectFaults()
-  await run.recover()
-  return run.cluster
+  const settings = drawLevel(random.fork('level'))
+  const defaults = { ...LEVEL_LIMITS }
+  Object.assign(LEVEL_LIMITS, settings.limits)
+  try {
+    const run = new LevelRun(settings, random, options)
+    await run.injectFaults()
+    await run.recover()
+    return run.cluster
+  } finally {
+    Object.assign(LEVEL_LIMITS, defaults)
+  }
 }
 
 class LevelRun {
@@ -50,6 +63,8 @@ class LevelRun {
   readonly #levels = new Map<NodeId, VirtualLevels>()
   /** The latest incarnation of each node that has started. */
   readonly #members = new Map<NodeId, Member>()
+  /** By database: the cursors that feed readers have stored. */
+  readonly #cursors = new Map<string, string[]>()
   readonly #feedsEnd = new AbortController()
   #phase: 'bootstrap' | 'faults' | 'recovery' = 'bootstrap'
   #clientCount = 0
@@ -75,7 +90,8 @@ class LevelRun {
     this.cluster.invariants.limitsLogForPeers = true
     this.cluster.setLinks(settings.links)
     this.cluster.setDisks(settings.disk)
-    this.#context = { world: this.cluster, settings, ledger: new LevelLedger(this.cluster), bug: options.level }
+    const ledger = new LevelLedger(this.cluster, settings.limits.uploadIdleMs)
+    this.#context = { world: this.cluster, settings, ledger, bug: options.level }
   }
 
   async injectFaults(): Promise<void> {
@@ -103,8 +119,10 @@ class LevelRun {
     healAll(cluster)
     await expectSettledMembership(cluster, unitMs)
     await replaceWiped(cluster, unitMs)
-    if (canMakeProgress(cluster, cluster.soundIds)) await this.#expectService()
+    const hasQuorum = canMakeProgress(cluster, cluster.soundIds)
+    if (hasQuorum) await this.#expectService()
     await expectAgreement(cluster, { withinMs: 10 * unitMs, query: (machine) => machine.digest() })
+    if (hasQuorum) await this.#expectCleanStates()
     await stopAll(cluster)
     if (cluster.invariants.violation === null) this.#context.ledger.check()
   }
@@ -112,14 +130,67 @@ class LevelRun {
   async #expectService(): Promise<void> {
     const hasOnlyFeeds = ({ process, feeds }: Member): boolean => process.taskCount === feeds.length
     await this.#expectOfAll('liveness', 'its clients could not write and read', hasOnlyFeeds)
+    await this.#expectNoWork()
+    if (this.#context.settings.cutsOffFeeds) await this.#expectFeedsToFail()
     await this.#expectOfAll('watch-complete', 'a feed lacks changes', ({ feeds }) =>
-      feeds.every(({ hasAllChanges }) => hasAllChanges),
+      feeds.every(({ isUpToDate }) => isUpToDate),
     )
     this.#feedsEnd.abort()
     for (const { process, feeds } of this.#members.values())
       if (isMember(this.cluster, process.incarnation.node.id))
         for (const feed of feeds) process.spawn(() => feed.checkContents())
     await this.#expectOfAll('liveness', 'it could not read its contents', ({ process }) => process.taskCount === 0)
+    // A process may have extended a history in the meantime.
+    await this.#expectNoWork()
+  }
+
+  /** Waits until the keys with a short life are deleted, and every upload is merged or deleted. */
+  async #expectNoWork(): Promise<void> {
+    const { log } = this.#context.ledger
+    const hasNoneToExpire = (): boolean =>
+      [...log.databases.values()].every(
+        ({ contents, expired }) =>
+          expired.size === 0 && [...contents.values()].every(({ expiresAt }) => expiresAt > log.now + LONG_TTL_MS / 2),
+      )
+    await this.#expectOfAll('expires-on-time', 'an expired key is not deleted', hasNoneToExpire)
+    await this.#expectOfAll(
+      'nothing-left',
+      'an upload is left, or a history is too long',
+      ({ process }) => log.uploads.size === 0 && !process.incarnation.stateMachine.isBusy,
+    )
+  }
+
+  async #expectFeedsToFail(): Promise<void> {
+    const { cluster } = this
+    const { timeoutMs, unitMs } = this.#context.settings
+    const members = cluster.ids.filter((id) => isMember(cluster, id))
+    if (members.length < 3) return
+    const node = this.#random.fork('cut off').pick(members)
+    const feeds = this.#members.get(node)?.feeds ?? []
+    for (const feed of feeds) feed.cutOffCount = 0
+    const haveFailed = (): boolean => feeds.every(({ cutOffCount }) => cutOffCount > 0)
+    cluster.inject({ type: 'partition', groups: [[node], cluster.ids.filter((id) => id !== node)] })
+    // The first probe may overlap the last change.
+    await cluster.run(cluster.nowMs + 2 * (FEED_PROBE_MS + timeoutMs + 2 * unitMs), haveFailed)
+    if (!haveFailed()) cluster.invariants.fail('watch-complete', `${node}: a feed keeps waiting on a cut-off process`)
+    cluster.coverage.count('level.feed.cutOff')
+    cluster.inject({ type: 'heal' })
+  }
+
+  /** Compares the snapshots of the members, which have applied the same entries, with the model and with each other. */
+  async #expectCleanStates(): Promise<void> {
+    const hashes = new Set<string>()
+    for (const { process } of this.#members.values()) {
+      const { node, stateMachine } = process.incarnation
+      if (!isMember(this.cluster, node.id) || this.cluster.invariants.violation !== null) continue
+      process.spawn(async () => {
+        const records = await readRecords(stateMachine.state.snapshot())
+        const problem = problemOf(records, this.#context.ledger.log)
+        if (problem !== null) process.fail('nothing-left', problem)
+        if (hashes.add(records.hash).size > 1) process.fail('same-states', "its snapshot differs from another member's")
+      })
+    }
+    await this.#expectOfAll('liveness', 'it could not take a snapshot', ({ process }) => process.taskCount === 0)
     await this.#expectOfAll('views-closed', 'a view or a replaced database is still open', ({ process }) => {
       const { state, levels } = process.incarnation.stateMachine
       return state.stats().openViews === 0 && levels.open.size === 1
@@ -190,23 +261,24 @@ class LevelRun {
   #onStarted(incarnation: LevelIncarnation): void {
     const { databases, clientsPerNode } = this.#context.settings
     const random = this.#random.fork(`member ${incarnation.node.id} ${incarnation.number}`)
-    const process = new LevelProcess(incarnation, this.#context)
+    const process = new LevelProcess(incarnation, this.#context, {
+      random: random.fork('options'),
+      hasFaults: () => this.#phase === 'faults',
+    })
     const clients = Array.from({ length: clientsPerNode }, () => {
       const number = this.#clientCount++
       const client = new LevelClient(process, {
         number,
-        database: random.pick(databases),
+        space: random.pick(process.keyspacesOf(random.pick(databases))),
         random: random.fork(`${number}`),
       })
       process.spawn(() => client.run(() => this.#phase === 'recovery'))
       return client
     })
-    // Start each feed reader at the cursor of a reader on a random node. That cursor may be ahead of this node's state,
-    // or far behind.
-    const others = [...this.#members.values()]
-    const feeds = databases.map((database, at) => {
-      const after = (others.length === 0 ? undefined : random.pick(others).feeds[at]?.cursor) ?? '0-0'
-      return new FeedReader(process, { database, after, random: random.fork(database) })
+    const feeds = [...databases, random.pick(databases)].map((database, at) => {
+      const cursors = this.#cursors.get(database) ?? ['0-0']
+      this.#cursors.set(database, cursors)
+      return new FeedReader(process, { database, cursors, random: random.fork(`feed ${at}`) })
     })
     for (const feed of feeds) process.spawn(() => feed.run(this.#feedsEnd.signal))
     this.#members.set(incarnation.node.id, { process, clients, feeds })
