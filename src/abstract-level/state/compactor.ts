@@ -10,7 +10,7 @@ import { LevelError, notOpenError } from '../errors.js'
 import { ALL_KEYS, isEmpty, type Range } from '../keys.js'
 import type { Database, Operation, Table, Tables } from './database.js'
 import { bestSpan, budgetOf, DELETED_RANGES_KEY, DeletedRanges, type Span } from './deleted-ranges.js'
-import { NO_KEY, REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
+import { FENCED_KEY, NO_KEY, REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
 
 /** What a compactor needs from the owner of its database. */
 export interface CompactorHost {
@@ -56,6 +56,8 @@ export class Compactor {
   #hasLeftovers = false
   /** The number of range reads since the previous check, and the last range, which stands for all of them. */
   #reads: { readonly range: Range; readonly count: number } | null = null
+  /** The number of writes since the running piece began; null if none is running. */
+  #writesDuringPiece: number | null = null
   #isChecking = false
   /** Whether anything but the free disk space has changed since the last check. */
   #isCheckDue = false
@@ -82,6 +84,17 @@ export class Compactor {
     this.#deleted.add(deletions)
     this.#schedule()
     return this.#record()
+  }
+
+  /**
+   * Returns the operations that a write must include. LevelDB repeats a requested compaction of level 0 as long as a new
+   * table reaches the last key of the oldest one that it took. Under steady writes it would never end, and would rewrite
+   * an ever larger level 1. So while a piece runs, each write ends with a lower key than the one before.
+   */
+  boundsOfWrite(): readonly Operation[] {
+    if (this.#writesDuringPiece === null) return []
+    this.#writesDuringPiece += 1
+    return [{ type: 'del', key: FENCED_KEY + (2 ** 32 - this.#writesDuringPiece).toString(16) }]
   }
 
   recordRead(range: Range): void {
@@ -241,7 +254,8 @@ export class Compactor {
     return piecesOfProcess.run(async () => {
       let done: Promise<void> | undefined
       await this.#write(async () => void ({ done } = await this.#tables.startCompaction(first, last)))
-      await done
+      this.#writesDuringPiece = 0
+      await done?.finally(() => (this.#writesDuringPiece = null))
     })
   }
 

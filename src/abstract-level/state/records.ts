@@ -19,7 +19,7 @@ export const WITNESSES = '\x06'
 export const REPLACED_VALUES = '\x07'
 /**
  * The key that marks a database as safe from the bug google/leveldb#320. Each commit by a release that avoids the bug
- * stores here the key of its commit record (receipt). This key must sort last: a `PinnedScan` seeks to it for each
+ * stores here the key of its commit record (receipt). No live key may follow it: a `PinnedScan` seeks to it for each
  * page, and would otherwise have to step over all deleted keys at the end of the database.
  */
 export const FENCED_KEY = '\x08'

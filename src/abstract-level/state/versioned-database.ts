@@ -143,7 +143,8 @@ export class VersionedDatabase implements Lookups {
       let record: Operation | undefined
       for await (const deletions of readDeletions(database.reader, operations))
         record = compactor.recordDeletions(deletions)
-      await database.write(record === undefined ? operations : [...operations, record])
+      const added = [...(record === undefined ? [] : [record]), ...compactor.boundsOfWrite()]
+      await database.write(added.length === 0 ? operations : operations.concat(added))
     }
     return this.#asWrite(() => this.#witnesses.commit(operations, write), keys)
   }

@@ -7,7 +7,7 @@ import { Compactor } from '../../../src/abstract-level/state/compactor.js'
 import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
 import { MAX_INFO_LOG_BYTES } from '../../../src/abstract-level/state/level-tables.js'
-import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
+import { FENCED_KEY, NO_KEY, VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
 import { turn } from '../../support/level-driver.js'
@@ -63,6 +63,17 @@ describe('Compactor', () => {
     }
     await Promise.all([compactorOf(onPiece).compact(ALL), compactorOf(onPiece).compact(ALL)])
     expect(most).toBe(1)
+  })
+
+  it('only while a piece runs, each write ends with a lower key than the last, so that LevelDB finishes level 0', async () => {
+    const keys: string[] = []
+    const compactor: Compactor = compactorOf(async () => {
+      await turn()
+      if (keys.length === 0) for (const _ of [1, 2, 3]) keys.push(...compactor.boundsOfWrite().map(({ key }) => key))
+    })
+    await compactor.compact(ALL)
+    expect(keys.map((key, at) => key > FENCED_KEY && key < (keys[at - 1] ?? NO_KEY))).toEqual([true, true, true])
+    expect(compactor.boundsOfWrite()).toEqual([])
   })
 
   it('a stopped compactor starts no further piece', async () => {
