@@ -1,16 +1,16 @@
 // Remembers the witnesses of the key ranges that were read and verified, so that reading such a range again takes one
 // LevelDB iterator instead of two. The values are still checked on every read, against this copy. It always describes
 // the database's latest content, and is neither read nor filled while a commit is being written. This file does no I/O.
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { lowerBound, type Range } from '../keys.js'
 import type { Operation } from './database.js'
+import { OPERATIONS_PER_TURN } from './encoded-writes.js'
 import { checksumIn, sizeIn, type Witness, WITNESSES, type Witnesses } from './records.js'
 
 /** The cache is emptied when it would exceed this size. */
 export const MAX_CACHED_BYTES: number = 16 * 1024 * 1024
 /** Longer pages belong to scans, which would only displace the ranges that are read often. */
 export const MAX_CACHED_PAGE_ENTRIES = 1_000
-/** A larger commit empties the cache, because updating it would block the event loop. */
-export const MAX_UPDATE_OPERATIONS = 16_384
 /** Approximate memory of a segment, besides its keys and fields. */
 const SEGMENT_OVERHEAD_BYTES = 512
 
@@ -76,8 +76,10 @@ export class WitnessCache {
       this.#keep([])
       throw error
     })
-    if (operations.length > MAX_UPDATE_OPERATIONS) this.#keep([])
-    else if (this.#segments.length > 0) this.#update(operations)
+    for (let first = 0; first < operations.length && this.#segments.length > 0; first += OPERATIONS_PER_TURN) {
+      if (first > 0) await nextTurn()
+      this.#update(operations.slice(first, first + OPERATIONS_PER_TURN))
+    }
     this.#epoch = ++this.#commitCount
   }
 

@@ -7,7 +7,6 @@ import { addRecords, checksumIn, seal, VALUES, type Witness } from '../../../src
 import {
   MAX_CACHED_BYTES,
   MAX_CACHED_PAGE_ENTRIES,
-  MAX_UPDATE_OPERATIONS,
   WitnessCache,
 } from '../../../src/abstract-level/state/witness-cache.js'
 import { Driver, gate } from '../../support/level-driver.js'
@@ -72,11 +71,17 @@ describe('WitnessCache', () => {
     expect(cache.get(ALL_KEYS, 1)).toBeNull()
   })
 
-  it.each([0, 1])('a page or a commit %i above its limit leaves the cache empty only if it is above', async (extra) => {
+  it.each([0, 1])('a page %i above its limit is left out of the cache only if it is above', (extra) => {
     const keys = Array.from({ length: MAX_CACHED_PAGE_ENTRIES + extra }, (_, at) => String(1e4 + at))
-    const updated = cacheWith('a')
-    await updated.commit(Array(MAX_UPDATE_OPERATIONS + extra).fill({ type: 'del', key: VALUES }), done)
-    for (const cache of [cacheWith(...keys), updated]) expect(cache.get(ALL_KEYS, 1) === null).toBe(extra > 0)
+    expect(cacheWith(...keys).get(ALL_KEYS, 1) === null).toBe(extra > 0)
+  })
+
+  it('a large commit keeps the cache, except for what its operations change', async () => {
+    const [kept, changed] = [cacheWith('a'), cacheWith('a')]
+    const unrelated = Array(20_000).fill({ type: 'del', key: VALUES })
+    await kept.commit(unrelated, done)
+    await changed.commit([...unrelated, { type: 'del', key: `${WITNESSES}a` }], done)
+    expect([kept, changed].map((cache) => cache.get(ALL_KEYS, 1) === null)).toEqual([false, true])
   })
 
   it('the cache is emptied when it exceeds its size', () => {
