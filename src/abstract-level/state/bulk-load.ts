@@ -5,9 +5,9 @@ import { RaftError, textOf } from '../../errors.js'
 import { ignore } from '../../node/platform/promises.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation } from './database.js'
-import { NO_KEY, type Summary, VALUES, WITNESS_BYTES, WITNESSES, witnessOf } from './records.js'
-import { decodeSnapshot } from './snapshot-format.js'
-import type { Entry } from './verified-reads.js'
+import { NO_KEY, recordOf, type StateFormat, type Summary, VALUES, WITNESSES, witnessOf } from './records.js'
+import { decodeSnapshot, type SnapshotEntry } from './snapshot-format.js'
+import { CATALOG } from './system-keys.js'
 
 /** Size of a batch, in pages. Each batch costs a sync, and two are in memory at a time. */
 const BATCH_PAGES = 4
@@ -45,8 +45,9 @@ class Loader {
   /** The write in progress. The next batch is decoded meanwhile. */
   writing: Promise<void> = Promise.resolve()
   readonly #database: Database
-  #batch: Entry[] = []
+  #batch: SnapshotEntry[] = []
   #batchBytes = 0
+  #format: StateFormat = 1
   #collected: Witnesses[] = []
   #collectedBytes = 0
 
@@ -54,8 +55,10 @@ class Loader {
     this.#database = database
   }
 
-  async add(entries: readonly Entry[]): Promise<void> {
+  async add(entries: readonly SnapshotEntry[]): Promise<void> {
     for (const [key, sealed] of entries) {
+      // A state in format 2 has this key, which sorts first.
+      if (key === CATALOG) this.#format = 2
       // Copy the value, because the stream may reuse its chunks.
       this.#batch.push([key, Buffer.from(sealed)])
       this.#batchBytes += key.length + sealed.length
@@ -77,17 +80,19 @@ class Loader {
     const batch = this.#batch
     this.#batch = []
     this.#batchBytes = 0
-    const bytes = Buffer.allocUnsafe(batch.length * WITNESS_BYTES)
-    batch.forEach(([, sealed], at) => bytes.set(witnessOf(sealed), at * WITNESS_BYTES))
+    const bytes = Buffer.concat(batch.map(([, sealed]) => witnessOf(sealed, this.#format)))
     this.#collected.push({ keys: batch.map(([key]) => key), bytes })
-    await this.#write(batch.map(([key, value]) => ({ type: 'put', key: VALUES + key, value })))
+    await this.#write(
+      batch.map(([key, sealed]) => ({ type: 'put', key: VALUES + key, value: recordOf(sealed, this.#format) })),
+    )
   }
 
   async #writeWitnesses(): Promise<void> {
     this.#collectedBytes = 0
     await this.#flush()
     for (const { keys, bytes } of this.#collected.splice(0)) {
-      const witnessAt = (at: number): Buffer => bytes.subarray(at * WITNESS_BYTES, (at + 1) * WITNESS_BYTES)
+      const size = bytes.length / keys.length
+      const witnessAt = (at: number): Buffer => bytes.subarray(at * size, (at + 1) * size)
       await this.#write(keys.map((key, at) => ({ type: 'put', key: WITNESSES + key, value: witnessAt(at) })))
     }
     await this.#flush()

@@ -4,7 +4,7 @@ import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import { encodeBatch } from '../write-command.js'
-import type { Sealed, Summary } from './records.js'
+import type { Summary } from './records.js'
 
 export interface RecentChange extends Summary {
   readonly databases: readonly string[]
@@ -31,8 +31,8 @@ export class ChangeLog {
     this.#maxBytes = maxBytes
   }
 
-  /** @param writes - the last value written to each key; null for an upload */
-  add({ hash, index }: Summary, databases: readonly string[], writes: ReadonlyMap<string, Sealed | null> | null): void {
+  /** @param writes - the last sealed value written to each key; null for an upload */
+  add({ hash, index }: Summary, databases: readonly string[], writes: ReadonlyMap<string, Buffer | null> | null): void {
     const previous = this.#changes.last ?? this.floor
     // Allocate outside Node's buffer pool, where a small change would keep a whole slab alive (H96).
     const bytes = writes && encodeBatch({ conditions: [], writes: [...writes] }, Buffer.allocUnsafeSlow)

@@ -2,7 +2,7 @@
 // LevelDB keeps a deleted value and its deletion marker (tombstone) until a compaction brings them together, and starts
 // compactions only in response to further writes. This file does no I/O.
 import { commonPrefixLength, contains, type Range } from '../keys.js'
-import { isIntact, seal, type Sealed, valueOf, VALUES } from './records.js'
+import { isIntact, seal, valueOf, VALUES } from './records.js'
 
 /** The LevelDB keys from `first` to `last`, inclusive. */
 export interface Span {
@@ -75,7 +75,7 @@ export class DeletedRanges {
     this.#taken = []
   }
 
-  encode(): Sealed {
+  encode(): Buffer {
     const rows = [...this.#waiting, ...this.#taken].map((each) => [
       each.first,
       each.last,
@@ -86,7 +86,7 @@ export class DeletedRanges {
   }
 
   /** Adds the ranges of a stored record. A damaged record is ignored, because no data depends on it. */
-  load(sealed: Sealed | undefined): void {
+  load(sealed: Buffer | undefined): void {
     if (sealed === undefined || !isIntact(DELETED_RANGES_KEY, sealed)) return
     const rows = JSON.parse(valueOf(sealed).toString()) as [string, string, number, number][]
     const stored = rows.map(([first, last, keyCount, sizeBytes]) => ({

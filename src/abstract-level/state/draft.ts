@@ -43,9 +43,9 @@ export class Draft {
   readonly timestamp: number
   readonly catalog: Catalog
   /** For each of the application's keys, the last value written; null if it was deleted. Feeds report these. */
-  readonly changes: Map<string, Sealed | null> = new Map()
+  readonly changes: Map<string, Buffer | null> = new Map()
   /** The records to store. As long as they are the changes themselves, this is the same map. */
-  records: Map<string, Sealed | null> = this.changes
+  records: Map<string, Buffer | null> = this.changes
   /** The upload that the entry has committed. */
   upload: Upload | null = null
   readonly #base: DraftBase
@@ -184,7 +184,7 @@ export class Draft {
     for (const [database, info] of edits) this.set(CATALOG + database, Buffer.from(JSON.stringify(info)))
   }
 
-  #store(key: string, sealed: Sealed | null): void {
+  #store(key: string, sealed: Buffer | null): void {
     this.records.set(key, sealed)
     this.#buffer?.set(key, sealed)
   }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { type Coder, copyFor } from '../encodings.js'
 import { fingerprint } from '../write-command.js'
 import type { Catalog, Overlay } from './catalog.js'
-import { corruptionError, type Sealed, valueOf } from './records.js'
+import { BareValue, corruptionError, isSealed, type Sealed, valueOf } from './records.js'
 import { chunkKey } from './system-keys.js'
 
 const [DELETED, INLINE, CHUNKED] = [0, 1, 2]
@@ -53,8 +53,8 @@ export function bytesOf(value: Value): Buffer {
 
 /** Returns a value's bytes for the application to keep, as `copyFor` does. Call it once for each read. */
 export function ownedBytesOf(encoding: Coder<unknown> | null, value: Value): Buffer {
-  const isOwned = value instanceof ExtendedValue && isChunks(value.record.content)
-  return isOwned ? value.bytes : copyFor(encoding, bytesOf(value))
+  const isOwned = value instanceof BareValue || (value instanceof ExtendedValue && isChunks(value.record.content))
+  return isOwned ? bytesOf(value) : copyFor(encoding, bytesOf(value))
 }
 
 export function isChunks(content: ExtendedRecord['content']): content is Chunks {
@@ -111,7 +111,7 @@ export function chunkKeysOf(key: string, { content }: ExtendedRecord): readonly 
 
 /** Puts a value together. It yields the key of each chunk, and must be given that chunk. @throws LevelError */
 export function* assemble(key: string, found: Found): Generator<string, Value | undefined, Sealed | undefined> {
-  if (found === undefined || Buffer.isBuffer(found)) return found
+  if (found === undefined || isSealed(found)) return found
   const { content } = found
   if (!isChunks(content)) return new ExtendedValue(found, content as Buffer)
   const bytes = Buffer.allocUnsafeSlow(content.sizeBytes)
@@ -138,7 +138,7 @@ export function readValue(key: string, catalog: Catalog, read: (key: string) => 
  */
 export function fingerprintOf(given: Found | Value): Buffer | null {
   const found = given instanceof ExtendedValue ? given.record : given
-  if (found === undefined || Buffer.isBuffer(found)) return fingerprint(found && valueOf(found))
+  if (found === undefined || isSealed(found)) return fingerprint(found && valueOf(found))
   if (found.expiry === 0 && Buffer.isBuffer(found.content)) return fingerprint(found.content)
   // One byte longer than any other fingerprint.
   return Buffer.concat([createHash('sha256').update(encodeRecord(found)).digest(), Buffer.of(0)])

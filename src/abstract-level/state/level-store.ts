@@ -319,13 +319,14 @@ export class LevelStore {
     const next = { buffer: new WriteBuffer() }
     opened.layers = [next, stored]
     const operations: Operation[] = []
-    stored.buffer.forEach((key, sealed) => addRecords(operations, key, sealed))
+    const { format } = this.catalog
+    stored.buffer.forEach((key, sealed) => addRecords(operations, key, sealed, format))
     const lastExpendable = receiptKey(keepAfter)
     for (const key of receiptKeys) if (key <= lastExpendable) operations.push({ type: 'del', key })
     opened.receiptKeys = [...receiptKeys.filter((key) => key > lastExpendable), receiptKey(index)]
     operations.push(fencedOperation(receiptKey(index)))
     operations.push({ type: 'put', key: receiptKey(index), value: Buffer.from(receipt) })
-    operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary, this.catalog.format) })
+    operations.push({ type: 'put', key: SUMMARY_KEY, value: encodeSummary(this.#summary, format) })
     await database.commit(operations, stored.buffer.keys())
     opened.layers = [next]
     for (const resolve of opened.commitWaiters.splice(0)) resolve()

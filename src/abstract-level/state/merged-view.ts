@@ -13,7 +13,7 @@ import {
   readValue,
   type Value,
 } from './extended-values.js'
-import { NO_VALUE, type Sealed, type Summary } from './records.js'
+import { asOneBuffer, isSealed, NO_VALUE, type Sealed, type Summary } from './records.js'
 import { CATALOG, CHUNKS } from './system-keys.js'
 import type { PageRequest } from './verified-pages.js'
 import type { View } from './view.js'
@@ -114,12 +114,14 @@ export class MergedView {
 
   async #getMany(keys: readonly string[], keysOnly: boolean): Promise<(Value | undefined)[]> {
     const wanted = keys.flatMap((key) => [key, ...this.#catalog.overlaysOf(key).map(({ prefix }) => prefix + key)])
-    const records = new Map((await this.#view.getMany(wanted)).map((sealed, at) => [wanted[at], sealed]))
+    // A key may be wanted twice, so its record must not count as owned by one caller.
+    const read = await this.#view.getMany(wanted)
+    const records = new Map(read.map((sealed, at) => [wanted[at], sealed && asOneBuffer(sealed)]))
     const readChunk = async (key: string): Promise<Sealed | undefined> => (await this.#view.getMany([key]))[0]
     const values: (Value | undefined)[] = []
     for (const key of keys) {
       const found = find(key, this.#catalog, (each) => records.get(each))
-      if (keysOnly && found !== undefined && !Buffer.isBuffer(found)) values.push(new ExtendedValue(found, NO_BYTES))
+      if (keysOnly && found !== undefined && !isSealed(found)) values.push(new ExtendedValue(found, NO_BYTES))
       else values.push(await assembled(key, found, readChunk))
     }
     return values
@@ -168,7 +170,7 @@ export function hasOverlays(catalog: Catalog, keys: readonly string[]): boolean 
 }
 
 function hasOneChunk(found: Found): boolean {
-  if (found === undefined || Buffer.isBuffer(found)) return false
+  if (found === undefined || isSealed(found)) return false
   return isChunks(found.content) && found.content.sizeBytes === found.content.chunkBytes
 }
 

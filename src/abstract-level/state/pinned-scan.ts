@@ -6,8 +6,15 @@ import { ignore } from '../../node/platform/promises.js'
 import { ALL_KEYS, contains, type Range } from '../keys.js'
 import type { Reader } from './database.js'
 import { FENCED_KEY } from './records.js'
-import { type LevelIterator, openIterator, type PageRequest, readPageFrom, type Records } from './verified-pages.js'
-import type { Entry, Page } from './verified-reads.js'
+import {
+  type LevelIterator,
+  openIterator,
+  type PageRequest,
+  readPageFrom,
+  type Records,
+  type StoredRecord,
+} from './verified-pages.js'
+import type { Page } from './verified-reads.js'
 
 export type Direction = Pick<Range, 'reverse'>
 
@@ -35,8 +42,8 @@ export class PinnedScan {
     // snapshot is closed.
     const detached = Object.create(snapshot, { ref: { value: ignore }, unref: { value: ignore } }) as AbstractSnapshot
     const range = { ...ALL_KEYS, gte: FIRST_KEY, reverse }
-    this.#entries = openIterator(reader, detached, range, false)
-    this.#keys = openIterator(reader, detached, range, true)
+    this.#entries = openIterator(reader, detached, range, 'buffer')
+    this.#keys = openIterator(reader, detached, range, 'none')
     if (given === undefined) void snapshot.close()
   }
 
@@ -48,8 +55,9 @@ export class PinnedScan {
   page(request: PageRequest): Promise<Page> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     const page = readPageFrom(
-      (records, keysOnly) => this.#seek(keysOnly ? this.#keys : this.#entries, records),
+      (records, values) => this.#seek(values === 'none' ? this.#keys : this.#entries, records),
       request,
+      this,
     )
     this.#reading = page.then(ignore, ignore)
     return page
@@ -70,7 +78,7 @@ export class PinnedScan {
     // Seek to the previous page's last key rather than past it, because `seek` skips deleted keys synchronously.
     iterator.seek(range.reverse ? range.lt : range.gte.slice(0, range.gte.endsWith('\0') ? -1 : undefined))
     let hasEnded = false
-    const nextv = async (size: number): Promise<Entry[]> => {
+    const nextv = async (size: number): Promise<StoredRecord[]> => {
       while (!hasEnded) {
         const entries = await iterator.nextv(size)
         const last = entries.at(-1)?.[0]

@@ -1,7 +1,9 @@
-// The layout of a state in LevelDB. classic-level verifies no checksums on reads, so each value carries its own. A
-// flipped bit can also hide a record, so that LevelDB returns nothing or an older value. Each key therefore has a
-// second, small record (the witness) in another part of the key space, which repeats the value's checksum and size.
-// Every read compares the value with its witness.
+// The layout of a state in LevelDB. classic-level verifies no checksums on reads, and a flipped bit can
+// also hide a record, so that LevelDB returns nothing or an older value. Each key therefore has a second, small record
+// (the witness) in another part of the key space, with the value's checksum and size. Every read compares the two.
+//
+// In format 1, the witness is binary, and the value record repeats the checksum. Format 2 writes the witness as ASCII
+// and the value bare, and reads both kinds. Allocating a Buffer is most of a read's cost, and this needs one, not three.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -26,37 +28,52 @@ export const FENCED_KEY = '\x08'
 /** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 export const NO_KEY = '\x09'
 
-/** Format 2 has system keys (see `system-keys.ts`), which an older release would ignore. */
+/** Format 2 also has system keys (see `system-keys.ts`). An older release refuses it. */
 export type StateFormat = 1 | 2
 
 const CHECKSUM_BYTES = 4
-/**
- * Size of a witness, the second record that verifies a value. It holds the value record's checksum (4 bytes) and size
- * (4 bytes).
- */
+/** Size of a binary witness: the checksum (4 bytes), and the size of the value with it (4 bytes). */
 export const WITNESS_BYTES = 8
+/** An ASCII witness has each of the two numbers as this many digits of 7 bits. */
+const DIGITS = 5
+export const ASCII_WITNESS_BYTES: number = 2 * DIGITS
+const MAX_SHORT_KEY = 64
+/** Starting from an empty register, the CRC of one byte is its entry in the usual table. */
+const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => ~crc32(Uint8Array.of(byte), 0xffffffff))
 /** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
 
-/** A stored value, preceded by the CRC-32 of its key and its content. */
-export type Sealed = Buffer
+/** A value that was read from a bare record, and verified. No one else refers to its memory. */
+export class BareValue {
+  readonly bytes: Buffer
+  readonly checksum: number
+
+  constructor(bytes: Buffer, checksum: number) {
+    this.bytes = bytes
+    this.checksum = checksum
+  }
+
+  /** The size with the checksum. */
+  get length(): number {
+    return CHECKSUM_BYTES + this.bytes.length
+  }
+}
+
+/** A value with the CRC-32 of its key and its content. In a Buffer, the checksum comes first. */
+export type Sealed = Buffer | BareValue
 
 /** What a witness states about the value record of a key. */
 export interface Witness {
   readonly key: string
+  /** Signed, because V8 stores such a number without an allocation. */
   readonly checksum: number
+  /** The size of the value with its checksum; -1 if the witness is damaged. */
   readonly sizeBytes: number
-}
-
-/** The first witnesses of a range, in its direction. */
-export interface Witnesses {
-  readonly witnesses: readonly Witness[]
-  /** Whether the range is known to have no others. */
-  readonly isAll: boolean
+  readonly isBare: boolean
 }
 
 /** Stands for a value that a read of keys has left out. */
-export const NO_VALUE: Sealed = Buffer.alloc(0)
+export const NO_VALUE: Buffer = Buffer.alloc(0)
 
 /** A fingerprint of the state, which is the same on every node that has applied the same entries. */
 export interface Summary {
@@ -66,62 +83,96 @@ export interface Summary {
   readonly index: LogIndex
 }
 
-export function seal(key: string, value: Uint8Array): Sealed {
-  const sealed = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length)
-  sealed.set(value, CHECKSUM_BYTES)
-  sealed.writeUInt32BE(checksumOf(key, value))
-  return sealed
+export function seal(key: string, value: Uint8Array): Buffer {
+  return withChecksum(value, checksumOf(key, value))
+}
+
+export function isSealed(value: unknown): value is Sealed {
+  return value instanceof BareValue || Buffer.isBuffer(value)
+}
+
+/** Returns the checksum and the value in one Buffer. */
+export function asOneBuffer(sealed: Sealed): Buffer {
+  return sealed instanceof BareValue ? withChecksum(sealed.bytes, sealed.checksum) : sealed
 }
 
 /** Returns the value without its checksum. The result shares memory with `sealed`, and must not be modified. */
 export function valueOf(sealed: Sealed): Buffer {
-  return sealed.subarray(CHECKSUM_BYTES)
+  return sealed instanceof BareValue ? sealed.bytes : sealed.subarray(CHECKSUM_BYTES)
 }
 
-export function isIntact(key: string, sealed: Sealed): boolean {
-  return sealed.length >= CHECKSUM_BYTES && sealed.readUInt32BE() === checksumOf(key, valueOf(sealed))
+/** Returns the checksum as a signed number. */
+export function checksumIn(sealed: Sealed): number {
+  return sealed instanceof BareValue ? sealed.checksum : sealed.readInt32BE()
 }
 
-/**
- * Whether a key's value record and the record that verifies it (the witness) are both missing, or both intact and from
- * the same write.
- */
-export function agree(key: string, sealed: Sealed | undefined, witness: Buffer | undefined): boolean {
-  if (sealed === undefined || witness === undefined) return sealed === witness
-  return sizeIn(witness) === sealed.length && isIntact(key, sealed) && witness.readUInt32BE() === sealed.readUInt32BE()
+export function isIntact(key: string, sealed: Buffer): boolean {
+  return sealed.length >= CHECKSUM_BYTES && checksumIn(sealed) === checksumOf(key, valueOf(sealed))
 }
 
-export function witnessOf(sealed: Sealed): Buffer {
-  const witness = Buffer.allocUnsafe(WITNESS_BYTES)
-  witness.writeUInt32BE(sealed.length, witness.writeUInt32BE(sealed.readUInt32BE()))
+/** Returns a key's value if its record is intact and from the same write as its witness; otherwise null. */
+export function matching(record: Buffer, { key, checksum, sizeBytes, isBare }: Witness): Sealed | null {
+  if (!isBare)
+    return record.length === sizeBytes && isIntact(key, record) && checksumIn(record) === checksum ? record : null
+  const isRight = CHECKSUM_BYTES + record.length === sizeBytes && checksumOf(key, record) === checksum
+  return isRight ? new BareValue(record, checksum) : null
+}
+
+/** Returns a key's value, given its two records; undefined if both are missing. @throws LevelError LEVEL_CORRUPTION */
+export function verified(key: string, record: Buffer | undefined, witness: Buffer | undefined): Sealed | undefined {
+  if (record === undefined && witness === undefined) return undefined
+  const sealed = record === undefined || witness === undefined ? null : matching(record, parseWitness(key, witness))
+  if (sealed === null) throw corruptionError()
+  return sealed
+}
+
+export function witnessOf(sealed: Sealed, format: StateFormat = 1): Buffer {
+  const witness = Buffer.allocUnsafe(format === 1 ? WITNESS_BYTES : ASCII_WITNESS_BYTES)
+  const [checksum, { length }] = [checksumIn(sealed), sealed]
+  if (format === 1) witness.writeUInt32BE(length, witness.writeInt32BE(checksum))
+  else {
+    for (let at = 0; at < DIGITS; at++) {
+      witness[at] = (checksum >>> (7 * at)) & 0x7f
+      witness[DIGITS + at] = (length >>> (7 * at)) & 0x7f
+    }
+  }
   return witness
 }
 
-/**
- * Returns the size of a value record, as stored in the record that verifies it (the witness); -1 if the witness is
- * damaged.
- */
-export function sizeIn(witness: Buffer): number {
-  return witness.length === WITNESS_BYTES ? witness.readUInt32BE(CHECKSUM_BYTES) : -1
+/** @param record - only an ASCII witness may be given as a string */
+export function parseWitness(key: string, record: Buffer | string): Witness {
+  if (typeof record !== 'string' && record.length === WITNESS_BYTES)
+    return { key, checksum: record.readInt32BE(), sizeBytes: record.readUInt32BE(CHECKSUM_BYTES), isBare: false }
+  let [checksum, sizeBytes, allBits] = [0, 0, 0]
+  for (let at = 0; at < DIGITS; at++) {
+    const [low, high] = [digitAt(record, at), digitAt(record, DIGITS + at)]
+    checksum |= low << (7 * at)
+    sizeBytes |= high << (7 * at)
+    allBits |= low | high
+  }
+  const isValid = record.length === ASCII_WITNESS_BYTES && allBits <= 0x7f
+  return { key, checksum, sizeBytes: isValid ? sizeBytes : -1, isBare: true }
 }
 
-/**
- * Returns the checksum that begins a value record or a witness; 0 if the record is too short. It is signed, because V8
- * stores such a number without an allocation.
- */
-export function checksumIn(record: Buffer): number {
-  return record.length < CHECKSUM_BYTES ? 0 : record.readInt32BE()
+/** Returns `Witness.sizeBytes`. */
+export function sizeIn(witness: Buffer): number {
+  return parseWitness('', witness).sizeBytes
+}
+
+/** Returns the content of a key's value record. */
+export function recordOf(sealed: Sealed, format: StateFormat): Buffer {
+  return format === 1 ? asOneBuffer(sealed) : valueOf(sealed)
 }
 
 /** Appends the operations that store a key's value, or delete the key. */
-export function addRecords(operations: Operation[], key: string, sealed: Sealed | null): void {
+export function addRecords(operations: Operation[], key: string, sealed: Sealed | null, format: StateFormat = 1): void {
   if (sealed === null) {
     operations.push({ type: 'del', key: VALUES + key }, { type: 'del', key: WITNESSES + key })
     return
   }
   operations.push(
-    { type: 'put', key: VALUES + key, value: sealed },
-    { type: 'put', key: WITNESSES + key, value: witnessOf(sealed) },
+    { type: 'put', key: VALUES + key, value: recordOf(sealed, format) },
+    { type: 'put', key: WITNESSES + key, value: witnessOf(sealed, format) },
   )
 }
 
@@ -140,17 +191,17 @@ export function fencedOperation(lastReceipt: string): Operation {
 /** Extends the running hash of all writes by one write. */
 export function nextHash(hash: number, key: string, sealed: Sealed | null): number {
   const FNV_PRIME = 0x01000193
-  return Math.imul(hash ^ (sealed?.readUInt32BE() ?? ~crc32(key)), FNV_PRIME) >>> 0
+  return Math.imul(hash ^ (sealed === null ? ~crc32(key) : checksumIn(sealed)), FNV_PRIME) >>> 0
 }
 
-export function encodeSummary({ hash, index }: Summary, format: StateFormat = 1): Sealed {
+export function encodeSummary({ hash, index }: Summary, format: StateFormat = 1): Buffer {
   const bytes = Buffer.alloc(SUMMARY_BYTES)
   bytes.writeDoubleBE(index, bytes.writeUInt32BE(hash, bytes.writeUInt8(format)))
   return seal(SUMMARY_KEY, bytes)
 }
 
 /** Verifies and decodes the summary record. @throws LevelError LEVEL_CORRUPTION; RaftError RAFT_VERSION */
-export function decodeSummary(sealed: Sealed): Summary {
+export function decodeSummary(sealed: Buffer): Summary {
   if (!isIntact(SUMMARY_KEY, sealed)) throw corruptionError()
   const bytes = valueOf(sealed)
   if (bytes[0] !== 1 && bytes[0] !== 2) {
@@ -167,5 +218,27 @@ export function corruptionError(): LevelError {
 
 function checksumOf(key: string, value: Uint8Array): number {
   // Skip an empty value, because zlib resets the checksum when given an empty buffer.
-  return value.length === 0 ? crc32(key) : crc32(value, crc32(key))
+  return (value.length === 0 ? checksumOfKey(key) : crc32(value, checksumOfKey(key))) | 0
+}
+
+/** Equals `crc32(key)`. For a short ASCII key, a loop is several times faster than the native call. */
+function checksumOfKey(key: string): number {
+  if (key.length > MAX_SHORT_KEY) return crc32(key)
+  let crc = -1
+  for (let at = 0; at < key.length; at++) {
+    const code = key.charCodeAt(at)
+    if (code > 0x7f) return crc32(key)
+    crc = (CRC_TABLE[(crc ^ code) & 0xff] as number) ^ (crc >>> 8)
+  }
+  return ~crc >>> 0
+}
+
+function withChecksum(value: Uint8Array, checksum: number): Buffer {
+  const sealed = Buffer.allocUnsafe(CHECKSUM_BYTES + value.length)
+  sealed.set(value, sealed.writeInt32BE(checksum))
+  return sealed
+}
+
+function digitAt(record: Buffer | string, at: number): number {
+  return typeof record === 'string' ? record.charCodeAt(at) : (record[at] as number)
 }

@@ -4,12 +4,23 @@
 import { RaftError } from '../../errors.js'
 import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { equalBytes } from '../../values.js'
-import { decodeSummary, encodeSummary, isIntact, type StateFormat, type Summary, SUMMARY_KEY } from './records.js'
+import {
+  checksumIn,
+  decodeSummary,
+  encodeSummary,
+  isIntact,
+  type StateFormat,
+  type Summary,
+  SUMMARY_KEY,
+  valueOf,
+} from './records.js'
 import type { Entry } from './verified-reads.js'
 
 /** The first bytes of a snapshot: "HRSTLEVL" in ASCII, and the format number. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x4c, 0x45, 0x56, 0x4c, 1)
 const HEADER_BYTES = 8
+
+export type SnapshotEntry = readonly [key: string, sealed: Buffer]
 
 export async function* encodeSnapshot(
   pages: AsyncIterable<readonly Entry[]>,
@@ -27,7 +38,7 @@ export async function* encodeSnapshot(
  */
 export async function decodeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
-  store: (entries: readonly Entry[]) => Promise<void>,
+  store: (entries: readonly SnapshotEntry[]) => Promise<void>,
 ): Promise<Summary> {
   const stream = new ChunkBuffer(chunks, 'the snapshot')
   try {
@@ -64,7 +75,8 @@ function encodeRecords(entries: readonly Entry[]): Uint8Array {
   for (const [key, sealed] of entries) {
     at = bytes.writeUInt32BE(sealed.length, bytes.writeUInt32BE(key.length, at))
     at += bytes.write(key, at, 'latin1')
-    at += sealed.copy(bytes, at)
+    at = bytes.writeInt32BE(checksumIn(sealed), at)
+    at += valueOf(sealed).copy(bytes, at)
   }
   return bytes
 }
@@ -73,15 +85,15 @@ function encodeRecords(entries: readonly Entry[]): Uint8Array {
  * Decodes the complete records in `held`, stopping after the summary record that ends a snapshot. Also returns how many
  * bytes the next record needs.
  */
-function decodeRecords(held: Uint8Array): { entries: Entry[]; usedBytes: number; nextBytes: number } {
+function decodeRecords(held: Uint8Array): { entries: SnapshotEntry[]; usedBytes: number; nextBytes: number } {
   const bytes = Buffer.from(held.buffer, held.byteOffset, held.length)
-  const entries: Entry[] = []
+  const entries: SnapshotEntry[] = []
   let at = 0
   while (at + HEADER_BYTES <= bytes.length && entries.at(-1)?.[0] !== SUMMARY_KEY) {
     const keyEnd = at + HEADER_BYTES + bytes.readUInt32BE(at)
     const end = keyEnd + bytes.readUInt32BE(at + 4)
     if (end > bytes.length) return { entries, usedBytes: at, nextBytes: end - at }
-    const entry: Entry = [bytes.toString('latin1', at + HEADER_BYTES, keyEnd), bytes.subarray(keyEnd, end)]
+    const entry: SnapshotEntry = [bytes.toString('latin1', at + HEADER_BYTES, keyEnd), bytes.subarray(keyEnd, end)]
     if (!isIntact(...entry)) throw damaged('has a record that fails its checksum')
     entries.push(entry)
     at = end

@@ -11,8 +11,7 @@ import type { Database, Operation } from './database.js'
 import { FencedDatabase } from './fenced-database.js'
 import {
   addRecords,
-  agree,
-  corruptionError,
+  asOneBuffer,
   NO_VALUE,
   REPLACED_VALUES,
   seal,
@@ -20,6 +19,7 @@ import {
   sizeIn,
   valueOf,
   VALUES,
+  verified,
   WITNESS_BYTES,
   witnessOf,
 } from './records.js'
@@ -93,7 +93,7 @@ export class UndoStore {
         if (entry === undefined) return undefined
         if (!hasValue(entry)) return null
         const options = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
-        return verified(key, entry, reader.getSync<Buffer, Buffer>(Buffer.from(recordKey(key, entry)), options))
+        return savedValue(key, entry, reader.getSync<Buffer, Buffer>(Buffer.from(recordKey(key, entry)), options))
       } finally {
         void snapshot.close()
       }
@@ -149,7 +149,8 @@ export class UndoStore {
         const operations: Operation[] = []
         for (const [key, sealed] of replaced) {
           const entry = { version, witness: sealed === undefined ? ABSENT : witnessOf(sealed) }
-          if (sealed !== undefined) operations.push({ type: 'put', key: recordKey(key, entry), value: sealed })
+          if (sealed !== undefined)
+            operations.push({ type: 'put', key: recordKey(key, entry), value: asOneBuffer(sealed) })
           addList(operations, key, [...this.#prune(operations, key, needed.get(key) as UndoEntry[]), entry])
         }
         await this.#write(operations)
@@ -177,7 +178,7 @@ export class UndoStore {
     let next = 0
     return found.map(([key, entry]) => {
       if (entry === undefined) return undefined
-      return hasValue(entry) ? verified(key, entry, values[next++]) : null
+      return hasValue(entry) ? savedValue(key, entry, values[next++]) : null
     })
   }
 
@@ -231,9 +232,8 @@ function recordKey(key: string, { version }: UndoEntry): string {
   return `${REPLACED_VALUES}${Number.MAX_SAFE_INTEGER - version}${key}`
 }
 
-function verified(key: string, { witness }: UndoEntry, sealed: Sealed | undefined): Sealed {
-  if (!agree(key, sealed, witness)) throw corruptionError()
-  return sealed as Sealed
+function savedValue(key: string, { witness }: UndoEntry, record: Buffer | undefined): Sealed {
+  return verified(key, record, witness) as Sealed
 }
 
 function hasViewIn(views: readonly number[], { gte, lt }: { readonly gte: number; readonly lt: number }): boolean {

@@ -5,19 +5,17 @@ import { contains, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Reader } from './database.js'
 import {
-  checksumIn,
+  ASCII_WITNESS_BYTES,
   corruptionError,
-  isIntact,
+  matching,
   NO_VALUE,
+  parseWitness,
   type Sealed,
-  sizeIn,
   VALUES,
   type Witness,
   WITNESSES,
-  type Witnesses,
 } from './records.js'
 import type { Entry, Page } from './verified-reads.js'
-import type { WitnessCache } from './witness-cache.js'
 
 /** Asks for about `count` entries from the start of a range. */
 export interface PageRequest {
@@ -27,15 +25,27 @@ export interface PageRequest {
   readonly keysOnly?: boolean
 }
 
+export type StoredRecord = readonly [key: string, value: Buffer]
+
 /** The LevelDB records of a range, in order. */
 export interface Records {
   /** Returns up to `size` records, in an array that the caller may change. It is empty only at the end of the range. */
-  nextv(size: number): Promise<Entry[]>
+  nextv(size: number): Promise<StoredRecord[]>
   seek(target: string): void
 }
 
-/** Opens a range of LevelDB keys. With `keysOnly`, the values of the records are undefined. */
-export type Iterate = (records: Range, keysOnly: boolean) => Records
+/** How an iterator returns the values of records: as Buffers, as strings if it can, or not at all. */
+type Values = 'buffer' | 'utf8' | 'none'
+
+/** Opens a range of LevelDB keys. */
+export type Iterate = (records: Range, values: Values) => Records
+
+/** The first witnesses of a range, in its direction. */
+interface Witnesses {
+  readonly witnesses: readonly Witness[]
+  /** Whether the range is known to have no others. */
+  readonly isAll: boolean
+}
 
 export type LevelIterator = AbstractIterator<unknown, string, Buffer>
 
@@ -56,24 +66,23 @@ const MAX_HELD_BYTES = 32 * 1024
 /** Size of the first batch of witnesses. classic-level allocates memory for a full batch, however short the range is. */
 const FIRST_BATCH_ENTRIES = 256
 
-/**
- * Reads a page, from the snapshot if one is given and otherwise as of the call.
- * @param cache - the reader's cache. It describes the latest content, so it isn't used with a snapshot.
- */
+/** The databases whose last page had only ASCII witnesses, so that the next is first read as strings. */
+const withAsciiWitnesses = new WeakSet<object>()
+
+/** Reads a page, from the snapshot if one is given and otherwise as of the call. */
 export async function readPage(
   reader: Reader,
   given: AbstractSnapshot | undefined,
   request: PageRequest,
-  cache?: WitnessCache,
 ): Promise<Page> {
   const snapshot = given ?? reader.snapshot()
   const iterators: LevelIterator[] = []
-  const iterate: Iterate = (records, keysOnly) => {
-    iterators.push(openIterator(reader, snapshot, records, keysOnly))
+  const iterate: Iterate = (records, values) => {
+    iterators.push(openIterator(reader, snapshot, records, values))
     return iterators.at(-1) as LevelIterator
   }
   try {
-    return await readPageFrom(iterate, request, given === undefined ? cache : undefined)
+    return await readPageFrom(iterate, request, reader)
   } finally {
     await Promise.all(iterators.map((iterator) => iterator.close()))
     if (given === undefined) await snapshot.close()
@@ -84,12 +93,13 @@ export function openIterator(
   reader: Reader,
   snapshot: AbstractSnapshot,
   { gte, lt, reverse }: Range,
-  keysOnly: boolean,
+  values: Values,
 ): LevelIterator {
   // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
   snapshot.ref()
   snapshot.unref()
-  const options = { gte, lt, reverse, snapshot, values: !keysOnly, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
+  const encoding = { values: values !== 'none', valueEncoding: values === 'utf8' ? 'utf8' : 'buffer' }
+  const options = { gte, lt, reverse, snapshot, ...encoding, highWaterMarkBytes: 2 * LEVEL_LIMITS.pageBytes }
   return reader.iterator(options)
 }
 
@@ -97,14 +107,19 @@ export function openIterator(
  * Reads a page. A LevelDB iterator skips an unreadable table file, and classic-level reports the error only at the end
  * of the iterator's range. So the page's key range is first determined from the checksum records (witnesses), and then
  * the values are read to the very end of that range.
+ * @param database - any object that stands for the database
  */
-export async function readPageFrom(iterate: Iterate, request: PageRequest, cache?: WitnessCache): Promise<Page> {
-  const inTable = (table: string, { gte, lt, reverse }: Range, keysOnly: boolean): Records =>
-    iterate({ gte: table + gte, lt: table + lt, reverse }, keysOnly)
-  const epoch = cache?.epoch ?? null
-  const cached = cache?.get(request.range, request.count) ?? null
-  const witnessRecords = cached === null ? [inTable(WITNESSES, request.range, false)] : []
-  const found = cached ?? (await readWitnesses(witnessRecords[0] as Records, request))
+export async function readPageFrom(iterate: Iterate, request: PageRequest, database: object): Promise<Page> {
+  const inTable = (table: string, { gte, lt, reverse }: Range, values: Values): Records =>
+    iterate({ gte: table + gte, lt: table + lt, reverse }, values)
+  let witnessRecords = inTable(WITNESSES, request.range, withAsciiWitnesses.has(database) ? 'utf8' : 'buffer')
+  let found = await readWitnesses(witnessRecords, request)
+  if (found === null) {
+    witnessRecords = inTable(WITNESSES, request.range, 'buffer')
+    found = (await readWitnesses(witnessRecords, request)) as Witnesses
+  }
+  if (found.witnesses.some(({ isBare }) => !isBare)) withAsciiWitnesses.delete(database)
+  else if (found.witnesses.length > 0) withAsciiWitnesses.add(database)
   const witnesses = found.witnesses.slice(0, countInPage(found.witnesses, request))
   const isAll = found.isAll && witnesses.length === found.witnesses.length
   const range = isAll ? request.range : throughLast(request.range, witnesses)
@@ -113,14 +128,13 @@ export async function readPageFrom(iterate: Iterate, request: PageRequest, cache
   let left = range
   for (const run of runs) {
     const part = run === runs.at(-1) ? left : throughLast(left, run.witnesses)
-    const valueRecords = inTable(VALUES, part, run.isSkipped)
+    const valueRecords = inTable(VALUES, part, run.isSkipped ? 'none' : 'buffer')
     if (!addVerified(entries, await readValues(valueRecords, run), run)) {
-      for (const records of [...witnessRecords, valueRecords]) await throwIfUnreadable(records)
+      for (const records of [witnessRecords, valueRecords]) await throwIfUnreadable(records)
       throw corruptionError()
     }
     left = remainder(left, part)
   }
-  if (cached === null && !runs.some(({ isSkipped }) => isSkipped)) cache?.add(range, witnesses, epoch)
   return { entries, range }
 }
 
@@ -149,15 +163,17 @@ export function withChanges(
   return at === 0 && merged.length === 0 ? page : { entries: merged.concat(entries.slice(at)), range }
 }
 
-/** Reads up to `count` witnesses. They may be more than fit in a page. */
-async function readWitnesses(iterator: Records, request: PageRequest): Promise<Witnesses> {
+/** Reads up to `count` witnesses. They may be more than fit in a page. Returns null if a string isn't an ASCII witness. */
+async function readWitnesses(iterator: Records, request: PageRequest): Promise<Witnesses | null> {
   const witnesses: Witness[] = []
   for (let size = Math.min(request.count, FIRST_BATCH_ENTRIES); size > 0; size = request.count - witnesses.length) {
     const records = await iterator.nextv(size)
     if (records.length === 0) return { witnesses, isAll: true }
-    // Drop the Buffers at once, because keeping them while the values are read is much work for the garbage collector.
-    for (const [key, record] of records.splice(0))
-      witnesses.push({ key: key.slice(1), checksum: checksumIn(record), sizeBytes: sizeIn(record) })
+    // Drop the records at once, because keeping them while the values are read is much work for the garbage collector.
+    for (const [key, record] of records.splice(0) as (readonly [string, Buffer | string])[]) {
+      if (typeof record === 'string' && record.length !== ASCII_WITNESS_BYTES) return null
+      witnesses.push(parseWitness(key.slice(1), record))
+    }
     if (countInPage(witnesses, request) < witnesses.length) break
   }
   return { witnesses, isAll: false }
@@ -201,10 +217,10 @@ function runsOf(witnesses: readonly Witness[], request: PageRequest): Run[] {
  * last batch until a full garbage collection, which V8 may put off because it can't see that memory. So after large
  * values, the end of the range is read as a batch of its own.
  */
-async function readValues(iterator: Records, { witnesses, isSkipped }: Run): Promise<Entry[]> {
+async function readValues(iterator: Records, { witnesses, isSkipped }: Run): Promise<StoredRecord[]> {
   const heldBytes = isSkipped ? 0 : witnesses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   const wantedCount = witnesses.length + (heldBytes > MAX_HELD_BYTES ? 0 : 1)
-  let records: Entry[] = []
+  let records: StoredRecord[] = []
   while (records.length <= witnesses.length) {
     const more = await iterator.nextv(Math.max(1, wantedCount - records.length))
     if (more.length === 0) break
@@ -214,15 +230,16 @@ async function readValues(iterator: Records, { witnesses, isSkipped }: Run): Pro
 }
 
 /** Moves value records to `entries`. Returns false unless they are intact, and exactly those that the witnesses state. */
-function addVerified(entries: Entry[], records: Entry[], { witnesses, isSkipped }: Run): boolean {
+function addVerified(entries: Entry[], records: StoredRecord[], { witnesses, isSkipped }: Run): boolean {
   if (records.length !== witnesses.length) return false
   for (let at = 0; at < records.length; at++) {
-    const [recordKey, sealed] = records[at] as Entry
-    const { key, checksum, sizeBytes } = witnesses[at] as Witness
+    const [recordKey, record] = records[at] as StoredRecord
+    const witness = witnesses[at] as Witness
+    const { key } = witness
     if (recordKey.length !== key.length + 1 || !recordKey.endsWith(key)) return false
-    if (!isSkipped && !(sealed.length === sizeBytes && isIntact(key, sealed) && checksumIn(sealed) === checksum))
-      return false
-    entries.push([key, isSkipped ? NO_VALUE : sealed])
+    const sealed = isSkipped ? NO_VALUE : matching(record, witness)
+    if (sealed === null) return false
+    entries.push([key, sealed])
   }
   // The array's promise may have reached the old generation, where it would keep the records until a full collection.
   records.length = 0

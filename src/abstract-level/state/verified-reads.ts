@@ -5,7 +5,7 @@ import type { Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Operation, Reader } from './database.js'
 import type { Read } from './fenced-database.js'
-import { agree, corruptionError, type Sealed, sizeIn, VALUES, WITNESSES } from './records.js'
+import { type Sealed, sizeIn, VALUES, verified, WITNESSES } from './records.js'
 
 export type Entry = readonly [key: string, sealed: Sealed]
 
@@ -28,8 +28,7 @@ export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapsho
   const options = { keyEncoding: 'buffer', valueEncoding: 'buffer', snapshot }
   const sealed = reader.getSync<Buffer, Buffer>(Buffer.from(VALUES + key), options)
   const witness = reader.getSync<Buffer, Buffer>(Buffer.from(WITNESSES + key), options)
-  if (!agree(key, sealed, witness)) throw corruptionError()
-  return sealed
+  return verified(key, sealed, witness)
 }
 
 /** Reads and verifies several keys, from the snapshot if one is given and otherwise as of the call. */
@@ -41,10 +40,7 @@ export async function readMany(
   const wanted: string[] = []
   for (const key of keys) wanted.push(VALUES + key, WITNESSES + key)
   const found = await (snapshot === undefined ? reader.getMany(wanted) : reader.getMany(wanted, { snapshot }))
-  return keys.map((key, at) => {
-    if (!agree(key, found[2 * at], found[2 * at + 1])) throw corruptionError()
-    return found[2 * at]
-  })
+  return keys.map((key, at) => verified(key, found[2 * at], found[2 * at + 1]))
 }
 
 /**
@@ -72,8 +68,7 @@ export async function* readBounded(
       if (bytes < pageBytes && last < some.length - 1) continue
       const page = some.slice(start, last + 1)
       const values = await readTable(VALUES, page)
-      if (!page.every((key, at) => agree(key, values[at], witnesses[start + at]))) throw corruptionError()
-      yield page.map((key, at) => [key, values[at]])
+      yield page.map((key, at) => [key, verified(key, values[at], witnesses[start + at])])
       start = last + 1
       bytes = 0
     }

@@ -19,7 +19,6 @@ import type { Sealed } from './records.js'
 import { type UndoCommit, UndoStore } from './undo-store.js'
 import { type PageRequest, readPage, withChanges } from './verified-pages.js'
 import { type Page, readBounded, readDeletions, readMany, readSync } from './verified-reads.js'
-import { WitnessCache } from './witness-cache.js'
 
 /**
  * Verified reads of committed keys. They may or may not include a commit in progress, so callers must check that
@@ -51,7 +50,6 @@ export class VersionedDatabase implements Lookups {
   readonly compactor: Compactor | undefined
   readonly #writes = new Serial()
   readonly #fenced: FencedDatabase
-  readonly #witnesses = new WitnessCache()
   readonly #databases: Pick<Databases, 'openScratch'>
   /** The number of open views of each version, in ascending order. A version is the number of writes so far. */
   readonly #views = new Map<number, number>()
@@ -96,7 +94,7 @@ export class VersionedDatabase implements Lookups {
     return this.#fenced.read(point, (reader, snapshot) => readMany(reader, keys, snapshot))
   }
 
-  /** Reads both records of each key in a page of the latest data, which may or may not include a commit in progress. */
+  /** Reads a page of the latest data, which may or may not include a commit in progress. */
   page(range: Range, count: number): Promise<Page> {
     return this.#fenced.read('latest', (reader) => readPage(reader, undefined, { range, count }))
   }
@@ -146,7 +144,7 @@ export class VersionedDatabase implements Lookups {
       const added = [...(record === undefined ? [] : [record]), ...compactor.boundsOfWrite()]
       await database.write(added.length === 0 ? operations : operations.concat(added))
     }
-    return this.#asWrite(() => this.#witnesses.commit(operations, write), keys)
+    return this.#asWrite(write, keys)
   }
 
   close(): Promise<void> {
@@ -204,9 +202,7 @@ export class VersionedDatabase implements Lookups {
 
   async #pageAt(version: number, request: PageRequest): Promise<Page> {
     const { point, undo } = this.#sourcesOf(version)
-    const page = await this.#fenced.read(point, (reader, snapshot) =>
-      readPage(reader, snapshot, request, this.#witnesses),
-    )
+    const page = await this.#fenced.read(point, (reader, snapshot) => readPage(reader, snapshot, request))
     if (undo === undefined) return page
     const { values, range } = await undo.page({ ...request, range: page.range }, version).catch(failUndo)
     const entries = page.entries.filter(([key]) => contains(range, key))

@@ -29,7 +29,7 @@ export class MemoryLevel extends AbstractLevel<Buffer, string, Buffer> {
   /** Returns a copy of the value, because the caller may change it. */
   _getSync(key: Buffer, { snapshot }: ReadOptions): Buffer | undefined {
     const value = (snapshot ?? this).records.get(key.toString('latin1'))
-    return value && Buffer.from(value)
+    return value && ownCopyOf(value)
   }
 
   async _getMany(keys: readonly Buffer[], options: ReadOptions): Promise<(Buffer | undefined)[]> {
@@ -80,6 +80,11 @@ export function memoryDatabases(): Databases {
   return { openCurrent, openNext: () => open(), openScratch: () => open(), makeCurrent }
 }
 
+/** As in classic-level, a value has an ArrayBuffer of its own. */
+function ownCopyOf(value: Buffer): Buffer {
+  return Buffer.from(new Uint8Array(value).buffer)
+}
+
 /** The declarations of abstract-level omit the constructor's parameter. */
 const Snapshot: new (options: object) => AbstractSnapshot = AbstractSnapshot
 
@@ -128,6 +133,6 @@ class MemoryIterator extends AbstractIterator<MemoryLevel, Buffer, Buffer> {
   #take(count: number): Buffer[][] {
     const taken = this.#entries.slice(this.#position, this.#position + count)
     this.#position += taken.length
-    return taken.map(([key, value]) => [Buffer.from(key, 'latin1'), Buffer.from(value)])
+    return taken.map(([key, value]) => [Buffer.from(key, 'latin1'), ownCopyOf(value)])
   }
 }

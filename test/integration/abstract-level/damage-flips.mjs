@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { tickCommand } from '../../../dist/abstract-level/write-command.js'
 import { openBare } from './bare-state.mjs'
 
 const [directory, first, end] = process.argv.slice(2)
@@ -26,7 +27,9 @@ const entries = [...model].filter(([, value]) => value !== undefined)
 if (!existsSync(original)) {
   mkdirSync(original)
   for (const operations of [...rounds, []]) {
-    const { state, db, commit } = await openBare(original)
+    const { state, db, apply, commit } = await openBare(original)
+    // The first round is in format 1, so that both layouts of records are damaged and exposed.
+    if (operations === rounds[1]) await apply(tickCommand())
     await db.batch(operations)
     await commit()
     await state.disk.close()

@@ -38,7 +38,7 @@ async function nativeBatches(valueBytes: number): Promise<number[]> {
       },
     }
   }
-  const { entries } = await readPageFrom(iterate, { range: ALL_KEYS, count: 10 })
+  const { entries } = await readPageFrom(iterate, { range: ALL_KEYS, count: 10 }, iterate)
   expect(entries.map(([key]) => key)).toEqual(['a', 'b', 'c'])
   return batches
 }
