@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 4_360_000
+const PACKED_MAX = 4_500_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 925_000,
@@ -16,7 +16,7 @@ const LOADED_MAX = {
   './tcp': 158_000,
   './prometheus': 33_000,
   './cluster': 1_640_000,
-  './abstract-level': 209_000,
+  './abstract-level': 305_000,
   './bullmq': 512_000,
   './status-page': 112_000,
   './opentelemetry': 12_000,

@@ -44,6 +44,15 @@ describe('commits of states on disk', () => {
     expect((await cluster.settled(held)).result).toBe(10)
   })
 
+  it('a state on disk that reports COMMIT_BYTES of buffered writes is committed without waiting for the interval', async () => {
+    const cluster = new DiskCluster()
+    const a = await cluster.start()
+    a.x.onApply = async () => (a.x.context as NodeOpenContext).reportBuffered?.(COMMIT_BYTES)
+    const { index } = await cluster.add(a, 'x', 1)
+    await cluster.clock.run(COMMIT_INTERVAL_MS / 10)
+    expect(a.x.commits.map((commit) => commit.index)).toEqual([index])
+  })
+
   it('a failed commit of a state on disk stops the node and is not retried, and a restart loses nothing', async () => {
     const cluster = new DiskCluster()
     const a = await cluster.start()
