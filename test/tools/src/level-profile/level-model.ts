@@ -1,6 +1,6 @@
 // A sequential model of one named database: a map whose keys may expire. It shares no code with the library.
 
-export interface Item {
+interface Item {
   readonly value: string
   /** In log time; Infinity if the key doesn't expire. */
   readonly expiresAt: number
