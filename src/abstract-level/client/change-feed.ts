@@ -39,24 +39,33 @@ interface Shared {
   readonly decoding: Pacer
 }
 
+/**
+ * Holds a change until the reader takes it. A suspended generator keeps what it has last yielded, so an idle feed would
+ * otherwise keep a large change in memory.
+ */
+type Box<K, V> = LevelChange<K, V>[]
+
 const sharedOfStore = new WeakMap<LevelStore, Shared>()
 
 /** Creates a change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_CONNECTION_LOST, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {
   const ended = new AbortController()
   const feed = new Feed(link, { ...options, signals: [...options.signals, ended.signal] }).changes()
-  const [end, fail] = [feed.return.bind(feed), feed.throw.bind(feed)]
+  const iterator: AsyncGenerator<LevelChange<K, V>, void> = Object.create(feed)
+  const unbox = (result: IteratorResult<Box<K, V>, void>): IteratorResult<LevelChange<K, V>, void> =>
+    result.done === true ? result : { done: false, value: result.value.pop() as LevelChange<K, V> }
+  iterator.next = () => feed.next().then(unbox)
   // Abort the feed before calling the generator's `return` or `throw`. Both wait for a pending `next`, which may wait
   // forever for a write.
-  feed.return = (value) => {
+  iterator.return = (value) => {
     ended.abort()
-    return end(value)
+    return feed.return(value).then(unbox)
   }
-  feed.throw = (error) => {
+  iterator.throw = (error) => {
     ended.abort()
-    return fail(error)
+    return feed.throw(error).then(unbox)
   }
-  return feed
+  return iterator
 }
 
 class Feed<K, V> {
@@ -80,7 +89,7 @@ class Feed<K, V> {
     this.#yielded = this.#position
   }
 
-  async *changes(): AsyncGenerator<LevelChange<K, V>, void> {
+  async *changes(): AsyncGenerator<Box<K, V>, void> {
     const { signals } = this.#options
     for (const signal of signals) watchAbort(signal, this.#wake)
     try {
@@ -118,7 +127,7 @@ class Feed<K, V> {
     return withAnySignal(this.#options.signals, (signal) => unlessAborted(this.#link.barrier('linearizable'), signal))
   }
 
-  async *#catchUpAndFollow(): AsyncGenerator<LevelChange<K, V>, void> {
+  async *#catchUpAndFollow(): AsyncGenerator<Box<K, V>, void> {
     const reader = new ChangeReader(this.#link.store, this.#database, this.#position)
     while (!reader.isAtHead()) {
       if (this.#lacksChangesAfter(reader.position)) await this.#catchUpWithCluster()
@@ -157,7 +166,7 @@ class Feed<K, V> {
     }
   }
 
-  async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<LevelChange<K, V>, void> {
+  async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<Box<K, V>, void> {
     for (let isProgressDue = false; !this.#hasEnded; ) {
       const match = subscription.take()
       if (match !== undefined) yield* this.#deliver(match)
@@ -167,7 +176,7 @@ class Feed<K, V> {
         if (progress === null || progress.index <= this.#yielded) isProgressDue = await this.#wait()
         else {
           ;[isProgressDue, this.#yielded] = [false, progress.index]
-          yield { ...progress, operations: [] }
+          yield [{ ...progress, operations: [] }]
         }
       }
     }
@@ -191,12 +200,18 @@ class Feed<K, V> {
   }
 
   /** Decodes a change and yields it, unless the feed ends first. */
-  async *#deliver({ change, writes }: Match): AsyncGenerator<LevelChange<K, V>, void> {
+  async *#deliver(match: Match): AsyncGenerator<Box<K, V>, void> {
+    const box = await this.#decode(match)
+    match.writes.length = 0
+    if (box.length > 0) yield box
+  }
+
+  async #decode({ change, writes }: Match): Promise<Box<K, V>> {
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
     for (const slice of slicesOf(writes)) {
       await this.#shared.decoding.admit(sizeOf(slice))
-      if (this.#hasEnded) return
+      if (this.#hasEnded) return []
       for (const [key, value] of slice) {
         // Only an upload can write a key twice.
         const position = positions?.get(key) ?? operations.length
@@ -205,7 +220,7 @@ class Feed<K, V> {
       }
     }
     this.#yielded = change.index
-    yield { index: change.index, cursor: cursorOf(change), operations }
+    return [{ index: change.index, cursor: cursorOf(change), operations }]
   }
 
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {

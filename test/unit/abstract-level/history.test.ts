@@ -1,5 +1,7 @@
 // Change feeds on a state in format 2: ranges, the history on disk, progress, and a process that is cut off.
 import { Readable } from 'node:stream'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { RaftError } from 'helios-raft'
 import { type LevelChange, LevelState } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -202,6 +204,20 @@ describe('feeds with a history', () => {
       code: 'LEVEL_FEED_GAP',
       message: expect.stringMatching(/large write.*retentionBytes/),
     })
+  })
+
+  it('an idle feed does not keep its last change in memory', async () => {
+    const db = (await smallDriver()).level()
+    const feed = db.changes()
+    const taken = next(feed).then(({ operations }) => new WeakRef(operations))
+    await db.put('a', '')
+    const operations = await taken
+    void feed.next()
+    await turn()
+    setFlagsFromString('--expose-gc')
+    runInNewContext('gc')()
+    expect(operations.deref()).toBeUndefined()
+    await feed.return()
   })
 
   it('a feed whose reader stalls loses nothing', async () => {
