@@ -155,7 +155,7 @@ describe('large writes', () => {
     expect(await db.keys().all()).toEqual(['small'])
   })
 
-  it('has and hasMany read no chunk of a large value, and can be the condition of a write', async () => {
+  it('calls of has and hasMany read no chunk of a large value, and can be the condition of a write', async () => {
     const driver = await smallDriver()
     const [db, large] = [driver.level(), 'x'.repeat(5_000)]
     await db.put('large', large)
