@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { compareLevels } from '../../support/level-comparison.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-const CALL_COUNT = Number(process.env['LEVEL_CALLS'] ?? 5_000)
+const CALL_COUNT = Number(process.env['LEVEL_CALLS'] ?? 15_000)
 const FIRST_SEED = Number(process.env['LEVEL_SEED'] ?? 1)
 const DATABASES = 25
 

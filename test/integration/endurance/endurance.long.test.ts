@@ -61,7 +61,12 @@ function failingLibrary(): string {
       export class LevelState extends level.LevelState {
         constructor() {
           super()
-          this.apply = () => { throw new Error('a seeded bug') }
+          const { apply } = this
+          // Spare the entries of format 2, the first of which comes before the load.
+          this.apply = (command, context) => {
+            if (command.$level?.[0] === 2) return apply(command, context)
+            throw new Error('a seeded bug')
+          }
         }
       }`,
     ],
