@@ -5,6 +5,21 @@ import { configurationProblem } from './configuration.js'
 import type { Core } from './core.js'
 import type { Configuration, Member, MemberTag } from './types.js'
 
+/**
+ * The key of a tag that is only present or absent. It is stored with an empty value, so that it fits even into full
+ * metadata, whose limit no release can raise.
+ */
+export const OVERFLOW_KEY = ''
+/** The value of a present `OVERFLOW_KEY` tag. */
+export const OVERFLOWED = 'overflowed'
+
+/** Returns the value of a member's tag; empty if it has none. */
+export function tagValue(member: Pick<Member, 'metadata'> | null, key: string): string {
+  const stored = member?.metadata?.[key]
+  if (key !== OVERFLOW_KEY) return stored ?? ''
+  return stored === '' ? OVERFLOWED : ''
+}
+
 /** Returns `current` with the wanted tags, or `current` itself if it has them all. Skips a tag that doesn't fit. */
 export function withMemberTags({ options }: Core, current: Configuration): Configuration {
   const { memberTags, entryBytes } = options
@@ -21,14 +36,16 @@ export function withMemberTag(
   entryBytes: number = Number.POSITIVE_INFINITY,
 ): Configuration | null {
   const held = current.members.find(({ id }) => id === tag.id)
-  if (held === undefined || (held.metadata?.[tag.key] ?? '') === tag.value) return current
+  if (held === undefined || tagValue(held, tag.key) === tag.value) return current
+  // The application uses the key itself.
+  if (tag.key === OVERFLOW_KEY && held.metadata?.[OVERFLOW_KEY]) return null
   const tagged = { ...current, members: current.members.map((each) => (each === held ? withTag(held, tag) : each)) }
   const fits = configurationProblem(tagged) === null && largestConfigurationBytes(tagged) <= entryBytes
   return fits || tag.value === '' ? tagged : null
 }
 
 function withTag({ metadata = {}, ...member }: Member, { key, value }: MemberTag): Member {
-  const fields = { ...metadata, [key]: value }
+  const fields = { ...metadata, [key]: key === OVERFLOW_KEY ? '' : value }
   if (value === '') delete fields[key]
   return Object.keys(fields).length === 0 ? member : { ...member, metadata: fields }
 }

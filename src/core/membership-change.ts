@@ -2,6 +2,7 @@
 // and the number of voters that differ, which decides whether joint consensus is needed. `membership.ts` decides when
 // to take each step.
 import { configurationProblem } from './configuration.js'
+import { OVERFLOW_KEY } from './member-tags.js'
 import type { Configuration, LogIndex, Member, NodeId } from './types.js'
 
 /**
@@ -82,12 +83,13 @@ function merged(held: Member | null, asked: Member): Member {
 }
 
 /**
- * Replaces metadata but keeps the `helios.` keys, which belong to the library and are unknown to the application. An
- * empty value removes such a key.
+ * Replaces metadata but keeps the tags, which belong to the library and are unknown to the application. An empty value
+ * removes a `helios.` key.
  */
 function withReservedKeys(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
   const all = { ...held, ...given }
   for (const [name, text] of Object.entries(all)) {
+    if (name === OVERFLOW_KEY && text === '') continue
     if (name.startsWith('helios.') ? text === '' : !Object.keys(given).includes(name)) delete all[name]
   }
   return all

@@ -5,7 +5,7 @@ import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, StateVersionRequest, SupportReport } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Identity } from '../identity/identity.js'
-import { LIST_TAGS, LISTS } from '../options/member-tags.js'
+import { changedListTags, LISTS } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -94,11 +94,12 @@ export class InitialSupport {
     const { options, settings } = this.#runtime
     const { entryBytes } = coreSettings(settings.values, options.stateMachine.wantedVersion)
     let configuration: Configuration = { members, votersOutgoing: [] }
-    for (const list of LISTS) {
-      const [key, values] = [LIST_TAGS[list], supports.map(({ report }) => report?.[list])]
-      if (new Set(values.filter((value) => value !== undefined)).size < 2) continue
-      for (const [at, { id }] of members.entries())
-        configuration = withMemberTag(configuration, { id, key, value: values[at] ?? '' }, entryBytes) ?? configuration
+    const reports = supports.flatMap(({ report }) => report ?? [])
+    const differing = LISTS.filter((list) => new Set(reports.map((report) => report[list])).size > 1)
+    for (const [at, { id }] of members.entries()) {
+      const lists = Object.fromEntries(differing.map((list) => [list, supports[at]?.report?.[list]]))
+      for (const tag of changedListTags(configuration, { id, ...lists }, entryBytes))
+        configuration = withMemberTag(configuration, tag, entryBytes) ?? configuration
     }
     return configuration.members
   }

@@ -84,7 +84,7 @@ export class Channels implements Component {
   listen(name: string, receiver: Receiver): () => void {
     // Connect to peers now: one that failed to dial this node while it was down would otherwise still be backing off.
     const isFirst = this.#receivers.size === Number(this.#receivers.has(INTERNAL_CHANNEL))
-    if (isFirst && name !== INTERNAL_CHANNEL) for (const { id } of this.#members) this.#probe(id)
+    if (isFirst && name !== INTERNAL_CHANNEL) for (const { id } of this.#members) this.connect(id)
     const all = this.#receivers.get(name) ?? new Set()
     this.#receivers.set(name, all.add(receiver))
     return () => {
@@ -196,7 +196,7 @@ export class Channels implements Component {
     for (const [to, receipt] of this.#receipts.splice(0)) this.#runtime.send(to, receipt)
     for (const [peer, link] of this.#links) {
       if (this.#isOpen(peer)) link.pump(this.#maxBytes)
-      else if (!this.#probed.has(peer) && !link.isSettled) this.#probe(peer)
+      else if (!this.#probed.has(peer) && !link.isSettled) this.connect(peer)
     }
   }
 
@@ -235,7 +235,8 @@ export class Channels implements Component {
     return false
   }
 
-  #probe(peer: NodeId): void {
+  /** Opens a connection to a peer, unless there is one. */
+  connect(peer: NodeId): void {
     if (peer === this.#runtime.options.id || this.#peers.protocolOf(peer) !== null) return
     if (this.#links.has(peer)) this.#probed.add(peer)
     this.#runtime.send(peer, CONNECT_PROBE)

@@ -1,13 +1,15 @@
 // Tells the leader what each member's program supports, wherever that differs from the configuration: a newer version,
 // its states without commands of their own, or its parts. The leader records the last two in the configuration. Reported
 // versions only explain who holds an upgrade back; the core asks for itself before it raises the version. A report is
-// repeated until the configuration agrees with it, so a lost or outdated one is corrected.
+// repeated until the configuration agrees with it, so a lost or outdated one is corrected. A member whose metadata has no
+// space for its states without commands keeps reporting them to every peer.
 import { findMember, MAX_METADATA_LENGTH, peersOf } from '../../core/configuration.js'
 import { withMemberTag } from '../../core/member-tags.js'
 import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
-import { LIST_TAGS, type Lists, LISTS } from '../options/member-tags.js'
+import type { Channels } from '../channels/channels.js'
+import { changedListTags, hasOverflowed, LIST_TAGS, type Lists } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { StateVersionStatus } from '../reporting/version-status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -16,7 +18,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const EXPIRY_TIMEOUTS = 2
 
 const NO_SPACE_FOR_TAG =
-  `A member's metadata has no space for ${LIST_TAGS.withoutCommands} or ${LIST_TAGS.parts}, so a command that its program lacks could stop it: ` +
+  `A member's metadata has no space for a tag about its program, so a command that its program lacks could stop it: ` +
   'shorten the metadata, or raise limits.commandBytes'
 
 interface Received {
@@ -28,10 +30,13 @@ interface Received {
 
 export class SupportReports {
   readonly #runtime: NodeRuntime
+  readonly #channels: Pick<Channels, 'connect'>
   /** The lists that this node reports. They include its parts only once some member needs them. */
   #lists: Lists
   /** Leader only: the latest report of each peer. */
   readonly #received = new Map<NodeId, Received>()
+  /** The states without commands that each peer with the overflow tag last reported. */
+  readonly #overflows = new Map<NodeId, readonly string[]>()
   /** The configuration that was last compared with the reports; null if they have changed since. */
   #compared: Configuration | null = null
   /** Cached, because a state machine may read the status to compute its `wantedVersion`. */
@@ -40,9 +45,10 @@ export class SupportReports {
   #hasTags = false
   #nextReportAt = Number.NEGATIVE_INFINITY
 
-  constructor(runtime: NodeRuntime) {
+  constructor(runtime: NodeRuntime, channels: Pick<Channels, 'connect'>) {
     const { disks, lists, memberParts } = runtime.options.stateMachine
     this.#runtime = runtime
+    this.#channels = channels
     this.#lists = { ...lists, parts: '' }
     if (disks !== null) disks.ownCommands.membersWithout = (name) => this.#membersWithout(name)
     if (memberParts !== undefined) memberParts.ofPeers = () => this.#partsOfPeers()
@@ -59,7 +65,9 @@ export class SupportReports {
   intercepts(from: NodeId, message: Message): boolean {
     const isReport = message.type === 'supportReport'
     if (!isReport && message.type !== 'stateVersionResponse') return false
-    const { state, clock } = this.#runtime
+    const { state, clock, configuration } = this.#runtime
+    if (isReport && hasOverflowed(findMember(configuration, from)))
+      this.#overflows.set(from, message.withoutCommands.split(','))
     if (state.role !== 'leader' || message.term !== state.currentTerm || !state.progress.has(from)) return isReport
     const lists = isReport ? message : this.#current(from)?.lists
     this.#received.set(from, { at: clock.now(), version: message.version, lists })
@@ -75,6 +83,9 @@ export class SupportReports {
     this.#wantedVersion = wantedVersion
     if (configuration === null) return
     if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
+    for (const id of this.#overflows.keys())
+      if (!hasOverflowed(findMember(configuration, id))) this.#overflows.delete(id)
+    if (state.leaderId !== null && state.now >= this.#nextReportAt) this.#report(state.leaderId, configuration)
     if (state.role === 'leader') {
       if (configuration !== this.#compared) this.#compare(configuration)
       return
@@ -82,7 +93,6 @@ export class SupportReports {
     if (this.#received.size > 0) this.#received.clear()
     this.#compared = null
     this.#requestTags([])
-    if (state.leaderId !== null && state.now >= this.#nextReportAt) this.#report(state.leaderId, configuration)
   }
 
   /** Listing the parts reads their `wantedVersion`, which may read the status. That inner status lists none. */
@@ -99,6 +109,10 @@ export class SupportReports {
   /** The newest version that this node accepts. */
   get #ownVersion(): number {
     return Math.min(this.#wantedVersion, this.#runtime.settings.maxVersion)
+  }
+
+  get #entryBytes(): number | undefined {
+    return coreSettings(this.#runtime.settings.values, this.#wantedVersion).entryBytes
   }
 
   /** One member's list asks for those of the others, because an older program can't tell that they are needed. */
@@ -120,25 +134,36 @@ export class SupportReports {
     const { state, options, settings } = this.#runtime
     const [version, lists] = [this.#ownVersion, this.#lists]
     this.#nextReportAt = state.now + settings.heartbeatIntervalMs
-    if (version <= stateVersionOf(configuration) && changedTags(configuration, options.id, lists).length === 0) return
-    this.#runtime.send(leaderId, { type: 'supportReport', term: state.currentTerm, version, ...lists })
+    const report = { type: 'supportReport', term: state.currentTerm, version, ...lists } as const
+    if (hasOverflowed(findMember(configuration, options.id))) {
+      for (const id of peersOf(configuration, options.id)) {
+        this.#channels.connect(id)
+        this.#runtime.send(id, report)
+      }
+    } else if (state.role !== 'leader') {
+      const isNewer = version > stateVersionOf(configuration)
+      if (isNewer || this.#changedTags(configuration, options.id, lists).length > 0) this.#runtime.send(leaderId, report)
+    }
   }
 
   /** Leader only: asks the core to record the reports that differ from the configuration. */
   #compare(configuration: Configuration): void {
-    const { state, options, settings } = this.#runtime
+    const { state, options } = this.#runtime
     this.#compared = configuration
     for (const id of this.#received.keys()) if (!state.progress.has(id)) this.#received.delete(id)
     const tags = configuration.members.flatMap(({ id }) => {
       const lists = id === options.id ? this.#lists : this.#current(id)?.lists
-      return lists === undefined ? [] : changedTags(configuration, id, lists)
+      return lists === undefined ? [] : this.#changedTags(configuration, id, lists)
     })
-    const { entryBytes } = coreSettings(settings.values, this.#wantedVersion)
     for (const tag of tags) {
-      if (withMemberTag(configuration, tag, entryBytes) !== null) continue
+      if (withMemberTag(configuration, tag, this.#entryBytes) !== null) continue
       this.#runtime.report('warn', NO_SPACE_FOR_TAG, { member: tag.id, tag: tag.key }, `tag ${tag.id}`)
     }
     this.#requestTags(tags)
+  }
+
+  #changedTags(configuration: Configuration, id: NodeId, { withoutCommands, parts }: Lists): readonly MemberTag[] {
+    return changedListTags(configuration, { id, withoutCommands, parts }, this.#entryBytes)
   }
 
   #requestTags(memberTags: readonly MemberTag[]): void {
@@ -161,7 +186,9 @@ export class SupportReports {
     const { configuration, options } = this.#runtime
     if (configuration === null) return []
     return peersOf(configuration, options.id).filter((id) =>
-      listOf(configuration, id, LIST_TAGS.withoutCommands).includes(name),
+      hasOverflowed(findMember(configuration, id))
+        ? (this.#overflows.get(id)?.includes(name) ?? true)
+        : listOf(configuration, id, LIST_TAGS.withoutCommands).includes(name),
     )
   }
 
@@ -177,11 +204,6 @@ export class SupportReports {
     const isFresh = received !== undefined && clock.now() - received.at < EXPIRY_TIMEOUTS * settings.electionTimeoutMs
     return isFresh ? received : undefined
   }
-}
-
-function changedTags(configuration: Configuration, id: NodeId, lists: Lists): readonly MemberTag[] {
-  const tags = LISTS.map((list) => ({ id, key: LIST_TAGS[list], value: lists[list] }))
-  return tags.filter(({ key, value }) => value !== listOf(configuration, id, key).join())
 }
 
 function listOf(configuration: Configuration, id: NodeId, key: string): readonly string[] {

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState } from '../../../src/abstract-level/index.js'
-import type { ApplyContext, Logger, RaftStatus } from '../../../src/index.js'
+import type { ApplyContext, Logger, Member, RaftStatus } from '../../../src/index.js'
 import { combine, MemoryNetwork, RaftNode } from '../../../src/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -10,6 +10,7 @@ import { errorOf } from '../../support/test-cluster.js'
 
 const CALL = { timeoutMs: 20_000 }
 const IDS = ['a', 'b', 'c']
+const FULL = { note: 'x'.repeat(1_020) }
 
 class WithCommands extends LevelState<string, number | undefined> {
   protected override execute(_command: string, _transaction: unknown, { version }: ApplyContext) {
@@ -18,10 +19,16 @@ class WithCommands extends LevelState<string, number | undefined> {
 }
 
 const marked = ({ configuration }: RaftStatus): string =>
-  configuration.members.flatMap(({ id, metadata }) => (metadata?.['helios.noCommands'] === undefined ? [] : id)).join()
+  configuration.members
+    .flatMap(({ id, metadata }) => ((metadata?.['helios.noCommands'] ?? metadata?.['']) === undefined ? [] : id))
+    .join()
 
 /** @param State - the program of all members; null to start none */
-async function startCluster(State: typeof LevelState<any, any> | null, isCombined = false) {
+async function startCluster(
+  State: typeof LevelState<any, any> | null,
+  isCombined = false,
+  metadata?: Member['metadata'],
+) {
   const network = new MemoryNetwork()
   const directory = tempDirectory()
   const nodes = new Map<string, RaftNode<any, unknown>>()
@@ -32,7 +39,7 @@ async function startCluster(State: typeof LevelState<any, any> | null, isCombine
     await nodes.get(id)?.stop()
     // The second part never gets an `execute`, which must not hold back the first one's commands.
     const stateMachine = isCombined ? combine({ data: new Program(), other: new LevelState() }) : new Program()
-    const bootstrap = IDS.includes(id) ? IDS.map((each) => ({ id: each, address: each })) : undefined
+    const bootstrap = IDS.includes(id) ? IDS.map((each) => ({ id: each, address: each, metadata })) : undefined
     const made = new RaftNode<any, unknown>({
       id,
       bootstrap,
@@ -54,10 +61,14 @@ async function startCluster(State: typeof LevelState<any, any> | null, isCombine
 }
 
 describe("a LevelState's first execute", () => {
-  it.each(['a', 'b'])(
-    'a command that is proposed while a cluster forms is refused if only %s has execute',
-    async (id) => {
-      const { run, propose } = await startCluster(null)
+  it.each([
+    ['a', 'no', undefined],
+    ['b', 'no', undefined],
+    ['a', 'full', FULL],
+  ])(
+    'a command that is proposed while a cluster forms is refused if only %s has execute, with %s metadata',
+    async (id, _, metadata) => {
+      const { run, propose } = await startCluster(null, false, metadata)
       await run(id, WithCommands)
       const refusal = errorOf(propose(id))
       await Promise.all(IDS.filter((other) => other !== id).map((other) => run(other, LevelState)))
@@ -96,11 +107,28 @@ describe("a LevelState's first execute", () => {
     await expect(propose('b')).rejects.toThrow("on 'c' yet")
   })
 
-  it("the leader warns if a member's metadata has no space for the tag that protects it", async () => {
+  it.each([
+    ['a lone LevelState', false],
+    ['a part of combine', true],
+  ])('members with full metadata hold back the first command of %s, until they have execute', async (_, isCombined) => {
+    const { node, run, propose, heldBackBy } = await startCluster(LevelState, isCombined, FULL)
+    await node('b').updateMember('a', { metadata: FULL }, CALL)
+    expect(node('b').status().configuration.members[0]!.metadata).toEqual({ ...FULL, '': '' })
+    await run('b', WithCommands)
+    await expect(propose('b')).rejects.toThrow("on 'a', 'c' yet")
+    for (const id of ['a', 'c']) await run(id, WithCommands)
+    for (const id of IDS) {
+      await heldBackBy(id, '')
+      expect((await propose(id)).result).toBe(1)
+    }
+  })
+
+  it("the leader warns if the application's metadata leaves no way to mark a member", async () => {
     const { node, run, warnings } = await startCluster(WithCommands)
-    await node('b').updateMember('c', { metadata: { note: 'x'.repeat(1_020) } }, CALL)
+    await node('b').updateMember('c', { metadata: { '': 'x'.repeat(1_024) } }, CALL)
     await run('c', LevelState)
-    await vi.waitFor(() => expect(warnings).toContainEqual(expect.stringContaining('helios.noCommands')), 20_000)
+    await vi.waitFor(() => expect(warnings).toContainEqual(expect.stringContaining('no space for a tag')), 20_000)
+    expect(node('b').status().configuration.members[2]!.metadata).toEqual({ '': 'x'.repeat(1_024) })
   })
 
   it('a validate runs once for a command that is proposed before its node is ready', async () => {
