@@ -26,6 +26,9 @@ const { keyEncoding: KEY_ENCODING, valueEncoding: VALUE_ENCODING } = AbstractIte
   symbol
 >
 
+const NOT_ASCII = /[\x80-\xff]/
+
+const stringDecoders = new WeakMap<object, object>()
 let resolver: AbstractLevel<Buffer> | null = null
 
 /**
@@ -67,6 +70,21 @@ export function withFinalEncodings<Options extends object>(
   const encodings = options as Record<symbol, unknown>
   options.finalEncodings ??= { keys: encodings[KEY_ENCODING], values: encodings[VALUE_ENCODING] } as FinalEncodings
   return options as Options & { readonly finalEncodings: FinalEncodings }
+}
+
+/**
+ * If an iterator's keys are `utf8`, returns options with which it decodes them from strings that have one character per
+ * byte; otherwise null. That saves a Buffer for each key, and an ASCII key is its own result.
+ */
+export function withStringKeys(options: object): object | null {
+  const encoding = (options as Record<symbol, Coder<string> | undefined>)[KEY_ENCODING]
+  if (encoding?.name !== 'utf8+buffer') return null
+  let decoder = stringDecoders.get(encoding)
+  if (decoder === undefined) {
+    const decode = (key: string): string => (NOT_ASCII.test(key) ? encoding.decode(copyFor(encoding, key)) : key)
+    stringDecoders.set(encoding, (decoder = Object.create(encoding, { decode: { value: decode } }) as object))
+  }
+  return { ...options, [KEY_ENCODING]: decoder }
 }
 
 /**

@@ -1,7 +1,7 @@
 // Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
-import { copyFor, type FinalEncodings } from '../encodings.js'
+import { copyFor, type FinalEncodings, withStringKeys } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -25,7 +25,7 @@ export interface RangeSource {
   close(): void
 }
 
-type Item = [key: Buffer | undefined, value: Buffer | undefined]
+type Item = [key: Buffer | string | undefined, value: Buffer | undefined]
 
 /** Size of an iterator's first page. It is small because many iterators read only an entry or two. */
 const FIRST_PAGE_ENTRIES = 16
@@ -37,6 +37,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   readonly #space: KeySpace
   readonly #source: RangeSource
   readonly #range: Range
+  readonly #hasStringKeys: boolean
   #unread: Range
   #page: readonly ValueEntry[] = []
   #position = 0
@@ -46,7 +47,9 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
     // Parse the range first, so that an invalid range throws before there is a view to close.
     const range = space.rangeOf(options)
     const source = pin()
-    super(db, options as object)
+    const stringOptions = withStringKeys(options)
+    super(db, stringOptions ?? (options as object))
+    this.#hasStringKeys = stringOptions !== null
     this.#options = options
     this.#space = space
     this.#source = source
@@ -86,8 +89,9 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   #take(): Item {
     const [key, sealed] = this.#page[this.#position++] as ValueEntry
     const { keys, values, finalEncodings } = this.#options
+    const own = key.slice(this.#space.prefix.length)
     return [
-      keys === false ? undefined : copyFor(finalEncodings.keys, key.slice(this.#space.prefix.length)),
+      keys === false ? undefined : this.#hasStringKeys ? own : copyFor(finalEncodings.keys, own),
       values === false ? undefined : ownedBytesOf(finalEncodings.values, sealed),
     ]
   }
