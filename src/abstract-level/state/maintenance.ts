@@ -2,7 +2,7 @@
 // delete expired keys and trim histories. The leader does so at once. Another member steps in after a delay, because the
 // leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
@@ -34,6 +34,8 @@ export class Maintenance {
   /** Whether a tick has succeeded since the store was opened or restored. Until then, its log time may be far behind. */
   #hasTicked = false
   #upgrading: Promise<readonly NodeId[]> | null = null
+  /** The last reason for postponed work that was logged, so that retries don't repeat it. */
+  #loggedReason: string | null = null
 
   private constructor(store: LevelStore, host: StateHost) {
     this.#store = store
@@ -114,14 +116,21 @@ export class Maintenance {
 
   async #work(): Promise<void> {
     const stopCount = this.#stopCount
-    const isDone = await this.#tryWork().catch(() => false)
-    if (isDone || stopCount !== this.#stopCount) return
+    const reason = await this.#tryWork().catch(textOf)
+    if (stopCount !== this.#stopCount) return
+    if (reason !== null && reason !== this.#loggedReason)
+      this.#store.log({ reason }, 'Maintenance of the state postponed')
+    this.#loggedReason = reason
+    if (reason === null) return
     await new Promise<void>((resolve) => (this.#pause = this.#clock.schedule(this.#clock.now() + RETRY_MS, resolve)))
   }
 
-  /** Resolves with false if members hold the format back, or the disks lack space. @throws RaftError */
-  async #tryWork(): Promise<boolean> {
-    if (this.#store.catalog.header === null) return (await this.upgrade()).length === 0
+  /** Resolves with the reason why work is left, or null if none is. @throws RaftError */
+  async #tryWork(): Promise<string | null> {
+    if (this.#store.catalog.header === null) {
+      const behind = (await this.upgrade()).map((id) => `'${id}'`).join(', ')
+      return behind === '' ? null : `format 2 waits for ${behind}: down, on an older release, or with maxVersion`
+    }
     let hasSpace = true
     for (let isMore = true; isMore; ) {
       isMore = await this.#tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
@@ -132,7 +141,7 @@ export class Maintenance {
       })
     }
     this.#hasTicked = true
-    return hasSpace
+    return hasSpace ? null : 'the disks have no space to merge a large write'
   }
 }
 

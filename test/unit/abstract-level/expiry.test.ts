@@ -41,17 +41,17 @@ describe('keys that expire', () => {
   it('put replaces an expiry, update keeps it unless given one, and Infinity removes it', async () => {
     const driver = await smallDriver()
     const db = driver.level()
-    for (const key of ['put', 'renewed', 'updated', 'updated anew', 'updated forever'])
+    for (const key of ['put', 'renewed', 'updated', 'updated again', 'updated forever'])
       await db.put(key, '1', { ttlMs: 1_000 })
     driver.now += 500
     await db.put('put', '2')
     await db.put('renewed', '1', { ttlMs: 1_000 })
     await db.update('updated', () => '2')
-    await db.update('updated anew', () => '2', { ttlMs: 1_000 })
+    await db.update('updated again', () => '2', { ttlMs: 1_000 })
     await db.update('updated forever', () => '2', { ttlMs: Number.POSITIVE_INFINITY })
     driver.now += 500
     await driver.drain()
-    expect(await db.keys().all()).toEqual(['put', 'renewed', 'updated anew', 'updated forever'])
+    expect(await db.keys().all()).toEqual(['put', 'renewed', 'updated again', 'updated forever'])
     driver.now += 500
     await driver.drain()
     expect([await db.keys().all(), await driver.systemKeys()]).toEqual([['put', 'updated forever'], []])

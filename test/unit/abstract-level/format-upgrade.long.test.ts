@@ -77,6 +77,16 @@ describe("a LevelState's format 2", () => {
     expect(timers.size).toBe(0)
   })
 
+  it('the log names the member that holds the format back, before any write needs it', async () => {
+    const reasons: unknown[] = []
+    const info = (fields: { reason?: unknown }, text: string) =>
+      void (text === 'Maintenance of the state postponed' && reasons.push(fields.reason))
+    await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : { logger: { ...logger, info } })).then(
+      ([a]) => new ReplicatedLevel(a!, 'db'),
+    )
+    await expect.poll(() => reasons, { timeout: CALL.timeoutMs }).toContainEqual(expect.stringContaining("for 'c':"))
+  })
+
   it('a member that is down holds the format back', async () => {
     const [a, , c] = await startNodes()
     await c!.node.stop()
