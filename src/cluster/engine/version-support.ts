@@ -1,5 +1,5 @@
-// Determines from the members' version announcements whether the cluster can move to the newest state version, and if
-// not, why.
+// Determines from the members' version announcements to which state version the cluster can move, and why not to a
+// later one.
 //
 // A process can be outside the configuration while it restarts: a process without a disk leaves when it closes, and the
 // autopilot removes a member that has lost its disk or stays offline. If the state version rose meanwhile, a process
@@ -7,7 +7,7 @@
 import type { Member } from '../../core/types.js'
 import type { Support } from '../state/announcements.js'
 import type { Incarnation } from '../state/part.js'
-import { NEWEST_VERSION } from '../state/versions.js'
+import { AUTOMATIC_VERSIONS } from '../state/versions.js'
 import type { LivenessOptions } from './liveness.js'
 
 /**
@@ -33,31 +33,29 @@ export class VersionSupport {
   }
 
   /**
-   * Whether every member supports the newest state version, and no process that lacks this support might be in the
-   * middle of a restart.
+   * The newest of `AUTOMATIC_VERSIONS` that every member allows, and every process that might be in the middle of a
+   * restart; 0 if there is none.
    */
-  get isComplete(): boolean {
-    const members = this.#members
-    if (members.length === 0 || !members.every((member) => allowsNewest(this.#announcementOf(member)))) return false
-    return !this.#mayOlderRestart
+  get allowedVersion(): number {
+    const announced = this.#members.map((member) => this.#announcementOf(member))
+    if (announced.length === 0) return 0
+    return Math.min(...announced.map(newestAllowedBy), this.#versionOfRestarting)
+  }
+
+  /** Returns whether every member's release implements a state version, even if its `maxVersion` forbids using it. */
+  isKnownToAll(version: number): boolean {
+    return this.#members.every((member) => (this.#announcementOf(member)?.parts['cluster'] ?? 0) >= version)
   }
 
   /**
-   * Whether every member's release implements the newest state version, even if its `maxVersion` forbids using that
-   * version.
-   */
-  get isKnownToAll(): boolean {
-    return this.#members.every((member) => (this.#announcementOf(member)?.parts['cluster'] ?? 0) >= NEWEST_VERSION)
-  }
-
-  /**
-   * Whether the upgrade to the newest state version is imminent: all members have announced the same versions as this
-   * process. In a new cluster, members that have yet to register are ignored.
+   * Whether an upgrade is imminent: all members have announced the same versions as this process. In a new cluster,
+   * members that have yet to register are ignored.
    */
   get isExpected(): boolean {
     const { node, state } = this.#engine
     const own = state.processes.announcements.of(node.id)
-    if (own === undefined || this.#mayOlderRestart) return false
+    const version = newestAllowedBy(own)
+    if (own === undefined || version <= state.versionInForce || this.#versionOfRestarting < version) return false
     const members = this.#members
     // Registrations are numbered from 1, so a low number means a new cluster. Without this check, a member that never
     // starts would delay every restart of the others.
@@ -66,7 +64,7 @@ export class VersionSupport {
     return members.every((member) => {
       const announced = this.#announcementOf(member)
       if (announced === undefined) return isNewCluster && !heardIds.includes(member.id)
-      return allowsNewest(announced) && combinedVersionOf(announced) === combinedVersionOf(own)
+      return newestAllowedBy(announced) >= version && combinedVersionOf(announced) === combinedVersionOf(own)
     })
   }
 
@@ -74,7 +72,7 @@ export class VersionSupport {
   explain(version: number): string {
     const reasons = this.#members.flatMap((member) => this.#reasonOf(member, version) ?? [])
     if (reasons.length > 0) return `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
-    if (version >= NEWEST_VERSION && this.#mayOlderRestart)
+    if (AUTOMATIC_VERSIONS.includes(version) && this.#versionOfRestarting < version)
       return `a process with an older release or maxVersion may be restarting: wait up to ${RESTART * this.#engine.aliveMs} ms`
     return 'a member has the option maxVersion or an older version of one of your states, or has only just stopped answering'
   }
@@ -83,12 +81,10 @@ export class VersionSupport {
     return this.#engine.node.status().configuration.members
   }
 
-  /**
-   * Whether a former member that didn't support or allow the newest state version may be restarting, and so may rejoin.
-   */
-  get #mayOlderRestart(): boolean {
+  /** The newest version that all former members allow that may be restarting, and so may rejoin. */
+  get #versionOfRestarting(): number {
     const { announcements } = this.#engine.state.processes
-    return restartingIds(this.#engine).some((id) => !allowsNewest(announcements.of(id)))
+    return Math.min(...restartingIds(this.#engine).map((id) => newestAllowedBy(announcements.of(id))))
   }
 
   #announcementOf(member: Member): Support | undefined {
@@ -123,12 +119,14 @@ export function restartingIds(engine: EngineParts): readonly string[] {
 }
 
 /**
- * Returns whether a program supports the newest state version, and its `maxVersion` allows all of its state machines to
- * upgrade.
+ * Returns the newest of `AUTOMATIC_VERSIONS` that a program supports, and that its `maxVersion` allows besides the
+ * upgrades of its other state machines; 0 if there is none.
  */
-function allowsNewest(support: Support | undefined): boolean {
-  if (support === undefined || (support.parts['cluster'] ?? 0) < NEWEST_VERSION) return false
-  return support.max === undefined || support.max >= combinedVersionOf(support)
+function newestAllowedBy(support: Support | undefined): number {
+  if (support === undefined) return 0
+  const { parts, max = Number.POSITIVE_INFINITY } = support
+  const highest = (parts['cluster'] ?? 0) - Math.max(0, combinedVersionOf(support) - max)
+  return AUTOMATIC_VERSIONS.find((version) => version <= highest) ?? 0
 }
 
 /**

@@ -28,7 +28,7 @@ describe('concurrent calls of a process', () => {
     const process = await startFollower()
     const [map, queue] = [process.cluster.map('m'), process.cluster.queue('q')]
     await cluster.settled(queue.add(0))
-    await cluster.runUntil(() => process.state.versionInForce === 4)
+    await cluster.runUntil(() => process.state.versionInForce >= 4)
     const calls = [
       map.set('a', 1),
       map.set('a', 2, { ifVersion: 0 }),

@@ -3,7 +3,7 @@ import { combine, createStateMachine, memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
 import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
-import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
+import { BUDGETS_VERSION, NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { decodeConfiguration } from '../../../../src/core/configuration-codec.js'
 import { stateVersionOf } from '../../../../src/core/state-version.js'
 import { versionKnowledge } from '../../../../src/state-machines/combined-state-machine.js'
@@ -72,6 +72,13 @@ describe('a new cluster of openCluster', () => {
       expect(await firstVersion(IDS, (id) => (id === held ? { maxVersion: NEWEST_VERSION } : {}))).toBe(2)
     },
   )
+
+  it('a new cluster whose maxVersion was chosen for an earlier release reaches the newest version of that release', async () => {
+    await sim.bootstrap(IDS, () => ({ maxVersion: 1 + BUDGETS_VERSION }))
+    await sim.run(2 * ALIVE_MS)
+    expect(IDS.map((id) => engineOf(id).state.versionInForce)).toEqual(IDS.map(() => BUDGETS_VERSION))
+    expect(engineOf('a').state.wantedVersion).toBe(BUDGETS_VERSION)
+  })
 
   it("a program with a newer state doesn't activate it with the versions that a new cluster counts for the library", () => {
     const cluster = new ClusterState()

@@ -4,6 +4,7 @@ import { type Cluster, keyvStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
+import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { ClientSession } from '../../../../src/node/sessions/session.js'
 import { CombinedStateMachine } from '../../../../src/state-machines/combined-state-machine.js'
 import { poseAsOlderRelease, startBelowNewestVersion } from '../older-release.js'
@@ -71,7 +72,7 @@ describe('a new cluster of three processes that starts below the newest version'
   it('a new cluster upgrades to the newest state version even if no feature needs it, and logs no warning about unenforced limits', async () => {
     await sim.bootstrap(IDS, () => LIMITS)
     await sim.run(ALIVE_MS)
-    expect([versions(), logged(NOT_ENFORCED)]).toEqual([[4], []])
+    expect([versions(), logged(NOT_ENFORCED)]).toEqual([[NEWEST_VERSION], []])
   })
 
   it.each([
@@ -128,7 +129,7 @@ describe('a new cluster of three processes that starts below the newest version'
     await sim.until(() => sim.leader.node.status().configuration.stateVersion === 3)
     const { leader } = sim
     register()
-    await sim.until(() => stateOf(leader).wantedVersion === 4)
+    await sim.until(() => stateOf(leader).wantedVersion === NEWEST_VERSION)
     expect(leader.node.status().configuration.stateVersion).toBe(3)
     expect((await sim.settled(leader.node.propose({ part: 'orders', command: 1 }))).result).toBe(1)
   })
@@ -185,7 +186,7 @@ describe('while the newest version is held back', () => {
     expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
     full.mockRestore()
     await sim.run(2 * ALIVE_MS)
-    expect(versions()).toEqual([4])
+    expect(versions()).toEqual([NEWEST_VERSION])
   })
 
   it("the application's state machine is upgraded even while an older member blocks the upgrade of the cluster's own state", async () => {
@@ -204,7 +205,7 @@ describe('while the newest version is held back', () => {
   it('a newly added application state rejects commands with RAFT_VERSION while maxVersion pins the cluster to its previous state version', async () => {
     await sim.bootstrap(['a'])
     await sim.run(ALIVE_MS)
-    const cluster = await restart('a', { ...withOrders(1), maxVersion: 5 })
+    const cluster = await restart('a', { ...withOrders(1), maxVersion: 1 + NEWEST_VERSION })
     await expect(sim.settled(cluster.state('orders').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
 
@@ -214,7 +215,7 @@ describe('while the newest version is held back', () => {
     const counts: number[] = []
     for (const [version, maxVersion] of [
       [1, 3],
-      [2, 6],
+      [2, 2 + NEWEST_VERSION],
       [2, 4],
     ] as const) {
       await restart('a', { ...withOrders(version), maxVersion })
@@ -230,8 +231,8 @@ describe('while the newest version is held back', () => {
     for (const id of ['a', 'b']) await restart(id, withOrders(2))
     await sim.kill('c')
     older.clear()
-    await sim.until(() => sim.leader.node.status().configuration.stateVersion === 6)
-    sim.of('a').node.reconfigure({ maxVersion: 6 })
+    await sim.until(() => sim.leader.node.status().configuration.stateVersion === 2 + NEWEST_VERSION)
+    sim.of('a').node.reconfigure({ maxVersion: 2 + NEWEST_VERSION })
     await sim.run(ALIVE_MS)
     await accepted([sim.of('a').queue('q').add(1)])
     expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
@@ -241,7 +242,7 @@ describe('while the newest version is held back', () => {
     await sim.bootstrap(['a'], () => ({ ...withOrders(1), maxVersion: 3 }))
     await restart('a', { ...withOrders(2), maxVersion: 3 })
     const seen: unknown[] = []
-    for (const maxVersion of [3, 4, 6, 7]) {
+    for (const maxVersion of [3, 4, 6, 7, 8]) {
       sim.of('a').node.reconfigure({ maxVersion })
       await sim.run(ALIVE_MS)
       seen.push([await sim.settled(sim.of('a').state('orders').propose(1)), ...versions()])
@@ -251,11 +252,23 @@ describe('while the newest version is held back', () => {
       [2, 1],
       [2, 1],
       [2, 4],
+      [2, 5],
     ])
   })
 })
 
 describe('a rolling upgrade', () => {
+  it('a member that supports only version 4 lets the cluster reach that version, and holds back the next until it is upgraded', async () => {
+    const older = poseAsOlderRelease(['c'], 4)
+    await sim.bootstrap(IDS)
+    await sim.run(ALIVE_MS)
+    expect([versions(), stateOf(sim.leader).wantedVersion]).toEqual([[4], 4])
+    older.clear()
+    await restart('c')
+    await sim.run(ALIVE_MS)
+    expect(versions()).toEqual([NEWEST_VERSION])
+  })
+
   it('the state version rises when the last member is upgraded, but not while a rolled-back member is running or down', async () => {
     const older = poseAsOlderRelease(IDS)
     const deploy = async (id: string, release: 'older' | 'newer'): Promise<number[]> => {
@@ -270,7 +283,7 @@ describe('a rolling upgrade', () => {
     await sim.bootstrap(IDS)
     expect([await deploy('a', 'newer'), await deploy('b', 'newer')]).toEqual([[1], [1]])
     expect([await deploy('a', 'older'), await deploy('c', 'newer')]).toEqual([[1], [1]])
-    expect([await deploy('a', 'older'), await deploy('a', 'newer')]).toEqual([[1], [4]])
+    expect([await deploy('a', 'older'), await deploy('a', 'newer')]).toEqual([[1], [NEWEST_VERSION]])
   })
 
   it("the state version doesn't rise until every member's maxVersion is removed, even if all members are upgraded", async () => {
@@ -286,7 +299,7 @@ describe('a rolling upgrade', () => {
       sim.of(id).node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     }
     await sim.run(ALIVE_MS)
-    expect(versions()).toEqual([4])
+    expect(versions()).toEqual([NEWEST_VERSION])
   })
 
   it.each([
@@ -309,7 +322,7 @@ describe('a rolling upgrade', () => {
       older.delete('worker')
       await restart('worker', options)
       await sim.run(ALIVE_MS)
-      expect(versions()).toEqual([4])
+      expect(versions()).toEqual([NEWEST_VERSION])
     },
   )
 
@@ -335,7 +348,7 @@ describe('a rolling upgrade', () => {
       await sim.settled(upgraded.queue('q').add(1))
       expect(versions()).toEqual([2])
       await sim.run(RESTART_MS)
-      expect(versions()).toEqual([4])
+      expect(versions()).toEqual([NEWEST_VERSION])
     },
   )
 
@@ -344,7 +357,7 @@ describe('a rolling upgrade', () => {
     await sim.run(RESTART_MS + ALIVE_MS)
     await sim.settled(sim.of('a').node.takeSnapshot())
     await restart('a')
-    expect(versions()).toEqual([4])
+    expect(versions()).toEqual([NEWEST_VERSION])
   })
 
   it.each(['its log', 'a snapshot'])(
@@ -382,6 +395,6 @@ describe('a rolling upgrade', () => {
     await sim.run(ALIVE_MS)
     resume()
     await sim.run(ALIVE_MS)
-    expect(node.status()).toMatchObject({ role: 'leader', configuration: { stateVersion: 6 } })
+    expect(node.status()).toMatchObject({ role: 'leader', configuration: { stateVersion: 2 + NEWEST_VERSION } })
   })
 })

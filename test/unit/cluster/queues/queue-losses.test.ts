@@ -65,7 +65,7 @@ describe('failed jobs', () => {
     await expect(sim.settled(queue.add(1))).rejects.toThrow(/1000 bytes of heap.*--max-old-space-size/)
   })
 
-  it.each([2, 4])(
+  it.each([2, 5])(
     'under state version %i, retryFailed runs each failed job only once, even if the jobs fail again',
     async (version) => {
       if (version === 2) await stayOnVersion2()

@@ -319,7 +319,7 @@ describe('schedules', () => {
   })
 })
 
-it("queues use state version 2 while a member doesn't support version 4, and switch to version 4 automatically once that member is upgraded", async () => {
+it("queues use state version 2 while a member doesn't support version 4, and switch to the newest version automatically once that member is upgraded", async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
   await sim.stop()
   const older = poseAsOlderRelease(['c'], 3)
@@ -330,7 +330,7 @@ it("queues use state version 2 while a member doesn't support version 4, and swi
   expect(versions()).toEqual([2, 2, 2])
   older.clear()
   await sim.run(3_000)
-  expect(versions()).toEqual([4, 4, 4])
+  expect(versions()).toEqual([5, 5, 5])
 })
 
 it("adding a cluster's first job fails with an error naming the member that blocks the state version upgrade by never announcing its supported versions", async () => {
