@@ -1,6 +1,8 @@
 // Codec for the payload of a configuration entry (§6). This is the only entry type that the core must parse, so it has
 // its own self-contained format. Strings are UTF-16 code units, numbers are big-endian, and flags mark which optional
 // fields follow.
+//
+// A configuration has exactly one encoding. With an external codec, two nodes could disagree.
 import { configurationProblem, MAX_MEMBERS } from './configuration.js'
 import type { Configuration, Member } from './types.js'
 

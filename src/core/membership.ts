@@ -2,6 +2,8 @@
 // by joint consensus, or in one step if only one voter differs. Changes run one at a time, and each configuration is
 // committed before the next is appended. Once a joint configuration is committed, the current leader moves to the final
 // one automatically.
+//
+// A second change isn't queued, because it would apply to members that its caller hasn't seen.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'

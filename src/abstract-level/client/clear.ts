@@ -1,4 +1,7 @@
 // Deletes a range of keys, one page at a time. As in LevelDB, the deletion is not atomic.
+//
+// It deletes key by key, because feeds and open iterators need the keys, and every read would have to check a range
+// tombstone.
 import { LevelError } from '../errors.js'
 import type { Range } from '../keys.js'
 import type { ValueEntry } from '../state/merged-view.js'

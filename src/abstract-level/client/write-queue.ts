@@ -1,6 +1,8 @@
 // Sends the writes of one database in the order of their calls. One command is in flight at a time, and the writes that
 // arrive in the meantime are grouped into the next command, so the cost of a log entry is paid per group rather than
 // per call.
+//
+// That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
 import type { NodeId } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { hasCode } from '../../values.js'

@@ -1,6 +1,9 @@
 // Records where keys were deleted, as a bounded number of key ranges, and chooses the range that is worth compacting.
 // LevelDB keeps a deleted value and its deletion marker (tombstone) until a compaction brings them together, and starts
 // compactions only in response to further writes. This file does no I/O.
+//
+// Deleted data is compacted only once enough has accumulated, because a compaction also rewrites up to about 250 MiB
+// outside its range.
 import { commonPrefixLength, contains, type Range } from '../keys.js'
 import { isIntact, seal, valueOf, VALUES } from './records.js'
 

@@ -1,6 +1,9 @@
 // Keeps the changes of a watched database in the state, so that every member has them, also after a restart or a snapshot.
 // Each change is stored under the index of the previous one, so the oldest can be found without a range read.
 //   record: previous hash (4), index (binary64), hash (4), then 0 and a batch, or 1 and an upload as JSON
+//
+// A local file would be missing after a snapshot. A history begins on first use, because recording every database would
+// double all writes.
 import type { LogIndex } from '../../core/types.js'
 import { databaseOf } from '../keys.js'
 import { type Batch, encodeBatch, type Pair } from '../write-command.js'

@@ -4,6 +4,7 @@
 //
 // In format 1, the witness is binary, and the value record repeats the checksum. Format 2 writes the witness as ASCII
 // and the value bare, and reads both kinds. Allocating a Buffer is most of a read's cost, and this needs one, not three.
+// An older key gains that when it is written again, or received in a snapshot.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'

@@ -1,6 +1,9 @@
 // Applies a write that is too large for one log entry. Its parts are staged in a table of their own, which no reader
 // sees. One entry commits it by making that table an overlay of the database. Later entries merge the overlay into the
 // database, or delete an aborted one. So the write is atomic, and yet every entry does a bounded amount of work.
+//
+// Applying it in one entry would hold it all in memory and block the event loop. BullMQ's uploads are map keys in
+// memory, so the two share no code.
 import { crc32 } from 'node:zlib'
 import { databaseOf, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'

@@ -2,6 +2,9 @@
 // covers and which log they came from. It also holds the results of the session commands among those entries, because
 // the commands aren't applied again after a restart, so their results can't be recomputed. The reads of
 // other parts are stored as a result of index 0, which no entry has, so that earlier releases ignore them.
+//
+// Receipts are kept from the snapshot on, not from the start of the log, because a start reads them all and the log may
+// be kept forever. The exception is a new log that is still complete, because it can replace a damaged snapshot.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { LogIndex, Term } from '../../core/types.js'

@@ -1,6 +1,8 @@
 // The node's inbox, and the sole owner of the core. Steps events in arrival order and dispatches the Outputs once per
 // event loop turn, so that events that arrive together cost one write and one message per peer. Steps are never nested:
 // requests made from a callback are queued in the inbox (H99).
+//
+// No event is deferred, because deferring `applied` would make a leader's state look stale.
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'

@@ -1,6 +1,8 @@
 // Limits the bytes of proposals that this node has forwarded and the leader hasn't answered. A message with forwarded
 // proposals (a forward) is never retransmitted, so it must not overflow the transport's send queue. A forward counts
 // towards the limit until it has left that queue, even if its calls have timed out.
+//
+// A full forwarding window is probed with a real call, because an empty probe would fail an assertion in older leaders.
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { Queue } from '../platform/queue.js'

@@ -1,6 +1,9 @@
 // The format of one write in a segment: a header, metadata and entries. The CRC covers all of it and is seeded with the
 // CRC of the segment header, so that stale bytes in a recycled file are never mistaken for a batch. A batch is valid as
 // a whole or not at all. Entries use the wire format (codec/entries-field.ts).
+//
+// One checksum is enough, because a batch is always read whole. Padding it to sectors would protect against disks
+// without powersafe overwrite, but the smallest write would take 4,096 bytes.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { crc32 } from '../../codec/crc32.js'
 import { entryOverheadBytes, readEntry, writeEntry } from '../../codec/entries-field.js'

@@ -2,6 +2,9 @@
 // alone can't. It names a batch that is already durable, so it never has to be withdrawn: every later batch has a
 // higher number, even if an older release that ignores the file writes it (H81, H88). A second record in the same write
 // holds the commit position, which also stays valid under an older release.
+//
+// An end marker in the log would be lost with the end. The mark lags, because updating it on every write would double
+// the syncs.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
 import { isExhaustion } from '../files/exhaustion.js'
