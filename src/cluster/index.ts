@@ -41,6 +41,7 @@ export type {
   Health,
   HeldLock,
   JobRun,
+  LeadOptions,
   Lock,
   LockOptions,
   ReplicatedMap,

@@ -4,7 +4,7 @@ import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { applicationOfNode } from '../node/reporting/application-status.js'
-import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
+import { checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
 import { applicationStatusOf } from './application-status.js'
 import { withDeprecatedHealth } from './deprecated.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
@@ -21,9 +21,7 @@ import { checkName } from './engine/check-name.js'
 import { ClusterQueues } from './queues/cluster-queues.js'
 import { ClusterQueue } from './queues/queue.js'
 import type { AddedJob, Queue, QueueSummary } from './queues/types.js'
-import { RoleStagger } from './locks/role-stagger.js'
-import { RoleCandidate } from './locks/role-candidate.js'
-import { Tickets } from './locks/tickets.js'
+import { ClusterRoles } from './locks/role-candidate.js'
 import type {
   CloseOptions,
   Cluster,
@@ -31,6 +29,7 @@ import type {
   Health,
   Grant,
   JobRun,
+  LeadOptions,
   Lock,
   ReplicatedMap,
   RoleHandle,
@@ -46,7 +45,7 @@ export class LocalCluster implements Cluster {
   readonly #engine: Engine
   readonly #states: ClusterStates
   readonly #locks: ClusterLocks
-  readonly #roles: ConstructorParameters<typeof RoleCandidate>[0]
+  readonly #roles: ClusterRoles
   readonly #maps: ClusterMaps
   readonly #jobs: OnceRunner
   readonly #queues: ClusterQueues
@@ -68,7 +67,7 @@ export class LocalCluster implements Cluster {
     this.#engine = engine
     this.#states = states
     this.#locks = new ClusterLocks(engine)
-    this.#roles = { engine, tickets: new Tickets(engine, 'roles'), turns: new RoleStagger(engine) }
+    this.#roles = new ClusterRoles(engine)
     this.#maps = new ClusterMaps(engine)
     this.#jobs = new OnceRunner(engine)
     this.#queues = new ClusterQueues(engine)
@@ -125,9 +124,8 @@ export class LocalCluster implements Cluster {
     return this.#locks.lock(checkName('the name of the lock', name))
   }
 
-  lead(role: string, task: (held: Grant) => Promise<void> | void): RoleHandle {
-    checkFunction('the second argument of lead', task, 'the function to run while this process has the role')
-    return new RoleCandidate(this.#roles, checkName('the role', role), task)
+  lead(role: string, task: (held: Grant) => Promise<void> | void, options?: LeadOptions): RoleHandle {
+    return this.#roles.lead(role, task, options)
   }
 
   leaderOf(role: string): string | null {

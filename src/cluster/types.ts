@@ -50,7 +50,8 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Runs `task` in one of the processes that request `role`, for as long as that process is alive and holds the role.
    * A task that returns keeps the role until its signal aborts. If the task throws, the error is logged, the role is
-   * released, and this process requests it again after a backoff.
+   * released, and this process requests it again after a backoff. A role that is lost is released within a second, even
+   * if its task is still running; this process requests it again once the task has ended.
    * @example
    * import { setTimeout as sleep } from 'node:timers/promises'
    * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -63,7 +64,7 @@ export interface Cluster extends AsyncDisposable {
    * await role.stop()
    * console.log(cluster.leaderOf('mailer')) // null
    */
-  lead(role: string, task: (held: Grant) => Promise<void> | void): RoleHandle
+  lead(role: string, task: (held: Grant) => Promise<void> | void, options?: LeadOptions): RoleHandle
   /** Returns the id of the process that holds the role according to the local state, or null if there is none. */
   leaderOf(role: string): string | null
   /**
@@ -230,6 +231,13 @@ export interface Health {
   /** The ids of the processes that were excluded with `exclude`. Absent if there are none. */
   readonly excluded?: readonly string[]
   /**
+   * The roles whose task in this process is still running two seconds after its signal aborted. Such a role can't move,
+   * or, if it was lost, can't return to this process. Absent if there are none.
+   */
+  readonly stuckRoles?: readonly string[]
+  /** Like `stuckRoles`, for the tasks of `Lock.run`. Absent if there are none. */
+  readonly stuckLocks?: readonly string[]
+  /**
    * Whether this process is ready, for a readiness probe. It becomes true when the process has caught up. A process
    * that is eligible to vote also waits for any expected promotion to voter and, with three or more voters, until the
    * cluster can tolerate another failure. A rolling deployment therefore stops the next process only when that is safe.
@@ -276,10 +284,22 @@ export interface JobRun {
   readonly outcome: 'running' | 'done' | 'failed' | 'broken'
 }
 
+/** Options of `lead`. */
+export interface LeadOptions {
+  /**
+   * Lets the role move while it runs, to a candidate with at least two roles fewer. This is checked every `aliveMs`.
+   * The signal aborts, and the role moves when the task has ended.
+   * @defaultValue false
+   */
+  readonly rebalance?: boolean | undefined
+}
+
 /** A candidacy for a role, returned by `lead`. */
 export interface RoleHandle {
   /**
    * Releases the role, or withdraws the request for it. Resolves when the task has ended and others can take the role.
+   * Called by the task itself, or by a callback that it has set up, it resolves after a second at the latest, so that the
+   * task can await it. The role still moves only when the task has ended.
    */
   stop(): Promise<void>
 }
@@ -296,7 +316,7 @@ export interface LockOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** A lock acquired by `tryAcquire`. */
+/** A lock acquired by `tryAcquire`. If it is lost, it is released a second after its signal aborts. */
 export interface HeldLock extends Grant, AsyncDisposable {
   /** Releases the lock. Resolves when other callers can acquire it. */
   release(): Promise<void>

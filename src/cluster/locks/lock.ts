@@ -84,7 +84,7 @@ class ClusterLock implements Lock {
       refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
     const held = await this.#take(waitMs, signal)
     try {
-      return await this.#engine.run(this.#name, held, task)
+      return await this.#engine.run(this.#name, held, task, 'lock')
     } finally {
       await held.release()
     }
@@ -92,7 +92,8 @@ class ClusterLock implements Lock {
 
   async tryAcquire(): Promise<HeldLock | null> {
     try {
-      const held = await this.#locks.tickets.take(this.#name, { waits: false, timeoutMs: CALL_TIMEOUT_MS })
+      const options = { waits: false, timeoutMs: CALL_TIMEOUT_MS, releasesWhenLost: true }
+      const held = await this.#locks.tickets.take(this.#name, options)
       if (held === null) return null
       const release = held.release
       return { token: held.token, signal: held.signal, release, [Symbol.asyncDispose]: release }
@@ -117,7 +118,9 @@ class ClusterLock implements Lock {
     }
     try {
       const timeoutMs = waits ? waitMs : CALL_TIMEOUT_MS
-      const held = await this.#locks.tickets.take(this.#name, { waits, timeoutMs, signal, onAsked })
+      // The task's end releases the lock. Releasing it sooner would let in the next task while this one is running.
+      const options = { waits, timeoutMs, signal, onAsked, releasesWhenLost: false }
+      const held = await this.#locks.tickets.take(this.#name, options)
       if (held !== null) return held
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null)

@@ -1,41 +1,72 @@
 // One process's candidacy for a role. It waits for the role, runs the task, keeps the role after the task returns, and
-// requests the role again if it is lost or the task fails.
-import { isRaftError } from '../../errors.js'
+// requests the role again if it is lost or handed over, or the task fails. It never runs two tasks concurrently.
+import { isRaftError, RaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
+import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
+import { checkName } from '../engine/check-name.js'
 import type { Engine } from '../engine/engine.js'
-import type { RoleStagger } from './role-stagger.js'
-import type { Holding, Tickets } from './tickets.js'
-import type { Grant, RoleHandle } from '../types.js'
+import { TASKS_MS } from '../engine/liveness.js'
+import { RoleBalancer } from './role-balancer.js'
+import { TaskContext } from './task-context.js'
+import { type Holding, Tickets } from './tickets.js'
+import type { Grant, LeadOptions, RoleHandle } from '../types.js'
 
 /** Backoff after a failed task, in ms. It doubles with each consecutive failure. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
-export class RoleCandidate implements RoleHandle {
+type Task = (held: Grant) => Promise<void> | void
+
+interface Candidacy {
+  readonly role: string
+  readonly task: Task
+  readonly rebalance: boolean
+}
+
+/** State shared by all roles of a process. */
+export class ClusterRoles {
+  readonly engine: Engine
+  readonly tickets: Tickets
+  readonly balancer: RoleBalancer
+
+  constructor(engine: Engine) {
+    this.engine = engine
+    this.tickets = new Tickets(engine, 'roles')
+    this.balancer = new RoleBalancer(engine)
+  }
+
+  /** See `Cluster.lead`. @throws RaftError RAFT_INVALID_OPTION */
+  lead(role: string, task: Task, options: LeadOptions = {}): RoleHandle {
+    checkFunction('the second argument of lead', task, 'the function to run while this process has the role')
+    checkKeys(options, ['rebalance'], 'option of lead')
+    const { rebalance = false } = options
+    if (typeof rebalance !== 'boolean') refuse(`rebalance is ${show(rebalance)}: use true or false`)
+    return new RoleCandidate(this, { role: checkName('the role', role), task, rebalance })
+  }
+}
+
+class RoleCandidate implements RoleHandle {
   readonly #engine: Engine
-  readonly #tickets: Tickets
-  readonly #stagger: RoleStagger
-  readonly #role: string
-  readonly #task: (held: Grant) => Promise<void> | void
+  readonly #roles: ClusterRoles
+  readonly #candidacy: Candidacy
+  readonly #context = new TaskContext()
   readonly #stopped = new AbortController()
   readonly #done: Promise<void>
+  /** Set while the role is being handed over. See `RoleBalancer.beginHandover`. */
+  #endHandover: (() => void) | null = null
 
-  constructor(
-    { engine, tickets, turns }: { readonly engine: Engine; readonly tickets: Tickets; readonly turns: RoleStagger },
-    role: string,
-    task: (held: Grant) => Promise<void> | void,
-  ) {
-    this.#engine = engine
-    this.#tickets = tickets
-    this.#stagger = turns
-    this.#role = role
-    this.#task = task
+  constructor(roles: ClusterRoles, candidacy: Candidacy) {
+    this.#engine = roles.engine
+    this.#roles = roles
+    this.#candidacy = candidacy
     this.#done = this.#campaign()
   }
 
   stop(): Promise<void> {
     this.#stopped.abort()
-    return this.#done
+    if (!this.#context.isCurrent) return this.#done
+    // The task may be awaiting this call, so the wait must end. The role is still released only after the task.
+    return this.#engine.liveness.waiters.settled(this.#done, { timeoutMs: TASKS_MS })
   }
 
   async #campaign(): Promise<void> {
@@ -53,35 +84,55 @@ export class RoleCandidate implements RoleHandle {
     }
   }
 
-  /** Acquires the role and runs the task once. Resolves with true if the task or the request for the role failed. */
+  /** Acquires the role and holds it once. Resolves with true if the task or the request for the role failed. */
   async #leadOnce(): Promise<boolean> {
     const { signal } = this.#stopped
     const { node, logger } = this.#engine
+    const { role } = this.#candidacy
     let held: Holding | null = null
-    const onAsked = await this.#stagger.next(signal)
+    let wasFree = false
+    const onAsked = (isFree: boolean): void => void (wasFree = isFree)
     try {
-      const options = { waits: true, timeoutMs: Number.POSITIVE_INFINITY, signal, onAsked }
-      held = await this.#tickets.take(this.#role, options)
+      const options = { waits: true, timeoutMs: Number.POSITIVE_INFINITY, signal, onAsked, releasesWhenLost: true }
+      held = await this.#roles.tickets.take(role, options)
       if (held === null) return true
-      await this.#engine.run(this.#role, held, this.#task)
-      await aborted(held.signal)
+      await this.#hold(held, wasFree ? this.#roles.balancer.onFreeRole() : 0)
       return false
     } catch (error) {
       const isExpected = signal.aborted || held?.signal.aborted === true || isRaftError(error, 'RAFT_STOPPED')
-      if (!isExpected) {
-        const fields = { node: node.id, role: this.#role }
-        reportError(
-          logger,
-          fields,
-          held === null ? 'A role could not be requested' : 'The task of a role failed',
-          error,
-        )
-      }
+      const text = held === null ? 'A role could not be requested' : 'The task of a role failed'
+      if (!isExpected) reportError(logger, { node: node.id, role }, text, error)
       return !isExpected
     } finally {
-      onAsked(false)
       await held?.release()
+      this.#endHandover?.()
+      this.#endHandover = null
     }
+  }
+
+  /**
+   * Runs the task, unless the role is handed over first. Resolves when the signal has aborted and the task has ended.
+   * @param delayMs - how long to wait for other candidates
+   */
+  async #hold(held: Holding, delayMs: number): Promise<void> {
+    const { role, task, rebalance } = this.#candidacy
+    if (delayMs > 0) await this.#handOverIfSurplus(held, delayMs)
+    if (held.signal.aborted) return
+    if (rebalance) void this.#rebalance(held)
+    await this.#engine.run(role, held, (grant) => this.#context.run(() => task(grant)), 'role')
+    await aborted(held.signal)
+  }
+
+  async #rebalance(held: Holding): Promise<void> {
+    while (!held.signal.aborted) await this.#handOverIfSurplus(held, this.#engine.aliveMs)
+  }
+
+  async #handOverIfSurplus(held: Holding, afterMs: number): Promise<void> {
+    await this.#engine.liveness.waiters.pause(afterMs, held.signal)
+    if (held.signal.aborted) return
+    this.#endHandover = this.#roles.balancer.beginHandover(this.#candidacy.role)
+    if (this.#endHandover === null) return
+    held.abort(new RaftError('RAFT_ABORTED', 'the role moves to a process that has fewer roles'))
   }
 }
 

@@ -5,6 +5,7 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { fullError } from '../maps/checks.js'
 import type { Engine } from '../engine/engine.js'
+import { TASKS_MS } from '../engine/liveness.js'
 import type { Incarnation } from '../state/part.js'
 import type { Grant } from '../types.js'
 
@@ -16,16 +17,25 @@ export interface TakeOptions {
   readonly signal?: AbortSignal | undefined
   /** Called once the cluster has responded, with whether the lock was free. May be called more than once. */
   readonly onAsked?: ((isFree: boolean) => void) | undefined
+  /**
+   * Whether it is released without a call of `release` when the lease ends. The cluster may reassign it from then on,
+   * but won't if this process's heartbeats resume in time, as they do after an outage of the majority.
+   */
+  readonly releasesWhenLost: boolean
 }
 
 /** A lock or role, held until it is released. */
 export interface Holding extends Grant {
+  /** Aborts the signal. The lock or role stays held until `release` is called. */
+  abort(reason: RaftError): void
   /**
    * Aborts the signal and releases the lock or role. Resolves when other processes can acquire it, or after the cluster
    * has been unreachable for a few seconds.
    */
   release(): Promise<void>
 }
+
+type HoldOptions = CallOptions & Pick<TakeOptions, 'releasesWhenLost'>
 
 interface Ticket {
   readonly process: Incarnation
@@ -46,7 +56,8 @@ export class Tickets {
    * Acquires the lock or role. Resolves with null if it is held and `waits` is false.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
    */
-  async take(name: string, { waits, timeoutMs, signal, onAsked }: TakeOptions): Promise<Holding | null> {
+  async take(name: string, options: TakeOptions): Promise<Holding | null> {
+    const { waits, timeoutMs, signal, onAsked, releasesWhenLost } = options
     const left = this.#engine.deadline({ timeoutMs, signal })
     for (;;) {
       // A ticket (a lock request) belongs to one registration of this process. Remember which one, because a failed
@@ -63,7 +74,7 @@ export class Tickets {
           throw answer.limit === 'memory'
             ? fullError('memory')
             : new RaftError('RAFT_OVERLOADED', 'too many calls wait for locks already')
-        const held = answer === null ? null : await this.#granted(mine, left())
+        const held = answer === null ? null : await this.#granted(mine, { ...left(), releasesWhenLost })
         if (held !== null && !held.signal.aborted) return held
         await held?.release()
         // This process's registration has ended, which removed its request from the lock's wait queue, so request the
@@ -80,18 +91,18 @@ export class Tickets {
   }
 
   /** Waits until the lock or role is granted. Resolves with null if this process's registration ends first. */
-  #granted(mine: Ticket, options: CallOptions): Promise<Holding | null> {
+  #granted(mine: Ticket, options: HoldOptions): Promise<Holding | null> {
     const { liveness, state } = this.#engine
     const check = (): Holding | null | undefined => {
       const token = state.parts[this.#part].tokenOf(mine.process, mine.ticket)
       if (token === null) return null
       // Don't start without a valid lease, because the cluster may declare this process dead.
-      return token > 0 && liveness.lease.isValid ? this.#hold(mine, token, options.signal) : undefined
+      return token > 0 && liveness.lease.isValid ? this.#hold(mine, token, options) : undefined
     }
     return liveness.waiters.until(check, { ...options, what: 'the holder to release it', topic: mine.ticket })
   }
 
-  #hold(mine: Ticket, token: number, signal: AbortSignal | undefined): Holding {
+  #hold(mine: Ticket, token: number, { signal, releasesWhenLost }: HoldOptions): Holding {
     const { liveness } = this.#engine
     const abort = liveness.lease.controller()
     const end = (reason: unknown): void => {
@@ -99,7 +110,10 @@ export class Tickets {
       if (signal !== undefined) unwatchAbort(signal, end)
       abort.abort(reason)
     }
-    const forget = liveness.lease.hold(end)
+    const forget = liveness.lease.hold((reason) => {
+      end(reason)
+      if (releasesWhenLost) void this.#releaseLost(release)
+    })
     if (signal !== undefined) watchAbort(signal, end)
     let given: Promise<void> | null = null
     const release = (): Promise<void> => {
@@ -107,7 +121,15 @@ export class Tickets {
       given ??= this.#leave(mine)
       return given
     }
-    return { token, signal: abort.signal, release }
+    return { token, signal: abort.signal, abort: end, release }
+  }
+
+  /** Releases after the same grace period as closing. Safety rests on the aborted signal and the token, not on it. */
+  async #releaseLost(release: () => Promise<void>): Promise<void> {
+    const { liveness } = this.#engine
+    await liveness.waiters.pause(TASKS_MS)
+    // Closing ends the pause early, and releases everything itself once the tasks have had their time.
+    if (!liveness.isClosed) await release()
   }
 
   #leave({ process, ticket }: Ticket): Promise<void> {

@@ -2,10 +2,15 @@
 import type { CurrentHealth } from '../deprecated.js'
 import { exclusionText } from '../state/excluded.js'
 import { failureTolerance, weakerHalf } from '../../node/reporting/failure-tolerance.js'
+import { oneLine } from '../../values.js'
+import type { Overruns } from '../engine/overruns.js'
 import { majorityZoneOf } from './zones.js'
 import type { Presence } from './presence.js'
 import type { MembersView } from './monitor.js'
 import { type MemberHealth, votersIn } from './member-health.js'
+
+/** Maximum number of stuck roles, and of stuck locks, that the text names. */
+const MAX_NAMED = 5
 
 interface OwnState {
   readonly presence: Presence
@@ -66,6 +71,22 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
     ...(missingNonVoters.length > 0 && { missingNonVoters }),
     faultTolerance,
     text: sentences.join('. '),
+  }
+}
+
+/** Adds the roles and locks whose tasks ignore their aborted signal. */
+export function withStuckTasks(health: CurrentHealth, overruns: Overruns): CurrentHealth {
+  const [stuckRoles, stuckLocks] = [overruns.stuck('role'), overruns.stuck('lock')]
+  const sentencesOf = (what: string, names: readonly string[]): readonly string[] => {
+    const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''
+    const text = `${what} whose aborted task hasn't returned: ${quoteIds(names.slice(0, MAX_NAMED))}${more}`
+    return names.length === 0 ? [] : [oneLine(text)]
+  }
+  return {
+    ...health,
+    ...(stuckRoles.length > 0 && { stuckRoles }),
+    ...(stuckLocks.length > 0 && { stuckLocks }),
+    text: [health.text, ...sentencesOf('Roles', stuckRoles), ...sentencesOf('Locks', stuckLocks)].join('. '),
   }
 }
 

@@ -8,7 +8,7 @@ import { excludedIds } from '../state/excluded.js'
 import { Autopilot } from './autopilot.js'
 import { exclude, readmit } from './exclusion.js'
 import { Readiness } from './readiness.js'
-import { fewVotersWarning, healthOf, quoteIds } from './health.js'
+import { fewVotersWarning, healthOf, quoteIds, withStuckTasks } from './health.js'
 import type { MemberTags } from '../../node/options/member-tags.js'
 import { votersIn } from './member-health.js'
 import { MemberMonitor } from './monitor.js'
@@ -54,7 +54,8 @@ export class Members {
     const health = healthOf(membersView, { presence, isStalled, isExcluded })
     const excluded = excludedIds(engine.state)
     const ready = this.#readiness.isReady(membersView, health)
-    return { ...health, ...(excluded.length > 0 && { excluded }), wanted: membersView.wanted, ready }
+    const current = { ...health, ...(excluded.length > 0 && { excluded }), wanted: membersView.wanted, ready }
+    return withStuckTasks(current, engine.overruns)
   }
 
   /** @throws RaftError if the cluster could not continue without this process */

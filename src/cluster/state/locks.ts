@@ -73,6 +73,17 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return this.#locks.values()
   }
 
+  /** Returns the process that holds a lock, followed by those that wait for it, in request order. */
+  requestersOf(lock: string): readonly Incarnation[] {
+    const state = this.#locks.get(lock)
+    return state === undefined ? [] : [state.holder, ...state.waiting].map(({ process }) => process)
+  }
+
+  /** Returns how many locks a process holds. */
+  countHeldBy(process: Incarnation): number {
+    return this.#held.get(process) ?? 0
+  }
+
   /** Returns a ticket's token: 0 while it is waiting, null if there is no such ticket. */
   tokenOf(process: Incarnation, ticket: number): number | null {
     return this.#tickets.get(process)?.get(ticket)?.token ?? null
@@ -189,17 +200,13 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     let best: Ticket | undefined
     for (const ticket of waiting) {
       if (this.#next === 'first') return ticket
-      if (best === undefined || this.#heldBy(ticket) < this.#heldBy(best)) best = ticket
+      if (best === undefined || this.countHeldBy(ticket.process) < this.countHeldBy(best.process)) best = ticket
     }
     return best
   }
 
-  #heldBy({ process }: Ticket): number {
-    return this.#held.get(process) ?? 0
-  }
-
   #countHeld(process: Incarnation, change: number): void {
-    const count = (this.#held.get(process) ?? 0) + change
+    const count = this.countHeldBy(process) + change
     if (count === 0) this.#held.delete(process)
     else this.#held.set(process, count)
   }

@@ -1,0 +1,62 @@
+// Decides which roles this process hands over, so that they are spread over the candidates. A handover is an ordinary
+// release: the replicated state grants the role to the candidate that holds the fewest.
+import type { Engine } from '../engine/engine.js'
+import type { Incarnation } from '../state/part.js'
+
+/** How long a free role waits for other candidates before its task starts, in ms. */
+const CANDIDATES_MS = 500
+
+export class RoleBalancer {
+  readonly #engine: Engine
+  /**
+   * How the handovers in flight will change each process's number of roles. Without it, hundreds of roles would all
+   * decide on the same counts, and all move.
+   */
+  readonly #inFlight = new Map<Incarnation, number>()
+  #lastFreeAt = Number.NEGATIVE_INFINITY
+
+  constructor(engine: Engine) {
+    this.#engine = engine
+  }
+
+  /**
+   * Records that this process has acquired a free role, and returns how long to wait for other candidates, in ms. The
+   * first role of a burst starts immediately. If all did, the first of several starting processes would keep them all.
+   */
+  onFreeRole(): number {
+    const { node, clock } = this.#engine
+    const isBurst = clock.now() - this.#lastFreeAt < CANDIDATES_MS
+    this.#lastFreeAt = clock.now()
+    return isBurst && node.status().configuration.members.length > 1 ? CANDIDATES_MS : 0
+  }
+
+  /**
+   * Decides whether to hand over a role that this process holds. Returns null to keep it, and otherwise a function to
+   * call once the role has been released.
+   */
+  beginHandover(role: string): (() => void) | null {
+    const [from, ...waiting] = this.#engine.state.parts.roles.requestersOf(role)
+    if (from === undefined || waiting.length === 0) return null
+    const to = waiting.reduce((best, process) => (this.#countOf(process) < this.#countOf(best) ? process : best))
+    const own = this.#countOf(from)
+    const mean = waiting.reduce((sum, process) => sum + this.#countOf(process), own) / (waiting.length + 1)
+    // A difference of one would only be reversed. Stop at the mean, because other processes hand over roles too.
+    if (own - this.#countOf(to) < 2 || own <= mean) return null
+    const move = (count: number): void => {
+      this.#adjust(from, -count)
+      this.#adjust(to, count)
+    }
+    move(1)
+    return () => move(-1)
+  }
+
+  #countOf(process: Incarnation): number {
+    return this.#engine.state.parts.roles.countHeldBy(process) + (this.#inFlight.get(process) ?? 0)
+  }
+
+  #adjust(process: Incarnation, change: number): void {
+    const count = (this.#inFlight.get(process) ?? 0) + change
+    if (count === 0) this.#inFlight.delete(process)
+    else this.#inFlight.set(process, count)
+  }
+}

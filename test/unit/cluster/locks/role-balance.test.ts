@@ -1,0 +1,77 @@
+// How many roles each process gets, and which running roles move for balance.
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import type { Grant, LeadOptions } from '../../../../src/cluster/types.js'
+import { type Process, EngineCluster } from '../engine-cluster.js'
+
+let sim: EngineCluster
+let all: Process[]
+let grants: Grant[]
+beforeEach(async () => {
+  sim = new EngineCluster()
+  all = await sim.startAll()
+  grants = []
+})
+afterEach(() => sim.stop())
+
+function lead({ cluster }: Process, count: number, options?: LeadOptions): void {
+  for (let at = 0; at < count; at++) cluster.lead(`tenant ${at}`, (held) => void grants.push(held), options)
+}
+
+const counts = (): number[] =>
+  all.map(({ state, engine }) => state.parts.roles.countHeldBy(engine.liveness.registration!.process))
+
+it('300 roles that processes request 100 ms apart start within a second, once each and evenly spread', async () => {
+  for (const process of all) {
+    lead(process, 300)
+    await sim.run(100)
+  }
+  await sim.run(700)
+  expect([counts(), grants.length]).toEqual([[100, 100, 100], 300])
+})
+
+it('a single free role starts without waiting for other candidates', async () => {
+  lead(all[0]!, 1)
+  await sim.run(100)
+  expect(grants).toHaveLength(1)
+})
+
+it.each([
+  { rebalance: undefined, expected: [15, 15, 0], moves: 0 },
+  { rebalance: true, expected: [10, 10, 10], moves: 10 },
+])(
+  'with rebalance $rebalance, a late process leaves 30 running roles spread as $expected',
+  async ({ rebalance, expected, moves }) => {
+    for (const process of all.slice(0, 2)) lead(process, 30, { rebalance })
+    await sim.run(1_000)
+    lead(all[2]!, 30, { rebalance })
+    await sim.run(5_000)
+    const interrupted = grants.filter(({ signal }) => signal.aborted)
+    expect([counts(), grants.length, interrupted.length]).toEqual([expected, 30 + moves, moves])
+  },
+)
+
+it('with rebalance, roles stay put when the processes differ by one role', async () => {
+  for (const process of all) lead(process, 4, { rebalance: true })
+  await sim.run(5_000)
+  expect([counts().sort(), grants.length]).toEqual([[1, 1, 2], 4])
+})
+
+it('a role that is interrupted for balance moves only when its task has returned', async () => {
+  const ends: (() => void)[] = []
+  const task = (): Promise<void> => new Promise((resolve) => ends.push(resolve))
+  for (const role of ['tenant 0', 'tenant 1']) all[0]!.cluster.lead(role, task, { rebalance: true })
+  await sim.runUntil(() => ends.length === 2)
+  lead(all[1]!, 2)
+  await sim.run(5_000)
+  expect([grants.length, all[0]!.cluster.health().stuckRoles?.length]).toEqual([0, 1])
+  for (const end of ends) end()
+  await sim.run(100)
+  expect(counts()).toEqual([1, 1, 0])
+})
+
+it.each([
+  [{ rebalance: 'yes' }, "rebalance is 'yes': use true or false"],
+  [{ balance: true }, "unknown option of lead 'balance'"],
+])('lead refuses the options %j', (options, text) => {
+  expect(() => lead(all[0]!, 1, options as never)).toThrow(text)
+})
