@@ -25,6 +25,9 @@ describe('the cluster profile', () => {
     ['silence-too-short', 'one-holder', 12n],
     ['held-without-drift', 'one-holder', 44n],
     ['held-until-timer', 'one-holder', 174n],
+    ['lost-lock-stays-held', 'liveness', 4n],
+    ['role-waits-for-own-stop', 'liveness', 4n],
+    ['release-needs-lease', 'liveness', 4n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)(

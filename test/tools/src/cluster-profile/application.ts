@@ -18,6 +18,8 @@ interface ApplicationOptions extends Pick<MemberWorld, 'aliveMs' | 'replace'> {
   readonly hasQueue: boolean
   /** Whether processes also make calls without awaiting them. @defaultValue false */
   readonly checksOrder?: boolean
+  /** See `MemberWorld`. @defaultValue false */
+  readonly hasMovingRoles?: boolean
 }
 
 export class Application {
@@ -42,6 +44,7 @@ export class Application {
       map: new MapChecker('settings', invariants),
       queue: hasQueue ? new QueueChecker(invariants, coverage) : null,
       order: options.checksOrder === true ? new OrderChecker(invariants) : null,
+      hasMovingRoles: options.hasMovingRoles === true,
       isOver: () => this.#isOver,
     }
   }

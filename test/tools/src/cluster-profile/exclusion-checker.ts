@@ -68,6 +68,11 @@ export class ExclusionChecker {
     return [...new Set([...this.#held.values()].flatMap((all) => all.filter(isHeld).map(({ by }) => by)))]
   }
 
+  /** Returns whether a live process has an unaborted signal for this lock, role or job. */
+  hasHolder(what: string): boolean {
+    return this.#held.get(what)?.some(isHeld) === true
+  }
+
   /** Called once for each entry, in log order. */
   applied({ index, command, answer }: AppliedEntry): void {
     if (command[0] !== 'processes' || command[1].type === 'silent' || answer.type !== 'alive') return

@@ -19,6 +19,7 @@ import type { Follower, MapChecker } from './map-checker.js'
 import { ORDER_MAP, type OrderChecker, writeSteps } from './order-checker.js'
 import type { QueueChecker } from './queue-checker.js'
 import { QueueUser } from './queue-user.js'
+import { RoleUser } from './role-user.js'
 
 export type LayerIncarnation = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
 
@@ -34,6 +35,8 @@ export interface MemberWorld {
   readonly queue: QueueChecker | null
   /** The checker of call order; null in runs whose processes await each call. */
   readonly order: OrderChecker | null
+  /** Whether there are also roles that move for balance, and tasks that stop their own role or never return. */
+  readonly hasMovingRoles: boolean
   /** Kills a process and restarts it shortly afterwards. Null if something else controls when processes exit. */
   readonly replace: ((id: string) => void) | null
   readonly aliveMs: number
@@ -48,7 +51,6 @@ interface MemberParts {
 }
 
 const LOCKS = ['a', 'b']
-const ROLES = ['mailer', 'cleaner']
 const JOBS = ['report', 'backup']
 /** Fraction of the queue steps in which the process closes instead, as during a deployment. */
 const CLOSE_RATIO = 0.05
@@ -62,6 +64,7 @@ export class Member {
   readonly #engine: Engine
   readonly #follower: Follower
   readonly #queueUser: QueueUser | null
+  readonly #roleUser: RoleUser
   #restoredAt: number
 
   constructor(world: MemberWorld, ownIncarnation: LayerIncarnation, { cluster, random, follower }: MemberParts) {
@@ -75,6 +78,11 @@ export class Member {
     // A node that has started already may have restored a snapshot.
     this.#restoredAt = state.logTime > 0 ? world.timeline.nowMs : Number.NEGATIVE_INFINITY
     state.events.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
+    this.#roleUser = new RoleUser({
+      ...{ cluster, random, coverage: world.coverage, hasMovingRoles: world.hasMovingRoles, isOver: world.isOver },
+      begins: (role, held) => this.#begins(`role ${role}`, held),
+      work: () => this.#work(),
+    })
     this.#queueUser = world.queue === null || version < QUEUES_VERSION ? null : this.#userOf(world.queue)
   }
 
@@ -82,7 +90,7 @@ export class Member {
   begin(): void {
     this.#engine.begin()
     void this.#follow()
-    for (const role of ROLES) this.#campaign(role)
+    this.#roleUser.begin()
     void this.#repeat('lock', () => this.#lock())
     void this.#repeat('try', () => this.#tryLock())
     void this.#repeat('once', () => this.#once())
@@ -102,9 +110,14 @@ export class Member {
     await this.#queueUser?.end()
   }
 
-  /** Whether this process knows a holder for every role. */
-  get knowsLeaders(): boolean {
-    return ROLES.every((role) => this.cluster.leaderOf(role) !== null)
+  /** Describes a role that no task holds, or a job that is still claimed; undefined if there is none. */
+  get unavailable(): string | undefined {
+    const { cluster } = this
+    const { held } = this.#world
+    const role = this.#roleUser.roles.find((name) => cluster.leaderOf(name) === null || !held.hasHolder(`role ${name}`))
+    if (role !== undefined) return `the role ${role}, which runs nowhere`
+    const job = JOBS.find((key) => cluster.runOf(key)?.outcome === 'running')
+    return job === undefined ? undefined : `the job ${job}, whose claim does not end`
   }
 
   /** Repeats an action until the fault phase ends. A RaftError only fails that call; any other error is a violation. */
@@ -142,17 +155,9 @@ export class Member {
     if (held === null) return
     this.#begins(`lock ${lock}`, held)
     await this.#work()
-    await held.release()
-  }
-
-  #campaign(role: string): void {
-    this.cluster.lead(role, async (held) => {
-      this.#begins(`role ${role}`, held)
-      // Most tasks return, and so keep the role until they lose it.
-      if (this.#random.chance(0.8)) return
-      await this.#work()
-      throw new Error('this task fails on purpose')
-    })
+    // An application needn't release a lock that was reported as lost.
+    if (held.signal.aborted) this.#world.coverage.count('layer.try.abandoned')
+    else await held.release()
   }
 
   async #once(): Promise<void> {

@@ -26,8 +26,8 @@ interface RecoveryOptions {
 const FIXED_DELAYS_MS = 20_000
 
 /**
- * Runs until each of these processes has acquired each lock, knows every role's holder, has seen every job finish, and
- * has caught up with the map.
+ * Runs until each of these processes has acquired each lock, has seen every job finish and has caught up with the map,
+ * and a task holds each role. So everything that no task holds can be acquired.
  */
 export async function expectService(options: RecoveryOptions, ids: readonly NodeId[], when: string): Promise<void> {
   const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
@@ -50,7 +50,8 @@ export async function expectService(options: RecoveryOptions, ids: readonly Node
   const problemOf = (id: NodeId): string | null => {
     const state = cluster.process(id)?.current?.stateMachine.state
     if (waiting.has(id)) return 'did not get each lock'
-    if (memberOf(id)?.knowsLeaders !== true) return 'knows nobody who leads a role'
+    const unavailable = memberOf(id)?.unavailable
+    if (unavailable !== undefined) return `can't acquire ${unavailable}`
     if (state?.nextDue() !== null) return 'has keys or jobs whose time does not come'
     const isOpen = [...state.parts.queues.tables()].some(({ counts }) => counts.waiting + counts.running > 0)
     if (isOpen) return 'has jobs that do not end'
