@@ -13,7 +13,7 @@ import type * as Wal from '../../../../dist/stores/wal/index.js'
 import type * as Tcp from '../../../../dist/transports/tcp/index.js'
 import { MemberFeeds } from './member-feeds.js'
 import type { CallFailure, MemberCalls, MemberMessage, MemberSettings, Request } from './member-protocol.js'
-import { BULK, EXPIRING, MISSING, valueOf, versionOf, versionsOf, WATCHED } from './values.js'
+import { allocatorFor, BULK, EXPIRING, MISSING, valueOf, versionOf, versionsOf, WATCHED } from './values.js'
 
 /** Long enough that other programs on the machine cause no election. */
 const TIMING = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 }
@@ -66,10 +66,11 @@ const calls: MemberCalls = {
       const found = await versionOf(counterKey, await db.get(counterKey, { snapshot }))
       if (found !== expected) return { found, sizeBytes: 0 }
       const operations = []
+      const allocate = allocatorFor(writes)
       for (const [key, version] of writes) {
         const expiry = ttlMs !== null && key.startsWith(EXPIRING) && { ttlMs }
         if (version === MISSING) operations.push({ type: 'del' as const, key })
-        else operations.push({ type: 'put' as const, key, value: await valueOf([key, version]), ...expiry })
+        else operations.push({ type: 'put' as const, key, value: await valueOf([key, version], allocate), ...expiry })
       }
       await db.batch(operations, { ifUnchanged: snapshot })
       return {

@@ -34,14 +34,28 @@ export const queueKey = (writer: number, position: number): string => queuePrefi
 /** Returns a key whose values have the given size. */
 export const sizedKey = (name: string, sizeBytes: number): string => `${name}#${sizeBytes}`
 
+const statedBytesOf = (key: string): number => Number(key.split('#')[1] ?? SMALL_BYTES)
+
+/**
+ * Returns an allocator for the values of one batch. Those of `sizedKey` share one block, which goes back to the system
+ * when it is freed. glibc would keep thousands of separate ones, and that would look like a leak of the library.
+ */
+export function allocatorFor(writes: readonly Versioned[]): (key: string, sizeBytes: number) => Buffer {
+  const sized = writes.filter(([key, version]) => version !== MISSING && key.includes('#'))
+  const block = Buffer.allocUnsafe(sized.reduce((sum, [key]) => sum + statedBytesOf(key), 0))
+  let end = 0
+  return (key, sizeBytes) =>
+    key.includes('#') ? block.subarray(end, (end += sizeBytes)) : Buffer.allocUnsafe(sizeBytes)
+}
+
 /** Returns the version, followed by incompressible bytes. */
-export async function valueOf([key, version]: Versioned): Promise<Buffer> {
+export async function valueOf([key, version]: Versioned, allocate?: ReturnType<typeof allocatorFor>): Promise<Buffer> {
   const digest = createHash('sha256').update(`${key}@${version}`).digest()
   const sizeBytes = key.startsWith('item/')
     ? VERSION_BYTES + (digest.readUInt32BE() % MAX_ITEM_BYTES)
-    : Number(key.split('#')[1] ?? SMALL_BYTES)
+    : statedBytesOf(key)
   const cipher = createCipheriv('aes-256-ctr', digest, ZEROS.subarray(0, 16))
-  const value = Buffer.allocUnsafe(sizeBytes)
+  const value = allocate?.(key, sizeBytes) ?? Buffer.allocUnsafe(sizeBytes)
   for (let offset = 0; offset < sizeBytes; offset += ZEROS.length) {
     bytesInTurn += cipher.update(ZEROS.subarray(0, sizeBytes - offset)).copy(value, offset)
     if (bytesInTurn < MAX_TURN_BYTES) continue
