@@ -9,8 +9,7 @@ export interface Channel<M> {
   /**
    * Sends to all processes, including this one, and returns immediately. Each receives the message at most once, in the
    * order this process sent it.
-   * @throws RaftError RAFT_INVALID_OPTION (not plain data), RAFT_TOO_LARGE, RAFT_OVERLOADED (too many channels),
-   *   RAFT_STOPPED
+   * @throws RaftError RAFT_INVALID_OPTION (not plain data), RAFT_TOO_LARGE, RAFT_STOPPED
    */
   send<Given = M>(message: Plain<M, Given>, options?: SendOptions): void
   /**

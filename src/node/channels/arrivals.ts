@@ -5,18 +5,27 @@ import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { CHANNEL_LIMITS } from './limits.js'
 
-/** Maximum number of links tracked (LRU): four times the maximum cluster size. */
-const MAX_LINKS = 256
+/** Maximum number of senders tracked (LRU): four times the maximum cluster size. */
+const MAX_SENDERS = 256
+
+interface NewestLink {
+  readonly link: number
+  /** Last sequence number received per channel. */
+  readonly lasts: Map<string, number>
+}
 
 export class Arrivals {
-  /** Last sequence number received per channel, keyed by peer, peer incarnation (`boot`) and link. */
-  readonly #links = new BoundedMap<string, Map<string, number>>(MAX_LINKS)
+  /** Keyed by peer and peer incarnation (`boot`). */
+  readonly #senders = new BoundedMap<string, NewestLink>(MAX_SENDERS)
 
   /** Returns the number of messages missed just before this batch, or null if the batch contains nothing new. */
   missedBefore(from: NodeId, { boot, link, name, confirmed, first, items }: ChannelBatch): number | null {
-    const key = `${from} ${boot} ${link}`
-    const lasts = this.#links.get(key) ?? new BoundedMap<string, number>(CHANNEL_LIMITS.names)
-    this.#links.set(key, lasts)
+    const key = `${from} ${boot}`
+    const newest = this.#senders.get(key)
+    // A late batch of a replaced link may be a duplicate, and would arrive out of order.
+    if (newest !== undefined && link < newest.link) return null
+    const lasts = newest?.link === link ? newest.lasts : new BoundedMap<string, number>(CHANNEL_LIMITS.names)
+    this.#senders.set(key, { link, lasts })
     // Messages acknowledged before this node restarted don't count as missed.
     const last = lasts.get(name) ?? confirmed
     const missed = first - 1 - last

@@ -10,6 +10,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import { guaranteedEntryBytes } from '../options/limits.js'
 import type { Peers } from '../peers/peers.js'
 import { BoundedMap } from '../platform/bounded-map.js'
+import { LogThrottle } from '../platform/logger.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import type { Component, NodeRuntime } from '../runtime/runtime.js'
 import { Arrivals } from './arrivals.js'
@@ -44,7 +45,6 @@ export class Channels implements Component {
   readonly #boot: number
   readonly #arrivals = new Arrivals()
   readonly #receivers = new Map<string, Set<Receiver>>()
-  readonly #names = new Set<string>()
   /** Links to members, and to other nodes while they are connected. */
   readonly #links = new Map<NodeId, Link>()
   readonly #probed = new Set<NodeId>()
@@ -56,6 +56,7 @@ export class Channels implements Component {
   #timer: Timer | null = null
   #scheduleTurn: ((turn: () => void) => void) | null = null
   #isTurnDue = false
+  #throttle: LogThrottle | null = null
 
   constructor(runtime: NodeRuntime, peers: Pick<Peers, 'protocolOf'>, boot: number) {
     this.#runtime = runtime
@@ -66,7 +67,7 @@ export class Channels implements Component {
   /**
    * Takes ownership of `data`. Everything sent in one turn of the event loop goes out together.
    * @param to - null for all members, including this node
-   * @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED
+   * @throws RaftError RAFT_TOO_LARGE
    */
   send(name: string, data: Uint8Array, to: NodeId | null): void {
     if (name !== INTERNAL_CHANNEL) this.#admit(name, data)
@@ -138,12 +139,6 @@ export class Channels implements Component {
       const text = `the message takes ${length} bytes, and channel '${name}' carries up to ${maxBytes}: ${advice}`
       throw new RaftError('RAFT_TOO_LARGE', text)
     }
-    if (this.#names.size === CHANNEL_LIMITS.names && !this.#names.has(name)) {
-      const advice = 'use one channel, and say in each message what it is about'
-      const text = `this process has sent on ${CHANNEL_LIMITS.names} channels, and '${name}' would be one more: ${advice}`
-      throw new RaftError('RAFT_OVERLOADED', text, { retryable: false })
-    }
-    this.#names.add(name)
   }
 
   /**
@@ -163,11 +158,25 @@ export class Channels implements Component {
     if (peer === this.#runtime.options.id) return null
     let link = this.#links.get(peer)
     if (link === undefined) {
-      this.#linkCount += 1
-      link = new Link({ boot: this.#boot, link: this.#linkCount }, (batch) => this.#runtime.send(peer, batch))
+      link = new Link({
+        boot: this.#boot,
+        nextNumber: () => ++this.#linkCount,
+        transmit: (batch) => this.#runtime.send(peer, batch),
+        onUncounted: () => this.#warnOfUncounted(peer),
+      })
       this.#links.set(peer, link)
     }
     return link
+  }
+
+  #warnOfUncounted(peer: NodeId): void {
+    const { id, logger } = this.#runtime.options
+    this.#throttle ??= new LogThrottle(this.#runtime.clock)
+    if (!this.#throttle.allows(peer)) return
+    logger.warn(
+      { node: id, peer, channels: CHANNEL_LIMITS.names },
+      "Messages to a peer were dropped on too many channels to count, so its listeners won't see them all as missed: use fewer channels",
+    )
   }
 
   #onBatch(from: NodeId, batch: ChannelBatch): void {

@@ -3,7 +3,7 @@
 interface ChannelLimits {
   /** Maximum size of a message; the same limit as for a map value. */
   readonly messageBytes: number
-  /** Maximum number of channels that one incarnation of a node may send on. Both ends keep a counter per channel. */
+  /** Maximum number of channels that both ends of a link keep a counter for. One more restarts the link's counters. */
   readonly names: number
   /**
    * Maximum unacknowledged bytes in flight to one peer. A log entry queues behind at most this much, plus one batch.

@@ -1,6 +1,6 @@
 // The stream of channel messages from this node to one peer. Assigns sequence numbers, limits the bytes in flight to a
 // window, and queues a bounded backlog. Nothing is retransmitted. A message dropped here leaves a gap in the sequence,
-// just like one lost in transit.
+// just like one lost in transit. After too many channels, the counters restart under a new link number.
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import { Queue } from '../platform/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
@@ -30,9 +30,18 @@ interface Count {
   confirmed: number
 }
 
+export interface LinkOwner {
+  readonly boot: number
+  /** Returns a link number above all earlier ones. */
+  nextNumber(): number
+  transmit(batch: ChannelBatch): void
+  /** Called when messages were dropped on more channels than the link can count, so the peer won't learn of them all. */
+  onUncounted(): void
+}
+
 export class Link {
-  readonly #name: Pick<ChannelBatch, 'boot' | 'link'>
-  readonly #transmit: (batch: ChannelBatch) => void
+  readonly #owner: LinkOwner
+  #number: number
   readonly #counts = new Map<string, Count>()
   readonly #waiting = new Queue<QueuedMessage>()
   #waitingBytes = 0
@@ -45,9 +54,9 @@ export class Link {
   /** Whether messages have expired since the peer last acknowledged any. */
   #isStalled = false
 
-  constructor(name: Pick<ChannelBatch, 'boot' | 'link'>, transmit: (batch: ChannelBatch) => void) {
-    this.#name = name
-    this.#transmit = transmit
+  constructor(owner: LinkOwner) {
+    this.#owner = owner
+    this.#number = owner.nextNumber()
   }
 
   /** Whether the queue is empty and the peer has acknowledged every message. */
@@ -81,6 +90,8 @@ export class Link {
     while (this.#sentBytes - this.#confirmedBytes < CHANNEL_LIMITS.windowBytes) {
       const name = this.#waiting.first?.name
       if (name === undefined) return
+      // Restarting the counters before the peer has acknowledged them would hide a loss.
+      if (this.#isOneTooMany(name) && this.#unconfirmed().length > 0) return
       const first = this.#countOf(name).gone + 1
       const items: Uint8Array[] = []
       let bytes = 2 * name.length
@@ -113,7 +124,7 @@ export class Link {
    */
   confirm({ boot, link, name, last, sentBytes }: ChannelReceipt): void {
     const count = this.#counts.get(name)
-    if (boot !== this.#name.boot || link !== this.#name.link || count === undefined) return
+    if (boot !== this.#owner.boot || link !== this.#number || count === undefined) return
     if (last > count.gone || sentBytes > this.#sentBytes) return
     count.confirmed = Math.max(count.confirmed, last)
     this.#confirmedBytes = Math.max(this.#confirmedBytes, sentBytes)
@@ -124,13 +135,12 @@ export class Link {
     const sentBytes = this.#sentBytes
     const wantsReceipt = items.length === 0 || sentBytes - this.#askedAtBytes >= RECEIPT_EVERY_BYTES
     if (wantsReceipt) this.#askedAtBytes = sentBytes
-    const { boot, link } = this.#name
     const { confirmed } = this.#countOf(name)
-    this.#transmit({
+    this.#owner.transmit({
       type: 'channelBatch',
       term: 0,
-      boot,
-      link,
+      boot: this.#owner.boot,
+      link: this.#number,
       sentBytes,
       wantsReceipt,
       name,
@@ -147,7 +157,16 @@ export class Link {
     this.#countOf(posted.name).gone += 1
   }
 
+  #isOneTooMany(name: string): boolean {
+    return this.#counts.size >= CHANNEL_LIMITS.names && !this.#counts.has(name)
+  }
+
   #countOf(name: string): Count {
+    if (this.#isOneTooMany(name)) {
+      if (this.#unconfirmed().length > 0) this.#owner.onUncounted()
+      this.#counts.clear()
+      this.#number = this.#owner.nextNumber()
+    }
     let count = this.#counts.get(name)
     if (count === undefined) this.#counts.set(name, (count = { gone: 0, confirmed: 0 }))
     return count

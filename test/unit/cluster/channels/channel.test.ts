@@ -134,11 +134,28 @@ describe('channels', () => {
     expect(() => news.send(new Uint8Array(4_000))).toThrow(/carries up to 3992/)
   })
 
-  it('send rejects a new channel name beyond the limit, while existing channels keep working', async () => {
-    const { a } = await three()
-    for (let at = 0; at < names; at++) a.cluster.channel(`${at}`).send(1, { to: 'a' })
-    expect(() => a.cluster.channel('more').send(1)).toThrow(expect.objectContaining({ code: 'RAFT_OVERLOADED' }))
-    expect(() => a.cluster.channel('0').send(1)).not.toThrow()
+  it('a process can send on ten times as many channels as a link counts, and return to the first', async () => {
+    const { stage: sim, a, b, news } = await three()
+    const [heard, last] = [receivedBy(b), receivedBy(b, `${10 * names}`)]
+    news.send(1)
+    for (let at = 1; at <= 10 * names; at++) a.cluster.channel(`${at}`).send(at, { to: 'b' })
+    news.send(2)
+    await sim.runUntil(() => heard.length === 2)
+    expect([heard, last]).toEqual([[fromA(1), fromA(2)], [fromA(10 * names)]])
+  })
+
+  it("a message lost just before a link's counters restart is reported as missed, and its late copy is ignored", async () => {
+    const { stage: sim, a, b, news } = await three()
+    const [heard, last] = [receivedBy(b), receivedBy(b, `${names}`)]
+    loseBatches(sim)
+    news.send(1)
+    for (let at = 1; at <= names; at++) a.cluster.channel(`${at}`).send(at, { to: 'b' })
+    await sim.run(10)
+    sim.network.heal()
+    await sim.runUntil(() => last.length === 1)
+    sim.network.inject('a', 'b', batchesTo(sim, 'b').find(({ name }) => name === 'news')!)
+    await sim.run(100)
+    expect(heard).toEqual([{ from: 'a', missed: 1 }])
   })
 })
 
