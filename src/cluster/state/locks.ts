@@ -2,10 +2,11 @@
 // grants it to the next waiter, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a
 // separate instance.
 import { type BudgetUsage, countUsage } from './budgets.js'
-import { BUDGETS_VERSION } from './versions.js'
+import { BUDGETS_VERSION, RECLAIM_VERSION } from './versions.js'
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
+import { CRON_LOCK_PREFIX, RESERVE } from './reserved.js'
 
 export type LockCommand =
   /**
@@ -57,6 +58,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   readonly #held = new Map<Incarnation, number>()
   readonly #fingerprint = new Fingerprint()
   #count = 0
+  #cronTickets = 0
   #heapBytes = 0
 
   constructor(queueEvent: StateEmitter['queueEvent'], next: NextHolder) {
@@ -112,8 +114,12 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     if (known !== undefined) return known.token > 0 ? { type: 'held', token: known.token } : { type: 'waiting' }
     const state = this.#locks.get(command.lock)
     if (state !== undefined && !command.waits) return { type: 'taken' }
-    if (this.#count >= MAX_TICKETS) return this.#refuse(this.#budget, command.lock)
-    if (context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
+    const isReserved =
+      context.version >= RECLAIM_VERSION &&
+      command.lock.startsWith(CRON_LOCK_PREFIX) &&
+      this.#cronTickets < RESERVE.items
+    if (!isReserved && this.#count >= MAX_TICKETS) return this.#refuse(this.#budget, command.lock)
+    if (!isReserved && context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
       return this.#refuse('memory', command.lock)
     const token = state === undefined ? context.nextToken() : 0
     this.#add({ lock: command.lock, process, ticket: command.ticket, token })
@@ -160,6 +166,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     if (own === undefined) this.#tickets.set(process, new Map([[ticket.ticket, ticket]]))
     else own.set(ticket.ticket, ticket)
     this.#count += 1
+    if (lock.startsWith(CRON_LOCK_PREFIX)) this.#cronTickets += 1
     this.#heapBytes += heapBytesOf(lock)
     this.#fingerprint.add(lock, process, ticket.ticket, token)
     if (token > 0) this.#countHeld(process, 1)
@@ -168,6 +175,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   #leave(ticket: Ticket, context: PartContext): void {
     const { lock, process, token } = ticket
     this.#count -= 1
+    if (lock.startsWith(CRON_LOCK_PREFIX)) this.#cronTickets -= 1
     this.#heapBytes -= heapBytesOf(lock)
     this.#fingerprint.remove(lock, process, ticket.ticket, token)
     const own = this.#tickets.get(process)
