@@ -37,6 +37,7 @@ export type {
   CloseOptions,
   Cluster,
   ClusterPart,
+  DeleteRunsOptions,
   Grant,
   Health,
   HeldLock,

@@ -26,6 +26,7 @@ import type {
   CloseOptions,
   Cluster,
   ClusterPart,
+  DeleteRunsOptions,
   Health,
   Grant,
   JobRun,
@@ -147,6 +148,10 @@ export class LocalCluster implements Cluster {
 
   runOf(key: string): JobRun | null {
     return this.#jobs.runOf(key)
+  }
+
+  deleteRuns(options: DeleteRunsOptions): Promise<number> {
+    return this.#jobs.deleteRuns(options)
   }
 
   state<Command, Result>(name: string): ClusterPart<Command, Result> {

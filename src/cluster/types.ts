@@ -96,6 +96,13 @@ export interface Cluster extends AsyncDisposable {
    */
   runOf(key: string): JobRun | null
   /**
+   * Frees the keys of `once` jobs before their `forMs` has passed, so that those jobs can run again. Running jobs are
+   * kept. Resolves with the number of keys freed.
+   * @throws RaftError RAFT_INVALID_OPTION, RAFT_VERSION (a member runs an older release), RAFT_TIMEOUT, RAFT_NO_LEADER,
+   *   RAFT_STOPPED. Some keys may have been freed by then
+   */
+  deleteRuns(options: DeleteRunsOptions): Promise<number>
+  /**
    * Returns the queue with this name. Its jobs are kept on disk until some process has run them.
    * @example
    * import { MemoryNetwork, memoryStorage } from 'helios-raft'
@@ -266,9 +273,17 @@ export interface Grant {
   readonly signal: AbortSignal
 }
 
+/** Selects the jobs whose keys `cluster.deleteRuns` frees. */
+export interface DeleteRunsOptions {
+  /** Only jobs claimed at least this long ago, on the replicated clock, in whole ms. */
+  readonly olderThanMs: number
+  /** Only keys that begin with this text. @defaultValue all keys */
+  readonly prefix?: string | undefined
+}
+
 /**
- * The record of one run of a `cluster.once` job. It is kept for at least the job's `forMs`, and is evicted some time
- * after that.
+ * The record of one run of a `cluster.once` job. Unless it is deleted, it is kept for at least the job's `forMs`, and is
+ * evicted some time after that.
  */
 export interface JobRun {
   /** The id of the process that claimed the job. */

@@ -16,7 +16,8 @@ import {
   type Runs,
   withoutRun,
 } from './node-cron-runs.js'
-import { longestWaitMs } from '../locks/once.js'
+import { longestWaitMs, RESERVED } from '../locks/once.js'
+import { CRON_LOCK_PREFIX, CRON_MAP } from '../state/reserved.js'
 import type { Cluster, Lock } from '../types.js'
 
 /** The interface that node-cron calls, using its names. */
@@ -76,7 +77,6 @@ interface OwnRun extends Run {
   isCancelled: boolean
 }
 
-const MAP = 'node-cron'
 const LOST = {
   broken: 'was interrupted: its process exited during the run',
   missed: 'was missed: no process was available',
@@ -128,15 +128,16 @@ class Coordinator implements RunCoordinator {
     const { key, name } = asked
     const waitMs = longestWaitMs(forMs)
     if (this.#isClosing) return
-    if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
+    if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(CRON_MAP).get(name) ?? NO_RUNS, asked)) return
     const cancel = (): void => void (run.isCancelled = true)
     const on = { complete: cancel, 'task:stopped': cancel, 'task:failed': cancel }
-    const lock = this.#cluster.lock === undefined ? undefined : `${MAP} ${globalThis.crypto.randomUUID()}`
+    const lock = this.#cluster.lock === undefined ? undefined : CRON_LOCK_PREFIX + globalThis.crypto.randomUUID()
     const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCancelled: false }
     this.#own.set(key, run)
     const attempt = async (): Promise<void> => {
       if (run.isCancelled || this.#isClosing || !(await this.#claim(run))) return
-      if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
+      const options = { forMs, [RESERVED]: true }
+      if (await this.#cluster.once(key, options, ({ signal }) => this.#work(run, signal, begin))) return
       // A process on an older release claimed this run first. Leave the run marked as unfinished while that process is
       // executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
@@ -175,15 +176,15 @@ class Coordinator implements RunCoordinator {
     if (Number.isNaN(run.dueAt) || run.name === '') return true
     let decision = null as Decision | null
     try {
-      await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => {
+      await this.#cluster.map<Runs>(CRON_MAP).update(run.name, (runs = NO_RUNS) => {
         if (isDecided(runs, run) || this.#cluster.runOf(run.key) !== null) throw DECIDED
         decision = decide(runs, run, this.#claimContextOf(run))
         return decision.runs
       })
     } catch (error) {
       if (error === DECIDED) return false
-      // The replicated maps are full, so the run can't be recorded. Execute it anyway: `cluster.once` still ensures
-      // that only one process does.
+      // The replicated maps are full, and the reserve is too or isn't in force yet, so the run can't be recorded. Execute
+      // it anyway: `cluster.once` still ensures that only one process does.
       if (isRaftError(error, 'RAFT_OVERLOADED', 'RAFT_TOO_LARGE') && !hasNoOverlap(run.task)) return true
       throw error
     }
@@ -254,7 +255,9 @@ class Coordinator implements RunCoordinator {
     const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run) : null
     for (;;) {
       try {
-        await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => withoutRun(runs, run, skippedUntil))
+        await this.#cluster
+          .map<Runs>(CRON_MAP)
+          .update(run.name, (runs = NO_RUNS) => withoutRun(runs, run, skippedUntil))
         return
       } catch (error) {
         if (!isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER')) return

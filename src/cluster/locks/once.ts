@@ -4,12 +4,13 @@ import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
-import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
+import { checkCount, checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { fullError } from '../maps/checks.js'
 import { checkName } from '../engine/check-name.js'
+import type { Deleted } from '../state/once.js'
 import type { Incarnation } from '../state/part.js'
-import type { Grant, JobRun } from '../types.js'
+import type { DeleteRunsOptions, Grant, JobRun } from '../types.js'
 
 /**
  * Maximum time that a `once` call waits for the cluster, in ms. It is long because a late job is better than a missed
@@ -17,6 +18,20 @@ import type { Grant, JobRun } from '../types.js'
  * shorter than the default call timeout.
  */
 const LONGEST_WAIT_MS = 30_000
+
+/**
+ * The key of an option of `once` that marks the job as the library's own, so that it may use the reserve. It travels in
+ * the options because the node-cron coordinator accepts any object that has the cluster's methods.
+ */
+export const RESERVED: unique symbol = Symbol('reserved')
+
+interface OnceOptions {
+  readonly forMs: number
+  readonly [RESERVED]?: true
+}
+
+const TOO_MANY_KEYS =
+  'the cluster remembers too many jobs already: use a shorter forMs, or free keys with cluster.deleteRuns'
 
 interface Claim {
   readonly process: Incarnation
@@ -42,12 +57,11 @@ export class OnceRunner {
     this.#engine = engine
   }
 
-  async once(key: string, options: { readonly forMs: number }, task: Task): Promise<boolean> {
+  async once(key: string, options: OnceOptions, task: Task): Promise<boolean> {
     checkName('the key of the job', key)
     checkKeys(options, ['forMs'], 'option of once')
     checkFunction('the third argument of once', task, 'the function to run if this process is the first')
-    const { forMs } = options
-    const claim = await this.#claim(key, forMs)
+    const claim = await this.#claim(key, options)
     if (claim === null) return false
     const { process, ticket, held, end } = claim
     let isDone = false
@@ -68,8 +82,21 @@ export class OnceRunner {
     return { id: by, token, takenAt: claimedAt, outcome }
   }
 
+  async deleteRuns(options: DeleteRunsOptions): Promise<number> {
+    checkKeys(options, ['prefix', 'olderThanMs'], 'option of deleteRuns')
+    const { prefix = '', olderThanMs } = options
+    if (prefix !== '') checkName('prefix', prefix)
+    checkCount('olderThanMs', olderThanMs, 0)
+    await this.#engine.versions.require('deleteRuns', this.#engine.deadline({}))
+    for (let count = 0; ; ) {
+      const answer = (await this.#engine.propose('orders', { type: 'delete', prefix, olderThanMs })) as Deleted
+      count += answer.count
+      if (!answer.hasMore) return count
+    }
+  }
+
   /** Claims the job. Resolves with null if another process has claimed it. */
-  async #claim(key: string, forMs: number): Promise<Claim | null> {
+  async #claim(key: string, { forMs, [RESERVED]: isReserved }: OnceOptions): Promise<Claim | null> {
     const { liveness, node } = this.#engine
     const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
     for (;;) {
@@ -78,12 +105,11 @@ export class OnceRunner {
       this.#lastTicket += 1
       const ticket = this.#lastTicket
       try {
-        const command = { type: 'claim', key, ticket, by: node.id, forMs } as const
+        const command = { type: 'claim', key, ticket, by: node.id, forMs, ...(isReserved && { isReserved }) } as const
         const answer = await this.#engine.proposeIn(process, 'orders', command, left())
         if (answer?.type === 'taken') return null
         if (answer?.type === 'full' && answer.limit === 'memory') throw fullError('memory')
-        if (answer?.type === 'full')
-          throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
+        if (answer?.type === 'full') throw new RaftError('RAFT_OVERLOADED', TOO_MANY_KEYS)
         // A null result means that this process's registration ended before the claim was applied, so nothing was
         // claimed. Try again.
         if (answer?.type !== 'claimed') continue

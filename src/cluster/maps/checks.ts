@@ -73,7 +73,7 @@ export function fullError(limit: MapLimit, limits?: StateLimits): RaftError {
   const { maps, keys, keysOfProcess } = MAP_LIMITS
   const size = (name: keyof StateLimits): string => (limits === undefined ? '' : ` of ${limits[name]} bytes`)
   const texts: Readonly<Record<MapLimit, string>> = {
-    maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
+    maps: `there are ${maps} maps already: delete all keys of one (from state version 5), or use keys with a prefix in one of them`,
     keys: `all maps together hold ${keys} keys already: delete some, or give keys a ttlMs`,
     bytes: `all maps together would exceed limits.mapBytes${size('mapBytes')}: delete keys, or store smaller values`,
     memory: `the cluster's data would exceed limits.memoryBytes${size('memoryBytes')}: delete keys or jobs, or give every member more memory`,

@@ -47,8 +47,8 @@ export class DeletedKeys {
 
   #onChanged(key: string, version: number): void {
     const table = this.#table
-    if (table === undefined || table.entries.has(key)) return
-    const change = version > table.history.base ? table.history.after(version - 1) : undefined
+    if (table?.entries.has(key) === true) return
+    const change = table !== undefined && version > table.history.base ? table.history.after(version - 1) : undefined
     if (change?.type !== 'expire') this.#add(key)
   }
 

@@ -52,7 +52,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     this.#name = name
     this.#prefix = prefix
     this.#signal = signal
-    this.#version = from ?? this.#table?.version ?? 0
+    this.#version = from ?? this.#latest
   }
 
   [Symbol.asyncIterator](): this {
@@ -90,6 +90,11 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return this.#context.engine.state.parts.maps.table(this.#name)
   }
 
+  /** The version of the map on this node. */
+  get #latest(): number {
+    return this.#table?.version ?? this.#context.engine.state.parts.maps.floor
+  }
+
   /** @throws the error that made the node fail */
   #hasEnded(): boolean {
     if (this.#isEnded) return true
@@ -105,7 +110,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
    * another node, which is further ahead in the log.
    */
   #isAhead(): boolean {
-    return !this.#isCaughtUp && this.#version > (this.#table?.version ?? 0)
+    return !this.#isCaughtUp && this.#version > this.#latest
   }
 
   /**
@@ -113,8 +118,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
    * cluster.
    */
   #isLost(): boolean {
-    const table = this.#table
-    return this.#version > (table?.version ?? 0) || this.#version < (table?.history.base ?? 0)
+    return this.#version > this.#latest || this.#version < (this.#table?.history.base ?? this.#latest)
   }
 
   #take(): Change<V> | null {
@@ -130,7 +134,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
 
   async #reset(): Promise<Change<V>> {
     const table = this.#table
-    const nothing = { version: 0, entries: new Map<string, unknown>() }
+    const nothing = { version: this.#latest, entries: new Map<string, unknown>() }
     const { version, entries } = table === undefined ? nothing : await this.#context.resets.of(table, this.#prefix)
     this.#version = version
     return { type: 'reset', entries: entries as ReadonlyMap<string, V>, version }

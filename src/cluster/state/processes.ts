@@ -65,14 +65,21 @@ interface SavedHeader {
   readonly lastKey: Incarnation
   readonly foundingId: string
   readonly announcements?: readonly Announcement[] | undefined
+  readonly digestsIds?: boolean | undefined
 }
 
 export class Processes {
   readonly announcements: Announcements = new Announcements()
+  /**
+   * Whether the digest covers the ids, as it does from the first command of state version 5. It is stored, because a
+   * snapshot's configuration can already have that version before any command was applied under it.
+   */
+  digestsIds = false
   readonly #queueEvent: StateEmitter['queueEvent']
   readonly #byKey = new Map<Incarnation, ProcessRecord>()
   readonly #byId = new Map<string, ProcessRecord>()
   readonly #fingerprint = new Fingerprint()
+  readonly #ids = new Fingerprint()
   #lastKey: Incarnation = 0
   #foundingId = ''
 
@@ -94,7 +101,7 @@ export class Processes {
   }
 
   get digest(): string {
-    return `${this.#lastKey}/${this.#fingerprint.text}`
+    return `${this.#lastKey}/${this.#fingerprint.text}${this.digestsIds ? `/${this.#ids.text}` : ''}`
   }
 
   /** Returns whether this is the first `hello` since the cluster was bootstrapped or re-created. */
@@ -139,13 +146,15 @@ export class Processes {
       lastKey: this.#lastKey,
       foundingId: this.#foundingId,
       ...(announcements.length > 0 && { announcements }),
+      ...(this.digestsIds && { digestsIds: true }),
     }
     return [header, ...this.#byKey.values()]
   }
 
   load(record: object): void {
     if ('lastKey' in record) {
-      const { lastKey, foundingId, announcements = [] } = record as SavedHeader
+      const { lastKey, foundingId, announcements = [], digestsIds = false } = record as SavedHeader
+      this.digestsIds = digestsIds
       this.announcements.load(announcements)
       this.#lastKey = lastKey
       this.#foundingId = foundingId
@@ -175,7 +184,8 @@ export class Processes {
 
   #put(record: ProcessRecord): void {
     const before = this.#byKey.get(record.process)
-    if (before !== undefined) this.#fingerprint.remove(before.process, before.beats)
+    if (before === undefined) this.#ids.add(record.process, record.id)
+    else this.#fingerprint.remove(before.process, before.beats)
     this.#fingerprint.add(record.process, record.beats)
     this.#byKey.set(record.process, record)
     this.#byId.set(record.id, record)
@@ -183,6 +193,7 @@ export class Processes {
 
   #end({ id, process, beats }: ProcessRecord, end: (process: Incarnation) => void): void {
     this.#fingerprint.remove(process, beats)
+    this.#ids.remove(process, id)
     this.#byKey.delete(process)
     this.#byId.delete(id)
     this.#queueEvent('ended', process)

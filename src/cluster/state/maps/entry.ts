@@ -8,7 +8,7 @@ import type { Incarnation } from '../part.js'
 /** Identifies the map that an entry belongs to. */
 export interface MapName {
   readonly name: string
-  /** The map's sequence number. Maps are numbered in the order in which they were created. */
+  /** Unique among the current maps. A map takes the next number, or that of the empty map which it replaces. */
   readonly number: number
 }
 

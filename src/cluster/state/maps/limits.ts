@@ -2,7 +2,7 @@
 // state machine.
 
 export interface MapLimits {
-  /** Maximum number of maps that have ever been written to. */
+  /** Maximum number of the application's maps that have keys. Before state version 5, every map ever written counts. */
   readonly maps: number
   /** Maximum number of keys across all maps. From state version 4, sessions and cache entries don't count. */
   readonly keys: number

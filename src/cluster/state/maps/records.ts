@@ -2,6 +2,11 @@
 import { ENTRY_KINDS, type EntryFields, type MapEntry } from './entry.js'
 import type { Incarnation } from '../part.js'
 
+/** Precedes the maps in a snapshot, from state version 5. See `MapTables.floor`. */
+export interface FloorRecord {
+  readonly floor: number
+}
+
 /** Begins a map in a snapshot; its entries follow. */
 export interface MapRecord {
   readonly map: string
@@ -27,7 +32,11 @@ interface CapturedMap {
   readonly entries: readonly MapEntry[]
 }
 
-export function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | EntryRecord> {
+export function* recordsOf(
+  captured: readonly CapturedMap[],
+  floor: number | null,
+): Generator<FloorRecord | MapRecord | EntryRecord> {
+  if (floor !== null) yield { floor }
   for (const { name, version, entries } of captured) {
     yield { map: name, version }
     for (const { key, bytes, version, endsAt, owner, kind } of entries) {

@@ -70,6 +70,7 @@ export class StoreIndex {
     const segment = segmentOf(this.#byMap.get(entry.map) as Segments, entry)
     segment.entries.delete(entry)
     this.#count(segment, entry, -1)
+    if (this.keysIn(entry.map) === 0) this.#byMap.delete(entry.map)
   }
 
   keysIn(map: MapName): number {

@@ -5,6 +5,7 @@ import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Runs } from '../../../../src/cluster/adapters/node-cron-runs.js'
 import { type RunCoordinator, runCoordinator } from '../../../../src/cluster/adapters/node-cron.js'
+import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import { RaftError } from '../../../../src/errors.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
@@ -127,6 +128,19 @@ describe('node-cron runs', () => {
     expect(await new Server(full).run(1)).toBe(true)
     await expect(new Server(full, { noOverlap: true }).run(2)).rejects.toThrow('full')
   })
+
+  it.each([false, true])(
+    "a cron task runs although the cluster's memory and maps are full (noOverlap: %s)",
+    async (noOverlap) => {
+      const { engine, cluster } = all[0]
+      await sim.settled(
+        engine.propose('limits', { type: 'set', limits: { ...DEFAULT_LIMITS, memoryBytes: 1, mapBytes: 1 } }),
+      )
+      await expect(sim.settled(cluster.once('event', { forMs: TTL_MS }, () => {}))).rejects.toThrow('memoryBytes')
+      const [one, other] = servers({ noOverlap })
+      expect([await one.run(1), await other.run(1), await other.run(2), lost]).toEqual([true, false, true, []])
+    },
+  )
 
   it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', async () => {
     const [old] = all

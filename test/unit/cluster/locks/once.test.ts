@@ -27,6 +27,25 @@ describe('once', () => {
     expect(ran).toHaveLength(2)
   })
 
+  it('deleteRuns frees a key before its forMs has passed, so that another process runs the job again', async () => {
+    const run = (at: number): Promise<boolean> =>
+      sim.settled(all[at]!.cluster.once('report', { forMs: 1e12 }, () => {}))
+    const free = (olderThanMs: number): Promise<number> => sim.settled(all[2]!.cluster.deleteRuns({ olderThanMs }))
+    expect([await run(0), await free(60_000), await run(1), await free(0), await run(1)]).toEqual([
+      true,
+      0,
+      false,
+      1,
+      true,
+    ])
+  })
+
+  it.each([undefined, {}, { olderThanMs: -1 }, { olderThanMs: 0, prefix: 1 }, { olderThanMs: 0, key: 'k' }])(
+    'deleteRuns rejects the options %o',
+    (options) =>
+      expect(all[0]!.cluster.deleteRuns(options as never)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' }),
+  )
+
   it("cluster.once() rethrows the job's error, and no other process reruns the job", async () => {
     const failed = all[0]!.cluster.once('report', { forMs: 5_000 }, () => Promise.reject(new Error('of the job')))
     await expect(sim.settled(failed)).rejects.toThrow('of the job')

@@ -2,6 +2,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RaftError, restoreBackup } from '../../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../../src/cluster/index.js'
+import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
 import { MapProcesses } from '../../../support/map-processes.js'
 import { EngineCluster } from '../engine-cluster.js'
 
@@ -230,5 +231,50 @@ describe('watch', () => {
     const error = new RaftError('RAFT_STOPPED', 'the node failed', { cause: new Error('the disk is gone') })
     process.engine.liveness.end(error)
     await expect(waiting).rejects.toBe(error)
+  })
+})
+
+describe('a map whose name was freed', () => {
+  /** Starts a process that has one map name. `drop` makes another map take it, and free it again. */
+  async function withOneName() {
+    const { maps: limit } = MAP_LIMITS
+    Object.assign(MAP_LIMITS, { maps: 1 })
+    onTestFinished(() => void Object.assign(MAP_LIMITS, { maps: limit }))
+    const { map, maps } = await one()
+    const drop = async (): Promise<void> => {
+      await map.delete('k')
+      await maps.map('other').set('k', 0)
+      await maps.map('other').delete('k')
+    }
+    await map.set('k', 1)
+    return { map, drop }
+  }
+
+  it('a handle that read a map before its name was freed reads the new keys', async () => {
+    const { map, drop } = await withOneName()
+    expect(map.get('k')).toBe(1)
+    await drop()
+    await map.set('k', 2)
+    expect(map.get('k')).toBe(2)
+  })
+
+  it("a waiting watcher gets every change, without a reset, while its map's name is freed and taken again", async () => {
+    const { map, drop } = await withOneName()
+    const changes = next(map.watch(), 2)
+    await drop()
+    await map.set('k', 2)
+    expect(await changes).toEqual([
+      ['delete', 'k', 1, undefined],
+      ['set', 'k', undefined, 2],
+    ])
+  })
+
+  it("a watcher that missed changes before its map's name was freed gets a reset, whose version never goes back", async () => {
+    const { map, drop } = await withOneName()
+    await drop()
+    const [absent, recreated] = [map.watch({ from: 1 }), map.watch({ from: 1 })]
+    expect((await absent[Symbol.asyncIterator]().next()).value).toMatchObject({ type: 'reset', version: 2 })
+    await map.set('k', 2)
+    expect(await next(recreated, 1)).toEqual([['reset', ['k', 2]]])
   })
 })
