@@ -3,6 +3,8 @@ import type { StateMachine, StateMachineParts } from 'helios-raft'
 import { type Cluster, keyvStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
+import { EXCLUDED_MAP } from '../../../../src/cluster/state/excluded.js'
+import { Maps } from '../../../../src/cluster/state/maps/maps.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { ClientSession } from '../../../../src/node/sessions/session.js'
@@ -175,10 +177,25 @@ describe('while the newest version is held back', () => {
     expect(logged(NOT_ENFORCED)).toHaveLength(1)
   })
 
-  it("a cluster that can't request a state version upgrade because cluster.once has no free key keeps accepting writes, and upgrades when a key is freed", async () => {
+  it('a cluster whose once keys are full still upgrades to the newest state version', async () => {
     startBelowNewestVersion()
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
     onTestFinished(() => full.mockRestore())
+    await sim.openAll(IDS, () => LIMITS)
+    await sim.run(ALIVE_MS)
+    expect(versions()).toEqual([stateOf(sim.of('a')).version])
+  })
+
+  it("a cluster that can't request a state version upgrade because its once keys and maps are full keeps accepting writes, and upgrades when a key is freed", async () => {
+    startBelowNewestVersion()
+    const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
+    const { apply } = Maps.prototype
+    const fullMaps = vi.spyOn(Maps.prototype, 'apply').mockImplementation(function (this: Maps, command, ...rest) {
+      return command.map === EXCLUDED_MAP ? { type: 'full', limit: 'maps' } : apply.call(this, command, ...rest)
+    })
+    onTestFinished(() => {
+      for (const spy of [full, fullMaps]) spy.mockRestore()
+    })
     await sim.openAll(IDS, () => LIMITS)
     expect(await firstWriteMs(sim.of('a'))).toBeLessThan(500)
     await expect(sim.settled(sim.of('a').queue('q').add(1))).rejects.toThrow('takes one key of cluster.once')
