@@ -16,6 +16,10 @@ describe('the data profile', () => {
     ['sessions-without-budget', 'budget-held', 7n],
     ['failed-jobs-not-counted', 'budget-held', 38n],
     ['sessions-fill-the-maps', 'no-starvation', 7n],
+    ['map-names-never-freed', 'liveness', 1n],
+    ['once-keys-never-freed', 'liveness', 7n],
+    ['map-versions-restart', 'version-increases', 7n],
+    ['cron-without-reserve', 'no-starvation', 7n],
     ['queue-without-reserve', 'no-starvation', 56n],
   ] as const)(
     'the simulation of queues and budgets detects the injected bug %s with the check %s',

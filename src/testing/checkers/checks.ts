@@ -167,8 +167,10 @@ export type Check =
   | 'blocked-stays-blocked'
   /** One kind of data, such as sessions or jobs, grew beyond its budget. */
   | 'budget-held'
-  /** An application's write was refused, although the application's own data left enough capacity. */
+  /** A write was refused, although its own kind of data left enough capacity. */
   | 'no-starvation'
+  /** A write to a map got a version that wasn't above all earlier ones of that map. */
+  | 'version-increases'
   // Checks on cluster membership while processes keep starting and stopping
   /** A majority of the voters is down, although the failures were within the cluster's reported fault tolerance. */
   | 'majority-alive'

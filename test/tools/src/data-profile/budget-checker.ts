@@ -2,7 +2,8 @@
 // stored, so the checks are about growth: an accepted write must not exceed its budget, and a budget that evicts data
 // must return to its limit as soon as possible.
 import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
-import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { hasReserve } from '../../../../dist/cluster/state/reserved.js'
+import { BUDGETS_VERSION, RECLAIM_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 
@@ -49,8 +50,8 @@ export class BudgetChecker {
       if (!written.includes(name) || bytes <= before.bytes) continue
       // Even above their limit, these budgets accept writes for the queues, rate limiters and kinds of data that use
       // little space.
-      const hasReserve = name === 'memory' || name === 'rateLimits' || name === 'jobs' || name === 'bullmqJobs'
-      if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasReserve))
+      const hasShares = name === 'memory' || name === 'rateLimits' || name === 'jobs' || name === 'bullmqJobs'
+      if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasShares))
         this.#fail(entry, `a write takes ${name} to ${bytes} of ${maxBytes} bytes`)
       if ((name === 'jobs' || name === 'bullmqJobs') && items > before.items) this.#expectJobsWithin(entry, name)
     }
@@ -79,9 +80,10 @@ function ceilingOf(name: BudgetName, limit: number): number {
 
 /**
  * Returns the budgets whose limits apply to the entry's command. Some commands have none: they may exceed a limit, so
- * that jobs can finish.
+ * that jobs can finish and cron can run.
  */
-function budgetsWrittenBy({ command, answer }: AppliedEntry): readonly BudgetName[] {
+function budgetsWrittenBy({ command, answer, state }: AppliedEntry): readonly BudgetName[] {
+  if (command[0] === 'maps' && hasReserve(command[2].map) && state.versionInForce >= RECLAIM_VERSION) return []
   if (answer.type === 'written') return ['maps', 'jobs', 'memory']
   if (answer.type === 'added') return answer.isNew ? ['jobs', 'memory'] : []
   if (answer.type === 'drawn') return ['rateLimits']

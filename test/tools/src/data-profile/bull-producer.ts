@@ -38,6 +38,13 @@ export class BullProducer {
     }
   }
 
+  async release(): Promise<void> {
+    for (const backend of this.#backends.values()) {
+      await backend.pause(true)
+      await backend.obliterate({ force: true, count: 1_000 })
+    }
+  }
+
   async #produce(): Promise<void> {
     const { random } = this.#process
     const [queue, backend] = random.pick([...this.#backends])

@@ -3,6 +3,7 @@ import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { BudgetChecker } from './budget-checker.js'
 import { BullLedger } from './bull-ledger.js'
 import type { CheckerWorld } from './checker-world.js'
+import { NameChecker } from './name-checker.js'
 import { QueueLedger } from './queue-ledger.js'
 import { RateChecker } from './rate-checker.js'
 import { StarvationChecker } from './starvation-checker.js'
@@ -21,7 +22,14 @@ export class DataCheckers {
     this.queues = new QueueLedger(world)
     this.bullmq = new BullLedger(world)
     this.rates = new RateChecker(world)
-    this.#all = [this.queues, this.bullmq, this.rates, new BudgetChecker(world), new StarvationChecker(world)]
+    this.#all = [
+      this.queues,
+      this.bullmq,
+      this.rates,
+      new BudgetChecker(world),
+      new StarvationChecker(world),
+      new NameChecker(world),
+    ]
   }
 
   /** Checks each log entry once, on the first node that applies the entry. The other nodes must get the same result. */

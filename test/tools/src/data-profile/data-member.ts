@@ -8,6 +8,7 @@ import type { DataSettings } from './data-settings.js'
 import { QueueClient } from './queue-client.js'
 import { RateClient } from './rate-client.js'
 import type { DataProcess } from './tasks.js'
+import { Tenants } from './tenants.js'
 import { Visitors } from './visitors.js'
 
 interface Workload {
@@ -16,9 +17,12 @@ interface Workload {
   begin(): void
   /** Removes whatever keeps the queues from draining. */
   end?(): Promise<void>
+  /** Removes the jobs that remain after the queues have drained. */
+  release?(): Promise<void>
 }
 
 export class DataMember {
+  readonly process: DataProcess
   readonly #workloads: Workload[] = []
 
   /**
@@ -26,9 +30,11 @@ export class DataMember {
    * @param version - the newest state version that the process supports
    */
   constructor(process: DataProcess, { workloads }: DataSettings, version: number) {
+    this.process = process
     const own = (label: string): DataProcess => ({ ...process, random: process.random.fork(label) })
     if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
     if (workloads.includes('visitors')) this.#workloads.push(new Visitors(own('visitors')))
+    if (workloads.includes('tenants')) this.#workloads.push(new Tenants(own('tenants')))
     if (workloads.includes('rates') && version >= RATE_LIMITS_VERSION)
       this.#workloads.push(new RateClient(own('rates')))
     if (workloads.includes('bullmq') && version >= BULLMQ_VERSION) {
@@ -45,5 +51,10 @@ export class DataMember {
 
   async end(): Promise<void> {
     for (const workload of this.#workloads) await workload.end?.()
+  }
+
+  async release(): Promise<void> {
+    await this.end()
+    for (const workload of this.#workloads) await workload.release?.()
   }
 }

@@ -4,7 +4,7 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { drawLayer, type LayerSettings } from '../cluster-profile/layer-settings.js'
 import { drawTinyLimits } from './tiny-limits.js'
 
-type WorkloadName = 'bullmq' | 'queues' | 'rates' | 'visitors'
+type WorkloadName = 'bullmq' | 'queues' | 'rates' | 'tenants' | 'visitors'
 
 export interface DataSettings extends LayerSettings {
   readonly workloads: readonly WorkloadName[]
@@ -33,7 +33,8 @@ const MIXES: readonly (readonly WorkloadName[])[] = [
 
 export function drawData(random: SimulationRandom): DataSettings {
   const layer = drawLayer(random.fork('layer'))
-  const workloads = random.pick(MIXES)
+  const mix = random.pick(MIXES)
+  const workloads: readonly WorkloadName[] = random.fork('tenants').chance(0.4) ? [...mix, 'tenants'] : mix
   const oldVersion = random.pick([undefined, undefined, workloads.includes('queues') ? 2 : 3, 3])
   return { ...layer, workloads, oldVersion, limits: random.chance(0.8) ? drawTinyLimits(random) : null }
 }
@@ -63,6 +64,7 @@ export const DATA_BUCKETS: readonly string[] = [
   'data.evicted.memory',
   'data.evicted.rateLimits',
   'data.evicted.sessions',
+  'data.map.writtenAfterDrop',
   'data.queue.add.RAFT_OVERLOADED',
   'data.queue.gone.cancel',
   'data.queue.gone.deleteFailed',
@@ -73,6 +75,7 @@ export const DATA_BUCKETS: readonly string[] = [
   'data.rates.refunded',
   'data.refused.bullmqJobs',
   'data.refused.jobs',
+  'data.refused.mapNames',
   'data.refused.maps',
   'data.refused.memory',
   'data.upgrade.1to4',

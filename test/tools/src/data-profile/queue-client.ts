@@ -36,6 +36,10 @@ export class QueueClient {
     for (const queue of this.#queues) await queue.unschedule('digest')
   }
 
+  async release(): Promise<void> {
+    for (const queue of this.#queues) await queue.deleteFailed()
+  }
+
   async #add(): Promise<void> {
     const { random, engine, checkers } = this.#process
     const queue = random.pick(this.#queues)

@@ -4,6 +4,7 @@ import { ClusterBudgets } from '../../../../dist/cluster/budgets/cluster-budgets
 import { announceVersions } from '../../../../dist/cluster/engine/announce-versions.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
+import { MAP_LIMITS } from '../../../../dist/cluster/state/maps/limits.js'
 import { NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -21,7 +22,9 @@ import { DataCheckers } from './data-checkers.js'
 import { DataMember } from './data-member.js'
 import { type DataSettings, drawData } from './data-settings.js'
 import { expectDrainedQueues } from './drain.js'
+import { expectRefill } from './refill.js'
 import type { DataProcess } from './tasks.js'
+import { MAP_NAMES } from './tenants.js'
 import { drawTinyLimits } from './tiny-limits.js'
 
 /**
@@ -37,11 +40,14 @@ export async function runData(seed: bigint, options: LayerRunOptions): Promise<L
   // The BullMQ backend and the session store read `Date.now()`, as the libraries that call them do.
   const { now } = Date
   Date.now = () => SIMULATION_EPOCH_MS + Math.floor(run.cluster.nowMs)
+  const { maps } = MAP_LIMITS
+  Object.assign(MAP_LIMITS, { maps: MAP_NAMES })
   try {
     await run.injectFaults()
     await run.recover()
   } finally {
     Date.now = now
+    Object.assign(MAP_LIMITS, { maps })
   }
   return run.cluster
 }
@@ -95,6 +101,7 @@ class DataRun {
     for (const id of cluster.ids) this.#upgrade(id)
     healAll(cluster)
     await expectDrainedQueues({ cluster, members: this.#members, aliveMs, electionTimeoutMs })
+    await expectRefill(cluster, this.#members)
     await expectAgreement(cluster, { withinMs: 10 * electionTimeoutMs, query: (machine) => machine.digest() })
     await stopAll(cluster)
   }

@@ -8,6 +8,7 @@ import type { MapCommand } from '../../../../../src/cluster/state/maps/commands.
 import { ENTRY_KINDS } from '../../../../../src/cluster/state/maps/entry.js'
 import type { Incarnation } from '../../../../../src/cluster/state/part.js'
 import type { AddCommand, QueueCommand, RunEnd } from '../../../../../src/cluster/state/queues/commands.js'
+import { CRON_MAP } from '../../../../../src/cluster/state/reserved.js'
 import { drawTinyLimits } from '../../../../tools/src/data-profile/tiny-limits.js'
 import { bullmqCommand, stagedFlowCommand } from './bullmq-commands.js'
 import type { Draw } from './draw.js'
@@ -17,6 +18,14 @@ type Maker = (draw: Draw, process: Incarnation, index: number) => ClusterCommand
 const bullmq: Maker = (draw, process) => ['bullmq', process, bullmqCommand(draw, process)]
 const queues: Maker = (draw, process) => ['queues', process, queueCommand(draw)]
 const maps: Maker = (draw, process) => ['maps', process, mapCommand(draw, draw.name(...'abcdefghij'))]
+const tenants: Maker = (draw, process) => {
+  const map = draw.of(CRON_MAP, ...'tuvwxyz')
+  return [
+    'maps',
+    process,
+    { type: 'set', map, key: draw.name('a', 'b', 'c'), value: draw.bytes(), ttlMs: draw.of(1, 50) },
+  ]
+}
 const visitors: Maker = (draw, process) => ['maps', process, visitorCommand(draw)]
 const rates: Maker = (draw, process) => ['rates', process, rateCommand(draw)]
 const writes: Maker = (draw, process) => {
@@ -32,7 +41,8 @@ const locks: Maker = (draw, process, ticket) => {
   return draw.of<ClusterCommand>(
     [part, process, { type: 'ask', lock: key, ticket, waits: draw.flag() }],
     [part, process, { type: 'leave', ticket: earlier }],
-    ['orders', process, { type: 'claim', key, ticket, by: 'a', forMs: 50 }],
+    ['orders', process, { type: 'claim', key, ticket, by: 'a', forMs: 50, ...(draw.flag() && { isReserved: true }) }],
+    ['orders', process, { type: 'delete', prefix: draw.of('', key), olderThanMs: draw.of(0, 20) }],
     ['orders', process, { type: 'finish', key, ticket: draw.state.parts.orders.get(key)?.ticket ?? 0, isDone: true }],
   )
 }
@@ -48,6 +58,7 @@ const MAKERS = [
   queues,
   queues,
   maps,
+  tenants,
   visitors,
   visitors,
   rates,

@@ -9,6 +9,7 @@ import { type ClusterCommand, ClusterState } from '../../../../../src/cluster/st
 import { MAP_LIMITS } from '../../../../../src/cluster/state/maps/limits.js'
 import { QUEUE_LIMITS } from '../../../../../src/cluster/state/queues/limits.js'
 import { RATE_LIMITS } from '../../../../../src/cluster/state/rates.js'
+import { RESERVE } from '../../../../../src/cluster/state/reserved.js'
 import type { ApplyContext, SnapshotMeta } from '../../../../../src/interfaces/state-machine.js'
 import { sized } from '../../../../support/sized.js'
 import { DataCheckers } from '../../../../tools/src/data-profile/data-checkers.js'
@@ -23,7 +24,7 @@ const ENTRIES = sized({ quick: 600, long: 1_500 })
  * element.
  */
 // biome-ignore format: a table
-const VERSIONS = [[3, 4], [4], [1, 2, 3, 3, 4, 4], [2, 4, 4], [3], [1, 4, 4, 4]]
+const VERSIONS = [[3, 4], [4, 5], [1, 2, 3, 3, 4, 5], [2, 4, 4], [3], [1, 5, 5, 5], [5], [4]]
 
 // biome-ignore format: a table
 const SMALL_BOUNDS: readonly (readonly [bounds: object, small: object])[] = [
@@ -31,7 +32,8 @@ const SMALL_BOUNDS: readonly (readonly [bounds: object, small: object])[] = [
   [BULL_LIMITS, { endedSize: 2_500, logRows: 3, logSize: 320, metricPoints: 4, jobsOfWorker: 3, atOnce: 2 }],
   [QUEUE_LIMITS, { queues: 3, schedules: 3, openJobs: 15, openBytes: 1_000, endedBytes: 2_000, jobsOfProcess: 4, dueAtOnce: 2 }],
   [RATE_LIMITS, { names: 3, counters: 6, endsAtOnce: 1 }],
-  [MAP_LIMITS, { keys: 12, bytes: 600, keysOfProcess: 3 }],
+  [MAP_LIMITS, { maps: 8, keys: 12, bytes: 600, keysOfProcess: 3 }],
+  [RESERVE, { items: 2 }],
 ]
 
 interface Entry {
@@ -133,7 +135,7 @@ describe('ClusterState', () => {
         command = state.beforePropose(nextCommand(draw, index))
         const context = { index, term: 1, timestamp: draw.time, version }
         const { answer, pressure } = twins.apply({ data: new Uint8Array(msgpackCodec.encode(command)), context })
-        checkers.applied({ index, position: 0, command, answer, state, pressure })
+        checkers.applied({ index, position: index, command, answer, state, pressure })
         if (!twins.hasSnapshot && draw.chance(0.04)) twins.beginSnapshot()
         if (twins.hasSnapshot && draw.chance(0.25)) await twins.restore()
       }
