@@ -35,7 +35,7 @@ export function drawData(random: SimulationRandom): DataSettings {
   const layer = drawLayer(random.fork('layer'))
   const mix = random.pick(MIXES)
   const workloads: readonly WorkloadName[] = random.fork('tenants').chance(0.4) ? [...mix, 'tenants'] : mix
-  const oldVersion = random.pick([undefined, undefined, workloads.includes('queues') ? 2 : 3, 3])
+  const oldVersion = random.pick([undefined, 4, workloads.includes('queues') ? 2 : 3, 3])
   return { ...layer, workloads, oldVersion, limits: random.chance(0.8) ? drawTinyLimits(random) : null }
 }
 
@@ -79,8 +79,10 @@ export const DATA_BUCKETS: readonly string[] = [
   'data.refused.maps',
   'data.refused.memory',
   'data.upgrade.1to4',
-  'data.upgrade.2to4',
-  'data.upgrade.3to4',
+  'data.upgrade.1to5',
+  'data.upgrade.2to5',
+  'data.upgrade.3to5',
+  'data.upgrade.4to5',
   'message.installSnapshot',
   'point.snapshot',
 ]

@@ -5,7 +5,7 @@ import { announceVersions } from '../../../../dist/cluster/engine/announce-versi
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { DEFAULT_LIMITS } from '../../../../dist/cluster/state/budgets.js'
 import { MAP_LIMITS } from '../../../../dist/cluster/state/maps/limits.js'
-import { NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION, NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -145,7 +145,7 @@ class DataRun {
     }
     return () => {
       announceVersions(node, stateMachine.state, { cluster: stateMachine })
-      if (stateMachine.version >= NEWEST_VERSION) this.#announceLimits(process)
+      if (stateMachine.version >= BUDGETS_VERSION) this.#announceLimits(process)
       engine.begin()
       this.#members.set(node.id, new DataMember(process, this.#settings, stateMachine.version))
     }
