@@ -1,84 +1,229 @@
-// Limits how many of a burst of calls are in flight. The rest wait in order, and each call's timeout starts when it is
-// sent. Otherwise 100,000 adds in one `Promise.all` would time out while queued, and delay the process's other calls.
+// Limits how many of a burst of calls are in flight. The rest wait in order, and a default timeout starts only when its
+// call is sent. Otherwise 100,000 writes in one `Promise.all` would be refused or time out while queued. Calls that
+// needn't keep their order with the burst, such as a login, use another lane and wait only for those in flight.
 import { isRaftError, RaftError } from '../../errors.js'
+import type { Clock, Timer } from '../../interfaces/clock.js'
+import type { CallOptions } from '../../node/options/call-options.js'
+import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { Queue } from '../../node/platform/queue.js'
 
 /** A call's weight is 1, plus 1 for every `BYTES_PER_WEIGHT` bytes of its data. */
 const BYTES_PER_WEIGHT = 512
 /**
  * Maximum total weight of the calls in flight: about ten batched proposals, which even a slow cluster commits within a
- * call's timeout.
+ * call's timeout. The lanes in use share it equally.
  */
 const MAX_IN_FLIGHT = 4_096
+/** Limits of one lane, so that a full lane doesn't refuse the calls of another. */
 const MAX_WAITING_CALLS = 250_000
 const MAX_WAITING_WEIGHT = 1_000_000
+/** How many levels of a command are weighed. The bound also ends the walk through a cyclic command. */
+const WEIGHED_LEVELS = 5
+/** How many checks in a row must find no success, for an outage. */
+const OUTAGE_CHECKS = 10
+const WAITED = 'it waited for the earlier calls of this process'
+
+/** `timeoutMs` is the caller's own timeout, which includes the wait. Without it, only an outage ends the wait. */
+export interface PaceOptions extends CallOptions {
+  /** Calls start in order within a lane. @defaultValue '' */
+  readonly lane?: string
+}
+
+export interface PacerTiming {
+  readonly clock: Clock
+  /** How long a lane may go without a successful call before that counts as an outage, in ms. */
+  readonly outageMs: number
+}
+
+/** @param vacate - frees the call's capacity early, before a long wait that mustn't hold back the lane */
+type PacedCall<Result> = (vacate: () => void) => Promise<Result>
 
 interface Waiter {
-  readonly weight: number
+  readonly hasTimeout: boolean
   readonly start: () => void
   readonly reject: (error: unknown) => void
+}
+
+interface Lane {
+  readonly name: string
+  /** In call order. A waiter that isn't in `waiting` any more is skipped. */
+  order: Queue<Waiter>
+  readonly waiting: Set<Waiter>
+  waitingWeight: number
+  inFlight: number
+  successes: number
+  outageTimer: Timer | null
 }
 
 export function weightOfCall(items: number, bytes: number): number {
   return items + Math.floor(bytes / BYTES_PER_WEIGHT)
 }
 
-export class Pacer {
-  readonly #waiting = new Queue<Waiter>()
-  #waitingWeight = 0
-  #inFlight = 0
+/** Estimates the weight of any command, without encoding it. */
+export function weightOfCommand(command: unknown): number {
+  return weightOfCall(1, bytesIn(command, WEIGHED_LEVELS))
+}
 
-  /**
-   * Runs `call` once the calls in flight leave capacity for it.
-   * @throws RaftError RAFT_OVERLOADED, and the errors of `call`
-   */
-  run<Result>(weight: number, call: () => Promise<Result>): Promise<Result> {
-    const mustWait = this.#waiting.size > 0 || this.#inFlight >= MAX_IN_FLIGHT
-    return mustWait ? this.#enqueue(weight, call) : this.#start(weight, call)
+export class Pacer {
+  /** The lanes that have calls in flight. */
+  readonly #lanes = new Map<string, Lane>()
+  readonly #timing: PacerTiming | undefined
+
+  /** @param timing - required if any call has its own `timeoutMs` */
+  constructor(timing?: PacerTiming) {
+    this.#timing = timing
   }
 
-  async #start<Result>(weight: number, call: () => Promise<Result>): Promise<Result> {
-    this.#inFlight += weight
+  /** Returns whether calls wait in the lane. */
+  hasWaiting(lane = ''): boolean {
+    return (this.#lanes.get(lane)?.waiting.size ?? 0) > 0
+  }
+
+  /**
+   * Runs `call` once the calls in flight leave capacity for it; synchronously if they already do.
+   * @throws RaftError RAFT_OVERLOADED, RAFT_TIMEOUT, RAFT_ABORTED, and the errors of `call`
+   */
+  run<Result>(weight: number, call: PacedCall<Result>, options: PaceOptions = {}): Promise<Result> {
+    const lane = this.#laneOf(options.lane ?? '')
+    const { timeoutMs, signal } = options
+    const start = (): Promise<Result> => this.#start(lane, { weight, call, timeoutMs })
+    const mustWait = lane.waiting.size > 0 || this.#isFull(lane)
+    return mustWait && signal?.aborted !== true ? this.#enqueue(lane, { weight, start, timeoutMs, signal }) : start()
+  }
+
+  #laneOf(name: string): Lane {
+    let lane = this.#lanes.get(name)
+    if (lane === undefined) {
+      const counts = { waitingWeight: 0, inFlight: 0, successes: 0 }
+      lane = { name, order: new Queue(), waiting: new Set(), outageTimer: null, ...counts }
+      this.#lanes.set(name, lane)
+    }
+    return lane
+  }
+
+  #isFull({ inFlight }: Lane): boolean {
+    return inFlight * this.#lanes.size >= MAX_IN_FLIGHT
+  }
+
+  async #start<Result>(
+    lane: Lane,
+    { weight, call, timeoutMs }: CallOptions & { readonly weight: number; readonly call: PacedCall<Result> },
+  ): Promise<Result> {
+    let isCounted = true
+    const vacate = (): void => {
+      if (!isCounted) return
+      isCounted = false
+      lane.inFlight -= weight
+      this.#startNext(lane)
+    }
+    lane.inFlight += weight
     try {
-      return await call()
+      const result = await call(vacate)
+      lane.successes += 1
+      return result
     } catch (error) {
-      if (isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER', 'RAFT_VERSION')) this.#rejectWaiting(error)
+      // A caller's own timeout may be too short to show an outage.
+      if (isCounted && timeoutMs === undefined && isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER', 'RAFT_VERSION'))
+        rejectWaiting(lane, error.code, `an earlier call failed: ${error.message}`)
       throw error
     } finally {
-      this.#inFlight -= weight
-      if (this.#waiting.size > 0) this.#startNext()
+      vacate()
     }
   }
 
-  #enqueue<Result>(weight: number, call: () => Promise<Result>): Promise<Result> {
-    if (this.#waiting.size >= MAX_WAITING_CALLS || this.#waitingWeight + weight > MAX_WAITING_WEIGHT) {
-      const text = `${this.#waiting.size} calls of this process wait for their turn already`
+  #enqueue<Result>(
+    lane: Lane,
+    plan: CallOptions & { readonly weight: number; readonly start: () => Promise<Result> },
+  ): Promise<Result> {
+    const { weight, timeoutMs, signal } = plan
+    if (lane.waiting.size >= MAX_WAITING_CALLS || lane.waitingWeight + weight > MAX_WAITING_WEIGHT) {
+      const text = `${lane.waiting.size} calls of this process wait for their turn already`
       const advice = 'await some first, or add jobs with addMany or addBulk'
       return Promise.reject(new RaftError('RAFT_OVERLOADED', `${text}: ${advice}`))
     }
-    this.#waitingWeight += weight
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ weight, start: () => resolve(this.#start(weight, call)), reject })
+      const leave = (): void => {
+        lane.waiting.delete(waiter)
+        lane.waitingWeight -= weight
+        timer?.cancel()
+        if (signal !== undefined) unwatchAbort(signal, onAbort)
+      }
+      const waiter: Waiter = {
+        hasTimeout: timeoutMs !== undefined,
+        start: () => {
+          leave()
+          resolve(plan.start())
+        },
+        reject: (error) => {
+          leave()
+          reject(error)
+        },
+      }
+      const onAbort = (cause: unknown): void =>
+        waiter.reject(new RaftError('RAFT_ABORTED', `the call was aborted while ${WAITED}`, { cause }))
+      const timer = this.#after(timeoutMs, () =>
+        waiter.reject(new RaftError('RAFT_TIMEOUT', `the call timed out while ${WAITED}`)),
+      )
+      if (signal !== undefined) watchAbort(signal, onAbort)
+      // Drop the waiters that have left, which would pile up while the calls in flight wait out an outage.
+      if (lane.order.size > 2 * lane.waiting.size) lane.order = new Queue([...lane.waiting])
+      lane.order.push(waiter)
+      lane.waiting.add(waiter)
+      lane.waitingWeight += weight
+      this.#watchForOutage(lane)
     })
   }
 
-  #startNext(): void {
-    while (this.#inFlight < MAX_IN_FLIGHT) {
-      const next = this.#waiting.shift()
-      if (next === undefined) return
-      this.#waitingWeight -= next.weight
-      next.start()
-    }
+  /**
+   * Detects an outage while the calls in flight have timeouts so long that none of them fails. It counts checks instead
+   * of elapsed time, because making a large burst blocks this process.
+   */
+  #watchForOutage(lane: Lane, idleChecks = 0): void {
+    if (this.#timing === undefined || lane.outageTimer !== null || lane.waiting.size === 0) return
+    const { successes } = lane
+    const { outageMs } = this.#timing
+    lane.outageTimer = this.#after(outageMs / OUTAGE_CHECKS, () => {
+      lane.outageTimer = null
+      const idle = lane.successes > successes ? 0 : idleChecks + 1
+      if (idle < OUTAGE_CHECKS) this.#watchForOutage(lane, idle)
+      else rejectWaiting(lane, 'RAFT_TIMEOUT', `the cluster has answered no earlier call for ${outageMs} ms`)
+    })
   }
 
-  /**
-   * Rejects all waiting calls after a call in flight has failed. Otherwise, in an outage, each group of waiting calls
-   * would be sent and time out in turn.
-   */
-  #rejectWaiting({ code, message }: RaftError): void {
-    if (this.#waiting.size === 0) return
-    const error = new RaftError(code, `it was not sent, because an earlier call failed: ${message}`)
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) next.reject(error)
-    this.#waitingWeight = 0
+  #after(ms: number | undefined, fire: () => void): Timer | null {
+    const clock = this.#timing?.clock
+    return clock === undefined || ms === undefined || !Number.isFinite(ms)
+      ? null
+      : clock.schedule(clock.now() + ms, fire)
   }
+
+  #startNext(lane: Lane): void {
+    while (lane.waiting.size > 0 && !this.#isFull(lane)) {
+      const next = lane.order.shift()
+      if (next !== undefined && lane.waiting.has(next)) next.start()
+    }
+    if (lane.waiting.size > 0) return
+    lane.outageTimer?.cancel()
+    lane.outageTimer = null
+    if (lane.inFlight === 0) this.#lanes.delete(lane.name)
+  }
+}
+
+/**
+ * Rejects the waiting calls that have no timeout of their own. Otherwise, in an outage, each group of them would be
+ * sent and time out in turn.
+ */
+function rejectWaiting({ waiting }: Lane, code: RaftError['code'], reason: string): void {
+  let error: RaftError | undefined
+  for (const { hasTimeout, reject } of waiting)
+    if (!hasTimeout) reject((error ??= new RaftError(code, `it was not sent, because ${reason}`)))
+}
+
+function bytesIn(value: unknown, levels: number): number {
+  if (typeof value === 'string') return value.length
+  if (ArrayBuffer.isView(value)) return value.byteLength
+  if (typeof value !== 'object' || value === null || levels === 0) return 1
+  let bytes = 1
+  for (const part of Object.values(value)) bytes += bytesIn(part, levels - 1)
+  return bytes
 }

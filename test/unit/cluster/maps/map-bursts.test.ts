@@ -1,0 +1,43 @@
+// Bursts of writes that take longer than a call's timeout, in virtual time.
+import { keyvStore, sessionStore } from 'helios-raft/cluster'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { EngineCluster, type Process } from '../engine-cluster.js'
+
+const COUNT = 100
+const LARGE = new Uint8Array(150_000)
+let sim: EngineCluster
+let own: Process
+
+beforeEach(async () => {
+  sim = new EngineCluster()
+  await sim.startAll()
+  own = sim.followers[0]!
+  sim.delay(own, 60)
+})
+afterEach(() => sim.stop())
+
+it.each(['map', 'cache'])(
+  'a long burst of writes to a %s succeeds in order, and a login overtakes it',
+  async (kind) => {
+    const [map, sessions] = [own.cluster.map('data'), sessionStore(own.cluster)]
+    const target = kind === 'map' ? map : keyvStore(map)
+    const beganAt = sim.clock.now()
+    const burst = Promise.all(Array.from({ length: COUNT }, (_, at) => target.set(`${at}`, LARGE)))
+    expect(await sim.settled(new Promise((done) => sessions.set('id', { user: 'ada' }, done)))).toBeNull()
+    expect(map.size).toBeLessThan(COUNT / 4)
+    await sim.settled(burst)
+    expect(sim.clock.now() - beganAt).toBeGreaterThan(5_000)
+    expect([...map].map(([key]) => Number(key))).toEqual(Array.from({ length: COUNT }, (_, at) => at))
+  },
+)
+
+it("an update, a job and a newly opened cache don't overtake an earlier burst of map writes", async () => {
+  const [map, queue] = [own.cluster.map('data'), own.cluster.queue('mails')]
+  await sim.settled(queue.add(null))
+  const sets = Array.from({ length: 20 }, (_, at) => map.set(`${at}`, LARGE))
+  const others = [map.update('19', (value) => value !== undefined), keyvStore(map).set('18', 'newer')]
+  await sim.settled(queue.add(null))
+  expect(map.size).toBe(20)
+  await sim.settled(Promise.all([...sets, ...others]))
+  expect([map.get('18'), map.get('19')]).toEqual(['newer', true])
+})
