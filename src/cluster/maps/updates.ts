@@ -1,11 +1,12 @@
 // Implements `update` for a replicated map. Concurrent updates of one key in this process are batched into one write,
 // as if they had run back to back. A thousand callers that increment the same key cost only a few log entries and don't
 // conflict with each other.
-import { RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
 import type { Turn } from '../engine/turns.js'
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
+import { checkValueBytes } from './checks.js'
 import { EARLIER_CHANGES, subjectOfKey } from './key-order.js'
 
 /**
@@ -99,8 +100,17 @@ async function writeAll(target: UpdatedKey, given: readonly Update[], clock: Clo
       updates = rejectOverdue(updates, clock.now())
     }
   } catch (error) {
-    for (const { reject } of updates) reject(error)
+    if (updates.length === 1 || !isTooLarge(error)) return updates.forEach(({ reject }) => reject(error))
+    // Any of the updates may have made the value too large, so split the batch until that one fails alone.
+    const half = updates.length >> 1
+    await writeAll(target, updates.slice(0, half), clock)
+    await writeAll(target, updates.slice(half), clock)
   }
+}
+
+/** Returns whether a write was refused for exceeding `limits.commandBytes` or a budget. */
+function isTooLarge(error: unknown): boolean {
+  return isRaftError(error, 'RAFT_TOO_LARGE', 'RAFT_OVERLOADED') && error.outcome === 'rejected' && !error.retryable
 }
 
 /** Rejects the updates whose deadline has passed, and returns the others. */
@@ -128,6 +138,7 @@ function changedBy({ map }: UpdatedKey, updates: readonly Update[], first: unkno
   return updates.flatMap((update) => {
     try {
       const bytes = bytesOfValue(map, resultOf(update, next))
+      checkValueBytes(bytes)
       const { value, isFrozen } = storedValue(bytes)
       next = isFrozen ? value : storedValue(bytes).value
       return [{ update, bytes, value }]

@@ -89,6 +89,19 @@ describe('a replicated map', () => {
     expect(a.get('list')).toEqual(['first', 'last'])
   })
 
+  it.each([
+    ['the size of a value', 1_000_001, 1_048_576],
+    ['limits.commandBytes', 5_000, 4_096],
+  ])('of several concurrent updates, only the one that exceeds %s is rejected', async (_, length, commandBytes) => {
+    const [process] = await new MapProcesses(['a']).startAll()
+    process!.node.reconfigure({ limits: { commandBytes } })
+    const map = process!.maps.map<string>('texts')
+    const append = (text: string) => map.update('text', (value = '') => value + text)
+    const results = await Promise.allSettled(['a', 'b', 'x'.repeat(length), 'c'].map(append))
+    expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled', 'rejected', 'fulfilled'])
+    expect(map.get('text')).toBe('abc')
+  })
+
   it('map values are copied or frozen, so one caller cannot mutate them for others', async () => {
     const { a } = await three<{ deep: { list: number[] }; bytes?: Uint8Array }>()
     const value = { deep: { list: [1] } }
