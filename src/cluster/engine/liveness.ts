@@ -99,6 +99,11 @@ export class Liveness {
     return isExcluded(this.#options.state, this.#options.node.id)
   }
 
+  /** Whether the cluster has answered this process since it started. */
+  get hasRegistered(): boolean {
+    return this.#lastHeartbeatAt > Number.NEGATIVE_INFINITY
+  }
+
   get isClosed(): boolean {
     return this.#closeController.signal.aborted
   }
