@@ -2,8 +2,9 @@
 // because a map may be large. Watchers that need it at about the same time share one copy, so that many slow watchers
 // don't each hold a whole map in memory.
 import type { Clock } from '../../interfaces/clock.js'
-import type { MapEntry } from '../state/maps/entry.js'
+import { MapEntry } from '../state/maps/entry.js'
 import type { MapTable } from '../state/maps/table.js'
+import { decodedBytesOf, MAX_DECODED_BYTES } from '../state/stored-value.js'
 
 /** Number of entries read per event-loop turn. */
 const SLICE = 5_000
@@ -64,11 +65,15 @@ export class MapResets {
     // Capture all entries synchronously. Entries are immutable, so the result stays consistent across turns.
     const captured: readonly MapEntry[] = [...entries.values()]
     const all = new Map<string, unknown>()
+    let decodedBytes = 0
     for (const [at, entry] of captured.entries()) {
       if (at % SLICE === SLICE - 1) await this.#pause()
-      if (entry.key.startsWith(prefix)) all.set(entry.key, entry.value)
+      if (!entry.key.startsWith(prefix)) continue
+      const value = decodedBytes > MAX_DECODED_BYTES ? entry : entry.value
+      if (value !== entry && !entry.keepsValue) decodedBytes += decodedBytesOf(value)
+      all.set(entry.key, value)
     }
-    return { version, entries: sealed(all) }
+    return { version, entries: sealed(decodedBytes > MAX_DECODED_BYTES ? new DecodingMap(all) : all) }
   }
 
   /** Yields to the event loop. */
@@ -81,6 +86,30 @@ export class MapResets {
 
 function isUsable({ table, version }: CachedContents): boolean {
   return version >= table.history.base
+}
+
+/** A map in which a `MapEntry` stands for its value, which is decoded when it is read. */
+class DecodingMap extends Map<string, unknown> {
+  override get(key: string): unknown {
+    const held = super.get(key)
+    return held instanceof MapEntry ? held.value : held
+  }
+
+  override *entries(): MapIterator<[string, unknown]> {
+    for (const key of this.keys()) yield [key, this.get(key)]
+  }
+
+  override *values(): MapIterator<unknown> {
+    for (const key of this.keys()) yield this.get(key)
+  }
+
+  override [Symbol.iterator](): MapIterator<[string, unknown]> {
+    return this.entries()
+  }
+
+  override forEach(visit: (value: unknown, key: string, map: Map<string, unknown>) => void, self?: unknown): void {
+    for (const [key, value] of this) visit.call(self, value, key, this)
+  }
 }
 
 /** Makes the map read-only, because several watchers share it. */

@@ -23,6 +23,16 @@ export function storedValue(bytes: Uint8Array): { readonly value: unknown; reado
   return { value, isFrozen: freeze(value) }
 }
 
+/** Returns the approximate memory of a decoded value in V8. Many tiny objects take dozens of times their encoded size. */
+export function decodedBytesOf(value: unknown): number {
+  if (typeof value === 'number') return (value | 0) === value ? 0 : 16
+  if (typeof value === 'string' || isBytes(value)) return 16 + value.length
+  if (typeof value !== 'object' || value === null) return 0
+  let bytes = 48
+  for (const part of Object.values(value)) bytes += 8 + decodedBytesOf(part)
+  return bytes
+}
+
 /**
  * Deep-freezes a value and returns whether it is now fully immutable. Values are trees of plain objects, at most 64
  * levels deep.
@@ -35,6 +45,12 @@ function freeze(value: unknown): boolean {
   Object.freeze(value)
   return isFrozen
 }
+
+/**
+ * How much decoded data one call may hold for its caller, beyond what the budgets count. Further values are decoded each
+ * time that they are read, because all of them together might not fit the heap.
+ */
+export const MAX_DECODED_BYTES: number = 16 * 1024 * 1024
 
 /**
  * Short values are kept as strings, one character per byte: that takes a fraction of the memory of many small arrays.

@@ -2,7 +2,8 @@
 // replicated form is the bytes; the value is decoded from them on demand.
 import { portableCrc32 } from '../../../codec/portable-crc32.js'
 import { finishHash, HASH_SEED, withNumber, withText } from '../fingerprint.js'
-import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
+import { Queue } from '../../../node/platform/queue.js'
+import { bytesOfKept, decodedBytesOf, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 
 /** Identifies the map that an entry belongs to. */
@@ -26,8 +27,10 @@ const ENTRY_BYTES = 320
 /** Measured extra memory of a value that is stored in its own Uint8Array instead of a string, in bytes. */
 const ARRAY_BYTES = 200
 const LONGEST_TEXT_BYTES = 256
-/** A decoded value is cached in a WeakRef if its objects and fields exceed its encoded size by more than this. */
+/** A value is bulky if its decoded form exceeds its encoded size by more than this. */
 const DECODED_SLACK_BYTES = 512
+/** Maximum memory of the cached bulky values of a process. The newest is cached whatever its size. */
+const BULKY_CACHE_BYTES: number = 8 * 1024 * 1024
 
 /** Returns the estimated memory of a session or cache entry. A character of a key takes up to two bytes. */
 export function storeBytesOf(key: string, valueBytes: number): number {
@@ -62,6 +65,31 @@ export interface EntryFields {
 
 /** Marks a value that isn't cached: it hasn't been read yet, or it is mutable and so is decoded again on each read. */
 const UNREAD = Symbol('unread')
+
+/**
+ * A cached value that takes far more memory than `ownBytesOf` estimates. A WeakRef wouldn't do: it keeps its target until
+ * the event loop's turn ends, so one loop over a map would hold all of its values.
+ */
+class BulkyValue {
+  static readonly #cached = new Queue<BulkyValue>()
+  static #cachedBytes = 0
+  /** `UNREAD` once it has been evicted. */
+  value: unknown
+  readonly #bytes: number
+
+  constructor(value: unknown, bytes: number) {
+    this.value = value
+    this.#bytes = bytes
+    BulkyValue.#cachedBytes += bytes
+    while (BulkyValue.#cachedBytes > BULKY_CACHE_BYTES) {
+      const oldest = BulkyValue.#cached.shift()
+      if (oldest === undefined) break
+      oldest.value = UNREAD
+      BulkyValue.#cachedBytes -= oldest.#bytes
+    }
+    BulkyValue.#cached.push(this)
+  }
+}
 
 export class MapEntry implements EntryFields {
   readonly key: string
@@ -109,29 +137,21 @@ export class MapEntry implements EntryFields {
 
   /** The decoded value: either frozen and shared, or a fresh copy. */
   get value(): unknown {
-    const value = this.#value
-    if (value === UNREAD) return this.#read()
-    return value instanceof WeakRef ? (value.deref() ?? this.#read()) : value
+    const value = this.#value instanceof BulkyValue ? this.#value.value : this.#value
+    return value === UNREAD ? this.#read() : value
+  }
+
+  /** Whether the entry keeps its decoded value, so that holding that value takes no more memory. */
+  get keepsValue(): boolean {
+    return this.#value !== UNREAD && !(this.#value instanceof BulkyValue)
   }
 
   #read(): unknown {
     const { value, isFrozen } = storedValue(bytesOfKept(this.#bytes))
     // Don't cache the decoded value of a session or cache entry, because their budgets don't account for that memory.
     if (!isFrozen || (this.kind ?? 'own') !== 'own') return value
-    // If the value has many tiny objects, cache it in a WeakRef, because it takes far more memory than `ownBytesOf`
-    // estimates.
-    const isBulky = structureBytesOf(value) > this.valueBytes + DECODED_SLACK_BYTES
-    this.#value = isBulky ? new WeakRef(value as object) : value
+    const bytes = decodedBytesOf(value)
+    this.#value = bytes > this.valueBytes + DECODED_SLACK_BYTES ? new BulkyValue(value, bytes) : value
     return value
   }
-}
-
-/**
- * Returns the approximate V8 memory of a decoded value's objects, arrays and fields, excluding the contents of strings.
- */
-function structureBytesOf(value: unknown): number {
-  if (typeof value !== 'object' || value === null) return 0
-  let bytes = 48
-  for (const part of Object.values(value)) bytes += 8 + structureBytesOf(part)
-  return bytes
 }
