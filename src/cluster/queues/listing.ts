@@ -5,6 +5,7 @@ import { type Job, type JobStage, sizeOf } from '../state/queues/job.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
 import type { Queues } from '../state/queues/queues.js'
 import type { SortedBlocks } from '../state/queues/sorted-blocks.js'
+import { bytesOfKept, decodedBytesOf, type KeptBytes, MAX_DECODED_BYTES, storedValue } from '../state/stored-value.js'
 import type { ListOptions } from './types.js'
 
 const DEFAULT_PAGE_JOBS = 100
@@ -13,6 +14,8 @@ const MAX_PAGE_JOBS = 1_000
 const MAX_PAGE_BYTES: number = 1024 * 1024
 /** The number of jobs in other states that a listing can skip at little cost: about 2 ms. */
 const CHEAP_SKIPS = 20_000
+/** Roughly the memory of a getter. Replacing a smaller value with one would save nothing. */
+const GETTER_BYTES = 512
 
 /**
  * Returns one page of jobs. The cursor is the sort key of the page's last job, so it stays valid if that job is
@@ -55,6 +58,28 @@ export function oldestOf(
   const found: Job[] = []
   for (const job of table.jobs.values()) if (job.state === state && found.push(job) === wanted) break
   return found
+}
+
+/** Describes the jobs of an unbounded list. Beyond `MAX_DECODED_BYTES`, data and results are decoded on each read. */
+export function infosOf<Info extends { readonly data: unknown; readonly result?: unknown }>(
+  jobs: readonly Job[],
+  infoOf: (job: Job) => Info,
+): readonly Info[] {
+  let decodedBytes = 0
+  return jobs.map((job) => {
+    const info = infoOf(job)
+    for (const field of ['data', 'result'] as const) {
+      const bytes = decodedBytesOf(info[field])
+      decodedBytes += bytes
+      if (decodedBytes > MAX_DECODED_BYTES && bytes > GETTER_BYTES)
+        Object.defineProperty(info, field, getterOf(job[field]))
+    }
+    return info
+  })
+}
+
+function getterOf(kept: KeptBytes): PropertyDescriptor {
+  return { get: () => storedValue(bytesOfKept(kept)).value }
 }
 
 function lowestNumbers(index: SortedBlocks<Job>, wanted: number): readonly Job[] {

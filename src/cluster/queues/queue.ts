@@ -11,7 +11,7 @@ import { addCommandOf, NO_OPTIONS, intervalOf, templateOf } from './checks.js'
 import type { ClusterQueues } from './cluster-queues.js'
 import { deleteFailed, retryFailed } from './failed-jobs.js'
 import { fullError } from './full-error.js'
-import { oldestOf, pageOf } from './listing.js'
+import { infosOf, oldestOf, pageOf } from './listing.js'
 import { checkRule } from './schedule-rules.js'
 import type * as Public from './types.js'
 
@@ -68,7 +68,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
       return { jobs: jobs.map((job) => this.#infoOf(job)), next }
     }
     checkCount('the limit of list', limit, 0)
-    return oldestOf(queues, { table: this.#table, state, limit }).map((job) => this.#infoOf(job))
+    return infosOf(oldestOf(queues, { table: this.#table, state, limit }), (job) => this.#infoOf(job))
   }
 
   async cancel(id: string): Promise<boolean> {
