@@ -39,6 +39,22 @@ it("a rate limiter whose limit is a function counts exactly when a client's requ
 })
 
 it.each([
+  { limit: 100, each: 17, least: 100 },
+  { limit: 100, each: 29, least: 100 },
+  { limit: 600, each: 17, least: 594 },
+])(
+  'a rate limit of $limit allows at least $least requests if they move to one process after $each in each of the others',
+  async ({ limit, each, least }) => {
+    for (const store of stores) store.init({ windowMs: HOUR, limit })
+    await sim.settled(hitsOf(2 * each, (at) => stores[at % 2]!, false))
+    const rest = await sim.settled(Promise.all(Array.from({ length: limit }, () => stores[2]!.increment('ada'))))
+    const allowed = 2 * each + rest.filter(({ totalHits }) => totalHits <= limit).length
+    expect(allowed).toBeGreaterThanOrEqual(least)
+    expect(allowed).toBeLessThanOrEqual(limit)
+  },
+)
+
+it.each([
   { windowMs: 2_000, blockMs: 10_000 },
   { windowMs: HOUR, blockMs: 10_000 },
 ])(

@@ -9,7 +9,8 @@ import { sized } from '../../../support/sized.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 const IDS = ['a', 'b', 'c']
-const LIMIT = 100
+/** High enough for the processes to reserve blocks. */
+const LIMIT = 300
 /** The long window outlasts the run, however the clock jumps. The short one expires several times. */
 const WINDOWS = { long: 1e10, short: 4_000 }
 const STEPS = 20
@@ -80,7 +81,7 @@ class Flood {
     const ask = async (): Promise<void> => {
       while (!this.#isOver && !process.engine.liveness.isClosed) {
         // The long window gets fewer requests, so that faults occur before it is exhausted.
-        for (let left = this.#draw(1, 6); left > 0; left--) void take(this.#draw(0, 9) === 0 ? 'long' : 'short')
+        for (let left = this.#draw(1, 18); left > 0; left--) void take(this.#draw(0, 9) === 0 ? 'long' : 'short')
         await process.engine.liveness.waiters.pause(this.#draw(5, 200))
       }
     }
