@@ -59,6 +59,7 @@ export class ServerDiscovery {
   }
 
   isPresent(process: string): boolean {
+    this.#forgetSilent()
     return process === this.#options.ownId || this.#servers.has(process)
   }
 

@@ -2,10 +2,12 @@
 // namespaces. A message is `[uid, namespace as JSON, packet]`. A message with a null namespace is a control message
 // between servers, which older releases ignore.
 import { isRaftError, textOf } from '../../errors.js'
+import { layerAccess } from '../../node/layer-access.js'
 import { monotonicNow } from '../../timers.js'
 import { oneLine } from '../../values.js'
 import type { Channel } from '../channels/types.js'
 import type { Cluster } from '../types.js'
+import { CrashDetector } from './socket-io-crashes.js'
 import { ServerDiscovery } from './socket-io-discovery.js'
 import { type Packed, pack, unpack } from './socket-io-packets.js'
 import { bytesOfPacket, PacketJoiner, type Part } from './socket-io-parts.js'
@@ -22,6 +24,11 @@ export interface ExchangeAdapter {
   emit(event: string, ...values: unknown[]): boolean
 }
 
+export interface CrashListener {
+  /** Stops waiting for the responses of a server whose process has exited. */
+  onCrash(uid: string): void
+}
+
 type Notice = readonly ['ping' | 'pong', number] | readonly ['closed'] | readonly ['part', Part]
 type Envelope = readonly [uid: string, namespace: string, body: Packed | Notice]
 
@@ -32,10 +39,14 @@ const MIN_PART_BYTES = 512
 export class Exchange {
   readonly #node: Cluster['node']
   readonly #channel: Channel<unknown>
-  readonly #adapters = new Map<string, { readonly adapter: ExchangeAdapter; readonly createdAt: number }>()
+  readonly #adapters = new Map<
+    string,
+    { readonly adapter: ExchangeAdapter & CrashListener; readonly createdAt: number }
+  >()
   readonly #discovery: ServerDiscovery
   readonly #joiner = new PacketJoiner()
   #listening: AbortController | null = null
+  #crashes: CrashDetector | undefined
   /**
    * Announces the adapters again after a configuration change: a process that has just started knew no peers at its
    * first announcement.
@@ -53,7 +64,7 @@ export class Exchange {
     this.#discovery = new ServerDiscovery({ ownId: node.id, members, timeoutMs: heartbeatTimeout, ping })
   }
 
-  add(adapter: ExchangeAdapter): void {
+  add(adapter: ExchangeAdapter & CrashListener): void {
     // A second call of `io.adapter` replaces adapters without closing them.
     this.#adapters.get(adapter.nsp.name)?.adapter.close()
     this.#adapters.set(adapter.nsp.name, { adapter, createdAt: monotonicNow() })
@@ -70,6 +81,7 @@ export class Exchange {
     guarded('was not sent', () => this.#notify(['closed']))
     this.#listening.abort()
     this.#listening = null
+    this.#crashes?.stop()
     this.#node.off('configuration', this.#greet)
   }
 
@@ -95,6 +107,24 @@ export class Exchange {
     })
   }
 
+  #detectCrashes(): CrashDetector | undefined {
+    const channels = layerAccess.get(this.#node)?.channels()
+    if (channels === undefined) return undefined
+    return new CrashDetector(channels, {
+      isPresent: (process) => this.#discovery.isPresent(process),
+      onCrash: (process) => this.#onCrash(process),
+    })
+  }
+
+  #onCrash(process: string): void {
+    this.#joiner.drop((sender) => sender === process)
+    for (const { adapter } of this.#adapters.values()) {
+      for (const uid of adapter.nodesMap.keys())
+        if (processOf(uid) === process) guarded('was not handled', () => adapter.onCrash(uid))
+    }
+    this.#discovery.left(process)
+  }
+
   #sendInParts(bytes: Uint8Array, to: string | undefined): void {
     for (let [at, size] = [0, PART_BYTES]; at < bytes.length; ) {
       try {
@@ -113,6 +143,7 @@ export class Exchange {
   }
 
   async #listen(signal: AbortSignal): Promise<void> {
+    this.#crashes = this.#detectCrashes()
     for await (const { from, message, missed } of this.#channel.listen({ signal })) {
       if (missed > 0) this.#onMissed(from, missed)
       if (message !== undefined) guarded('was not handled', () => this.#handle(from, message as Envelope))
@@ -126,6 +157,7 @@ export class Exchange {
   }
 
   #handle(from: string, [uid, name, body]: Envelope): void {
+    if (from !== this.#node.id) this.#crashes?.heard(from)
     this.#discovery.heard(from)
     if (name === NO_NAMESPACE) return this.#onNotice(from, body as Notice)
     const adapter = this.#adapters.get(JSON.parse(name) as string)?.adapter

@@ -5,17 +5,39 @@ import { microtask } from '../../timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
 import type { Cluster } from '../types.js'
 import type { SocketIoAdapterOptions } from '../channels/types.js'
-import { Exchange, type ExchangeAdapter, processOf } from './socket-io-exchange.js'
+import { type CrashListener, Exchange, type ExchangeAdapter, processOf } from './socket-io-exchange.js'
 
 /** The subset of `ClusterAdapterWithHeartbeat` that this adapter uses. */
 interface BaseAdapter extends ExchangeAdapter {
+  /** The broadcasts that await acknowledgements, by request id. */
+  readonly ackRequests: ReadonlyMap<string, AckRequest>
+  removeNode(uid: string): void
+  broadcastWithAck(packet: unknown, options: unknown, onCount: AckRequest['clientCountCallback'], ack: unknown): void
   serverCount(): Promise<number>
   fetchSockets(options: { readonly flags?: { readonly local?: boolean } }): Promise<unknown[]>
   serverSideEmit(packet: unknown[]): Promise<unknown>
 }
 
+interface AckRequest {
+  /** Called once for each server, with the number of its clients that will acknowledge. */
+  readonly clientCountCallback: (count: number) => void
+}
+
+/** The uids of the servers that a broadcast expects to report their number of clients, and of those that have. */
+interface AckServers {
+  expected: readonly string[]
+  readonly reported: Set<string>
+}
+
+/** Socket.IO's `MessageType.BROADCAST_CLIENT_COUNT`. */
+const CLIENT_COUNT = 11
+
 interface Namespace {
   readonly server: object
+}
+
+interface Waiting {
+  whenKnown: () => Promise<void> | null
 }
 
 type BaseClass<More = unknown> = new (namespace: Namespace, options: object) => BaseAdapter & More
@@ -67,7 +89,7 @@ export function socketIoAdapter<Adapter>(
 }
 
 function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: object) => Exchange): BaseClass {
-  return class ChannelAdapter extends waitingForServers(Base) {
+  return class ChannelAdapter extends survivingCrashes(waitingForServers(Base)) {
     /** Includes the process id, so that a response can be routed back to the requester. */
     override readonly uid: string = `${processId}/${globalThis.crypto.randomUUID()}`
     readonly #exchange: Exchange
@@ -117,7 +139,7 @@ function subclassOf(Base: BaseClass, processId: string, exchangeOf: (server: obj
  * Extends the adapter so that requests to other servers first wait until those servers are known (`whenKnown`).
  * Overriding `serverCount` also covers `fetchSockets` and acknowledgements, which call it.
  */
-function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promise<void> | null }> {
+function waitingForServers(Base: BaseClass): BaseClass<Waiting> {
   return class extends Base {
     whenKnown = (): Promise<void> | null => null
     #isAskingLocally = false
@@ -150,6 +172,51 @@ function waitingForServers(Base: BaseClass): BaseClass<{ whenKnown: () => Promis
       // reported to the previous call's caller.
       const emitted: Promise<unknown> = turn.then(emit, emit)
       return (this.#lastEmit = emitted)
+    }
+  }
+}
+
+/**
+ * Adds `onCrash`. Socket.IO's `removeNode` completes a pending `fetchSockets` or `serverSideEmit`, but a broadcast with
+ * acknowledgements would still wait for the server to report its number of clients.
+ */
+function survivingCrashes(Base: BaseClass<Waiting>): BaseClass<Waiting & CrashListener> {
+  return class extends Base {
+    readonly #servers = new WeakMap<AckRequest['clientCountCallback'], AckServers>()
+    /** The broadcast that was just sent. Socket.IO calls `serverCount` for it next, synchronously. */
+    #uncounted: AckServers | null = null
+
+    override broadcastWithAck(...values: Parameters<BaseAdapter['broadcastWithAck']>): void {
+      const servers = { expected: [], reported: new Set<string>() }
+      this.#servers.set(values[2], servers)
+      super.broadcastWithAck(...values)
+      this.#uncounted = servers
+    }
+
+    override async serverCount(): Promise<number> {
+      const servers = this.#uncounted
+      this.#uncounted = null
+      const count = await super.serverCount()
+      if (servers === null) return count
+      servers.expected = [...new Set([...this.nodesMap.keys(), ...servers.reported])]
+      return 1 + servers.expected.length
+    }
+
+    override onMessage(message: unknown, offset: string): void {
+      const { type, uid, data } = message as { type: number; uid: string; data: { requestId: string } }
+      const request = type === CLIENT_COUNT ? this.ackRequests.get(data.requestId) : undefined
+      if (request !== undefined) this.#servers.get(request.clientCountCallback)?.reported.add(uid)
+      super.onMessage(message, offset)
+    }
+
+    onCrash(uid: string): void {
+      this.removeNode(uid)
+      for (const { clientCountCallback } of this.ackRequests.values()) {
+        const servers = this.#servers.get(clientCountCallback)
+        if (servers?.expected.includes(uid) !== true || servers.reported.has(uid)) continue
+        servers.reported.add(uid)
+        clientCountCallback(0)
+      }
     }
   }
 }

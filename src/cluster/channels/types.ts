@@ -56,7 +56,8 @@ export interface SocketIoAdapterOptions {
    */
   readonly heartbeatInterval?: number | undefined
   /**
-   * How long a Socket.IO server may be silent before the other servers stop waiting for its responses, in ms.
+   * How long a Socket.IO server may be silent before the other servers stop waiting for its responses, in ms. They
+   * don't wait for a process that has exited on a machine that still responds.
    * @defaultValue 10_000
    */
   readonly heartbeatTimeout?: number | undefined

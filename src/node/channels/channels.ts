@@ -5,7 +5,7 @@ import { CHANNELS_SINCE } from '../../codec/message-layout.js'
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import type { Message, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { guaranteedEntryBytes } from '../options/limits.js'
 import type { Peers } from '../peers/peers.js'
@@ -41,7 +41,7 @@ export interface Receiver {
 
 export class Channels implements Component {
   readonly #runtime: NodeRuntime
-  readonly #peers: Pick<Peers, 'protocolOf'>
+  readonly #peers: Pick<Peers, 'protocolOf' | 'runOf'>
   readonly #boot: number
   readonly #arrivals = new Arrivals()
   readonly #receivers = new Map<string, Set<Receiver>>()
@@ -58,7 +58,7 @@ export class Channels implements Component {
   #isTurnDue = false
   #throttle: LogThrottle | null = null
 
-  constructor(runtime: NodeRuntime, peers: Pick<Peers, 'protocolOf'>, boot: number) {
+  constructor(runtime: NodeRuntime, peers: Pick<Peers, 'protocolOf' | 'runOf'>, boot: number) {
     this.#runtime = runtime
     this.#peers = peers
     this.#boot = boot
@@ -90,6 +90,23 @@ export class Channels implements Component {
     this.#receivers.set(name, all.add(receiver))
     return () => {
       if (all.delete(receiver) && all.size === 0) this.#receivers.delete(name)
+    }
+  }
+
+  /** Identifies the current start of a connected peer; null if it isn't connected. */
+  runOf(peer: NodeId): string | null {
+    return this.#peers.runOf(peer)
+  }
+
+  /** Resolves with true if nothing listens at a member's address. A slow or unreachable member isn't absent. */
+  async isAbsent(peer: NodeId): Promise<boolean> {
+    const { configuration, options } = this.#runtime
+    const address = configuration?.members.find(({ id }) => id === peer)?.address
+    try {
+      if (address !== undefined) await options.transport.whoIsAt?.(address)
+      return false
+    } catch (error) {
+      return !isRaftError(error)
     }
   }
 

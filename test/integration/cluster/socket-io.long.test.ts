@@ -3,7 +3,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { consoleLogger, MemoryNetwork, memoryStorage, RaftError } from 'helios-raft'
 import { type ClusterOptions, openCluster, type SocketIoAdapterOptions, socketIoAdapter } from 'helios-raft/cluster'
 import { Server } from 'socket.io'
 import { Adapter, ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
@@ -180,9 +180,31 @@ describe('socketIoAdapter', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('connectionStateRecovery'), 'HeliosRaftWarning']])
   })
 
-  it("Socket.IO's fetchSockets() returns the sockets of the surviving processes when one process crashes during the call", async () => {
+  it('a broadcast with acknowledgements completes without a process that has exited', async () => {
+    const { a, b } = await two()
+    a.client.on('question', (answer: (text: string) => void) => answer('yes'))
+    await b.cluster.node.stop({ transferMs: 0 })
+    expect(await a.io.timeout(20_000).emitWithAck('question')).toEqual(['yes'])
+  })
+
+  it("Socket.IO's fetchSockets() waits for a disconnected process that may be running, until a new one takes its id", async () => {
+    const [network, storage] = [new MemoryNetwork(), memoryStorage()]
+    const rare = { heartbeatInterval: 3_600_000, heartbeatTimeout: 7_200_000 }
+    const placeOf = (id: string) => ({ id, members: { a: 'a', b: 'b' }, transport: network.transport(id) })
+    const place = placeOf('a')
+    const [a, b] = await Promise.all([serve(place, rare), serve({ ...placeOf('b'), storage }, rare)])
+    await knows(a.io, 2)
+    vi.spyOn(place.transport, 'whoIsAt').mockRejectedValue(new RaftError('RAFT_TIMEOUT', 'no handshake'))
+    await b.cluster.node.stop({ transferMs: 0 })
+    await expect(a.io.timeout(500).fetchSockets()).rejects.toThrow('missing 1 responses')
+    const again = await serve({ ...placeOf('b'), storage }, rare)
+    await knows(again.io, 2)
+    expect((await a.io.fetchSockets()).map(({ id }) => id)).toEqual([a.client.id, again.client.id])
+  })
+
+  it("Socket.IO's fetchSockets() returns the sockets of the surviving processes when one process crashes during the call, without waiting for heartbeatTimeout", async () => {
     const [a = '', b = ''] = await freeAddresses(2)
-    const heartbeats = { heartbeatInterval: 100, heartbeatTimeout: 2_000 }
+    const heartbeats = { heartbeatInterval: 100, heartbeatTimeout: 3_600_000 }
     const servers = await Promise.all(['a', 'b'].map((id) => serve({ id, members: { a, b } }, heartbeats)))
     const { io } = servers[0]!
     const child = fork(new URL('./socket-io-server.mjs', import.meta.url), [
