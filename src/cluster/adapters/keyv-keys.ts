@@ -1,61 +1,153 @@
 // Maps Keyv's keys to keys of the replicated map. Keyv 5 prefixes each key with its namespace, unless it has
 // `useKeyPrefix: false`. The store then adds a prefix itself, so that namespaces stay apart and `clear` finds the keys.
-// Older releases stored such keys without a prefix ("bare"), and those are still read.
+// Older releases stored such keys without a prefix ("bare"). The prefix of `users:archive` begins with that of `users`,
+// so the colons within a namespace are escaped, from state version 5. Keys in the older forms are still read.
+import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
 import { keysOf } from '../maps/map.js'
+import type { StoreMap } from '../maps/store-map.js'
 import type { ReplicatedMap } from '../types.js'
 
 /** Marks the end of a key prefix that the store added itself, so that the iterator can strip that prefix again. */
 const ADDED = '\u001f'
 /**
- * The map key that records that a namespace was cleared. Unprefixed keys from older releases may belong to any
- * namespace, so `clear` hides them instead of deleting them.
+ * The map key that records that a namespace was cleared. A key in an older form may belong to another namespace, so
+ * `clear` hides it instead of deleting it.
  */
 const CLEARED = '\u001e'
+/** Replaces each colon within a namespace. */
+const COLON = '\u001d'
+/** Number of keys that `clear` deletes concurrently. */
+const CLEAR_CONCURRENCY = 256
+/** Maximum number of namespaces remembered for one map; the oldest are evicted. */
+const MAX_NAMESPACES = 10_000
+
+/** The prefixes of the namespaces that this process has opened, by map. */
+const OPENED = new WeakMap<object, BoundedMap<string, true>>()
 
 export function prefixOf(namespace: string | undefined): string {
   return namespace === undefined ? '' : `${namespace}:`
 }
 
+/** Returns the form of a prefix that begins with no other prefix. It has the same length. */
+export function escaped(prefix: string): string {
+  return prefix.slice(0, -1).replaceAll(':', COLON) + prefix.slice(-1)
+}
+
 export class KeyvKeys {
   readonly #map: ReplicatedMap<unknown>
+  readonly #store: StoreMap | null
+  readonly #opened: BoundedMap<string, true>
   #hasSeenBare = false
 
-  constructor(map: ReplicatedMap<unknown>) {
+  constructor(map: ReplicatedMap<unknown>, store: StoreMap | null) {
     this.#map = map
+    this.#store = store
+    this.#opened = OPENED.get(store ?? map) ?? new BoundedMap(MAX_NAMESPACES)
+    OPENED.set(store ?? map, this.#opened)
+  }
+
+  onOpened(prefix: string): void {
+    this.#opened.set(prefix, true)
+  }
+
+  /** Returns the map keys under which this Keyv key may be stored, the newest form first. */
+  formsOf(key: string, prefix: string): readonly string[] {
+    const prefixed = this.#prefixed(key, prefix)
+    const forms = prefixed === key ? [key] : [prefixed, key]
+    const own = escaped(prefix)
+    const isEscaped = own !== prefix && typeof key === 'string' && prefixed.startsWith(prefix)
+    return isEscaped ? [own + prefixed.slice(prefix.length), ...forms] : forms
   }
 
   /** Returns the map key under which the value of this Keyv key is written. */
   toWrite(key: string, prefix: string): string {
+    if (this.#store?.has('escapedNamespaces') !== true) return this.#prefixed(key, prefix)
+    return this.formsOf(key, prefix)[0] ?? key
+  }
+
+  /**
+   * Returns the map key that holds this Keyv key's latest value, or null if there is none. During an upgrade, an older
+   * release may still write an older form.
+   */
+  toRead(key: string, prefix: string): string | null {
+    const held = this.formsOf(key, prefix).filter((form) => this.#map.has(form))
+    const marker = prefix + CLEARED
+    if (held.length <= 1 && !this.#map.has(marker)) return held[0] ?? null
+    const newest = [...held, marker].reduce((one, other) => (this.#isOlder(one, other) ? other : one))
+    return newest === marker ? null : newest
+  }
+
+  get(key: string, prefix: string): unknown {
+    const held = this.toRead(key, prefix)
+    return held === null ? undefined : this.#map.get(held)
+  }
+
+  /** Yields the namespace's entries, under the names that Keyv gave them. */
+  async *entries(prefix: string): AsyncGenerator<[string, unknown], void> {
+    const given = new Set<string>()
+    for (const key of await keysOf(this.#map)) {
+      if (!isIn(key, prefix)) continue
+      const rest = key.slice(prefix.length)
+      given.add(prefix !== '' && rest.startsWith(ADDED) ? rest.slice(ADDED.length) : prefix + rest)
+    }
+    for (const key of given) {
+      const value = this.get(key, prefix)
+      if (value !== undefined) yield [key, value]
+    }
+  }
+
+  async clear(prefix: string): Promise<void> {
+    const all = await this.#hideShared(prefix)
+    while (all.length > 0) await Promise.all(all.splice(-CLEAR_CONCURRENCY).map((key) => this.#map.delete(key)))
+  }
+
+  /** Hides the namespace's keys that may also belong to another, and returns the rest. */
+  async #hideShared(prefix: string): Promise<string[]> {
+    const all = await keysOf(this.#map)
+    if (prefix === '') return all
+    const known = new Set([...this.#opened.keys(), ...escapedPrefixesIn(all)])
+    const isShared = (key: string): boolean =>
+      prefixesOf(key).some((other) => other !== prefix && known.has(other) && !this.#isOlder(key, other + CLEARED))
+    const own = all.filter((key) => isIn(key, prefix))
+    const unshared = own.filter((key) => !isShared(key))
+    if (unshared.length < own.length || all.some((key) => this.#mayBeBare(key, prefix)))
+      await this.#map.set(prefix + CLEARED, true)
+    return unshared
+  }
+
+  #prefixed(key: string, prefix: string): string {
     if (typeof key !== 'string' || key.startsWith(prefix)) return key
     this.#hasSeenBare = true
     return prefix.length + key.length < MAX_NAME_LENGTH ? `${prefix}${ADDED}${key}` : key
   }
 
-  /**
-   * Returns the map key that holds this Keyv key's latest value. During an upgrade, an older release may still write
-   * the unprefixed key.
-   */
-  toRead(key: string, prefix: string): string {
-    const own = this.toWrite(key, prefix)
-    if (own === key || !this.#map.has(key)) return own
-    const versionOf = (name: string): number => this.#map.entryOf(name)?.version ?? 0
-    return versionOf(key) > Math.max(versionOf(own), versionOf(prefix + CLEARED)) ? key : own
+  /** Compares when two map keys were written. An absent key is the oldest. */
+  #isOlder(...keys: readonly [string, string]): boolean {
+    const [one = 0, other = 0] = keys.map((key) => this.#map.entryOf(key)?.version ?? 0)
+    return one < other
   }
 
-  /** Returns the namespace's keys in the map, each with the name that Keyv gave it. */
-  async list(prefix: string): Promise<(readonly [stored: string, given: string])[]> {
-    const added = prefix + ADDED
-    const keys = (await keysOf(this.#map, prefix)).filter((key) => key !== prefix + CLEARED)
-    return keys.map((key) => [key, prefix !== '' && key.startsWith(added) ? key.slice(added.length) : key])
+  #mayBeBare(key: string, prefix: string): boolean {
+    if (key.startsWith(prefix) || isIn(key, prefix)) return false
+    if (this.#hasSeenBare) return true
+    const value = key.includes(':') ? undefined : this.#map.get(key)
+    return typeof value === 'string' && value.startsWith('{"value":')
   }
+}
 
-  /** Hides the unprefixed keys of older releases from this namespace, as part of `clear`. */
-  async hideBare(prefix: string): Promise<void> {
-    if (prefix === '') return
-    const isKeyvValue = (value: unknown): boolean => typeof value === 'string' && value.startsWith('{"value":')
-    const mayBeOwn = (key: string): boolean =>
-      !key.startsWith(prefix) && (this.#hasSeenBare || (!key.includes(':') && isKeyvValue(this.#map.get(key))))
-    if ((await keysOf(this.#map)).some(mayBeOwn)) await this.#map.set(prefix + CLEARED, true)
-  }
+/** Returns whether a map key is an entry under the prefix, in either form. */
+function isIn(key: string, prefix: string): boolean {
+  return (key.startsWith(prefix) || key.startsWith(escaped(prefix))) && !key.endsWith(`:${CLEARED}`)
+}
+
+/** Returns every beginning of the key that ends with a colon. */
+function prefixesOf(key: string): readonly string[] {
+  return [...key.matchAll(/:/g)].map(({ index }) => key.slice(0, index + 1))
+}
+
+/** Returns the prefixes of the nested namespaces that have written any of these keys, in whichever process. */
+function escapedPrefixesIn(keys: readonly string[]): readonly string[] {
+  const prefixes = keys.map((key) => key.slice(0, key.indexOf(':') + 1))
+  return prefixes.filter((prefix) => prefix.includes(COLON)).map((prefix) => prefix.replaceAll(COLON, ':'))
 }

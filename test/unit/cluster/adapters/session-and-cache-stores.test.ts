@@ -152,6 +152,53 @@ describe('Keyv with useKeyPrefix: false', () => {
   })
 })
 
+describe('Keyv namespaces', () => {
+  const mapIn = (at = 0) => [sim.leader, ...sim.followers][at]!.cluster.map('cache')
+  const keyvOf = (namespace: string, at = 0) => new Keyv({ store: keyvStore(mapIn(at)), namespace })
+  const storeOld = (key: string, value: string) => sim.settled(mapIn().set(key, JSON.stringify({ value })))
+
+  it("clearing the Keyv namespace 'users' keeps 'users:archive', which only another process has opened", async () => {
+    const [users, archive] = [keyvOf('users'), keyvOf('users:archive', 1)]
+    await storeOld('users:archive:6', 'old')
+    await sim.settled(Promise.all([users.set('7', 'Ada'), archive.set('7', 'Bob')]))
+    await sim.settled(users.clear())
+    await sim.run(200)
+    expect([await users.get('7'), await archive.get(['6', '7'])]).toEqual([undefined, ['old', 'Bob']])
+    const listed = []
+    for await (const [, value] of archive.iterator!('users:archive')) listed.push(value)
+    expect(listed).toEqual(['old', 'Bob'])
+  })
+
+  it.each([
+    ['users', [undefined, 'old']],
+    ['users:archive', ['old', undefined]],
+  ])(
+    "a key that two nested Keyv namespaces may own is hidden when '%s' is cleared, and deleted after both are",
+    async (first, left) => {
+      const [users, archive] = [keyvOf('users'), keyvOf('users:archive')]
+      await storeOld('users:archive:7', 'old')
+      await sim.settled(keyvOf(first).clear())
+      expect([await users.get('archive:7'), await archive.get('7')]).toEqual(left)
+      await sim.settled((first === 'users' ? archive : users).clear())
+      expect(mapIn().has('users:archive:7')).toBe(false)
+    },
+  )
+
+  it('a nested Keyv namespace writes keys that an older release can read until state version 5 is in force', async () => {
+    await sim.stop().then(() => start(4))
+    await sim.settled(keyvOf('users:archive').set('7', 'Bob'))
+    expect([...mapIn()].map(([key]) => key)).toEqual(['users:archive:7'])
+  })
+
+  it("Keyv's clear() fails and deletes nothing if two namespaces share one store", async () => {
+    const store = keyvStore(mapIn())
+    const [users, orders] = ['users', 'orders'].map((namespace) => new Keyv({ store, namespace, throwOnErrors: true }))
+    await sim.settled(Promise.all([users!.set('7', 'Ada'), orders!.set('7', 'a book')]))
+    await expect(sim.settled(users!.clear())).rejects.toThrow('give each its own keyvStore')
+    expect([await users!.get('7'), await orders!.get('7')]).toEqual(['Ada', 'a book'])
+  })
+})
+
 it('keyvStore warns if two Keyvs with different namespaces share one store', () => {
   const store = keyvStore(sim.leader.cluster.map('cache'))
   const warningsAfter = (namespace: string) => new Keyv({ store, namespace }) && [...warnings]
