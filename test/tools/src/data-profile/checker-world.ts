@@ -43,10 +43,11 @@ export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs')
  * that the entry reported for that queue, and returns false if none is left.
  */
 export function evictionReportsOf(entry: AppliedEntry, budget: BudgetName): (queue: string) => boolean {
+  const names = budget === 'doneJobs' ? 'queues' : 'bullmqQueues'
   const used = new Map<string, number>()
   return (queue) => {
     const own = { pressure: entry.pressure.filter(({ owner }) => owner === queue) }
     used.set(queue, (used.get(queue) ?? 0) + 1)
-    return (used.get(queue) ?? 0) <= evictedOf(own, budget) + evictedOf(own, 'memory')
+    return (used.get(queue) ?? 0) <= evictedOf(own, budget) + evictedOf(own, 'memory') + evictedOf(own, names)
   }
 }
