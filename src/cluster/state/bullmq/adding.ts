@@ -6,8 +6,9 @@ import { deduplicate } from './deduplication.js'
 import { list, wakeIfFree } from './flows.js'
 import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
-import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
+import { RECORD_SIZE } from './limits.js'
 import { enqueue } from './moves.js'
+import { makeSpaceForQueues } from './queue-names.js'
 import type { Store } from './store.js'
 
 /** The longest possible generated id, used to estimate a job's size. */
@@ -33,11 +34,9 @@ function isLost(id: string | Refused | undefined): boolean {
 
 function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
   const growths = new Map<string, Required<Growth>>()
-  let newQueues = 0
   for (const given of jobs) {
     const { queue } = given
     const isNew = !store.tables.has(queue) && !growths.has(queue)
-    if (isNew) newQueues += 1
     const before = growths.get(queue) ?? { queue, jobs: 0, size: 0, heap: isNew ? HEAP.queue : 0 }
     const job = newJob(given, given.id ?? LONGEST_ID)
     const link = job.parent === null ? 0 : RECORD_SIZE + 2 * keyOf(job).length
@@ -47,14 +46,14 @@ function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
     const size = sizeOf(job) + link + key
     growths.set(queue, { queue, jobs: before.jobs + 1, size: before.size + size, heap: before.heap + heap })
   }
-  if (newQueues > 0 && store.tables.size + newQueues > BULL_LIMITS.queues) return 'queues'
+  if (!makeSpaceForQueues(store, [...growths.keys()])) return 'queues'
   return admit(store, ...growths.values())
 }
 
 function addOne(store: Store, given: NewJob, parents: JobName[]): string | Refused {
   if (given.parent !== undefined && store.job(given.parent) === undefined) return { refused: 'noParent' }
   const table = store.touch(given.queue)
-  store.setHead(table, { lastId: table.head.lastId + 1 })
+  store.advanceId(table)
   const id = given.id ?? String(table.head.lastId)
   const before = table.jobs.get(id)
   if (before !== undefined) return addAgain(store, before, given, parents)

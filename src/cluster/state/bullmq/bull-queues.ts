@@ -11,6 +11,7 @@ import { keyIn } from './deduplication.js'
 import { clientOf, open, processEnded, recover, rest, settle, take, unlock } from './dispatch.js'
 import { HEAP } from './heap.js'
 import { BULL_LIMITS } from './limits.js'
+import { makeSpaceForQueues } from './queue-names.js'
 import { type BullRecord, loadRecord, recordsOf } from './records.js'
 import { detachFromParent, dropChosen, obliterate, prune, remove } from './removal.js'
 import { endRun } from './run-ends.js'
@@ -118,8 +119,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
       const jobs = this.#takeStaged(command.keys)
       return jobs === null ? { refused: 'noJob' } : add(store, jobs)
     }
-    const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
-    if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type)) return { refused: 'queues' }
+    if (QUEUE_CREATING_COMMANDS.includes(command.type) && !makeSpaceForQueues(store, [command.queue]))
+      return { refused: 'queues' }
     const table = store.touch(command.queue)
     switch (command.type) {
       case 'open':

@@ -57,7 +57,7 @@ export function passKeyOn(store: Store, job: BullJob): void {
   if (next !== null && !table.jobs.has(next.id)) {
     store.setKey(table, key.key, { ...key, jobId: next.id, until: 0, next: null })
     // Increment the queue's id counter to match Redis, which does so even though this job already has an id.
-    if (store.hasFixes) store.setHead(table, { lastId: table.head.lastId + 1 })
+    if (store.hasFixes) store.advanceId(table)
     enqueue(store, { ...next, timestamp: store.now })
   } else if (key.until === 0) store.setKey(table, key.key, null)
 }

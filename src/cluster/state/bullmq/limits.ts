@@ -2,7 +2,7 @@
 // machine version. Sizes are in characters, each of which takes one or two bytes.
 
 export const BULL_LIMITS = {
-  /** Maximum number of queues. A queue exists until it is obliterated, because it holds the counter for its job ids. */
+  /** Maximum number of queues. A queue exists until it is obliterated or evicted (`queue-names.ts`). */
   queues: 10_000,
   /** Maximum number of workers and event readers, across all processes. */
   clients: 20_000,

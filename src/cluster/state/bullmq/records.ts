@@ -16,7 +16,7 @@ const JOB_FIELDS = [
 ] as const satisfies readonly (keyof BullJob)[]
 
 export type BullRecord =
-  | { readonly lastNumber: number; readonly eventHeap?: number }
+  | { readonly lastNumber: number; readonly eventHeap?: number; readonly lastEvictedId?: number }
   | { readonly table: string; readonly head: Omit<Head, 'meta'> & { readonly meta: Fields } }
   | { readonly client: ClientRecord }
   | { readonly scheduler: Scheduler }
@@ -25,7 +25,7 @@ export type BullRecord =
   | readonly unknown[]
 
 /** Returns the records as of the call. Jobs and children are captured by reference, not copied. */
-export function recordsOf({ lastNumber, eventHeap, tables }: Store): Iterable<BullRecord> {
+export function recordsOf({ lastNumber, eventHeap, lastEvictedId, tables }: Store): Iterable<BullRecord> {
   const captured = [...tables.values()].map(({ name, head, clients, schedulers, keys, jobs, families }) => ({
     first: [
       { table: name, head: { ...head, meta: [...head.meta] } },
@@ -39,7 +39,7 @@ export function recordsOf({ lastNumber, eventHeap, tables }: Store): Iterable<Bu
     ),
   }))
   return (function* () {
-    yield eventHeap === 0 ? { lastNumber } : { lastNumber, eventHeap }
+    yield { lastNumber, ...(eventHeap !== 0 && { eventHeap }), ...(lastEvictedId > 0 && { lastEvictedId }) }
     for (const { first, keys, jobs, lists } of captured) {
       yield* first
       for (const key of keys) yield { key }
@@ -62,8 +62,11 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
     return next
   }
   if ('length' in record) store.load(table, jobOf(table.name, record))
-  else if ('lastNumber' in record) [store.lastNumber, store.eventHeap] = [record.lastNumber, record.eventHeap ?? 0]
-  else if ('client' in record) store.clients.add(table, record.client)
+  else if ('lastNumber' in record) {
+    store.lastNumber = record.lastNumber
+    store.eventHeap = record.eventHeap ?? 0
+    store.lastEvictedId = record.lastEvictedId ?? 0
+  } else if ('client' in record) store.clients.add(table, record.client)
   else if ('scheduler' in record) store.setScheduler(table, record.scheduler.id, record.scheduler)
   else if ('key' in record) store.setKey(table, record.key.key, record.key)
   else ensureFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)

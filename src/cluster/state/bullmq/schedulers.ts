@@ -144,7 +144,7 @@ function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }
   // If the queue is full, delay the job by at least 1 ms, because only delayed jobs are checked for postponement.
   const delay = Math.max(limitOfSchedulers(store, queue) === null ? 0 : 1, dueAt - store.now)
   store.setScheduler(table, id, scheduler)
-  store.setHead(table, { lastId: table.head.lastId + 1 })
+  store.advanceId(table)
   const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, scheduler.jobId)
   enqueue(store, { ...job, scheduler: [id, delay] })
   return delay
