@@ -68,8 +68,8 @@ function commandOf(queue: string, job: unknown, position: number): AddCommand {
 
 function batchOf(commands: readonly AddCommand[]): readonly AddCommand[] {
   let bytes = 0
-  const end = commands.findIndex(({ data, id = '', group = '' }, at) => {
-    bytes += data.length + id.length + group.length
+  const end = commands.findIndex(({ data, id = '', group = '', key = '' }, at) => {
+    bytes += data.length + id.length + group.length + key.length
     return at > 0 && bytes > BATCH_BYTES
   })
   return end < 0 ? commands : commands.slice(0, end)

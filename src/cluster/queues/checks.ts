@@ -21,11 +21,13 @@ import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'
 
 const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
-const ADD_OPTIONS = ['id', 'delayMs', ...JOB_OPTIONS]
+const ADD_OPTIONS = ['id', 'deduplicationKey', 'delayMs', ...JOB_OPTIONS]
 /** Maps option names from other queue libraries to their equivalents here. */
 const OPTION_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
   ['delay', 'delayMs'],
   ['jobId', 'id'],
+  ['deduplication', 'deduplicationKey'],
+  ['singletonKey', 'deduplicationKey'],
   ['backoff', 'retryMs'],
   ['repeat', 'the method schedule'],
 ])
@@ -61,7 +63,14 @@ export function addCommandOf(queue: string, data: unknown, given: AddOptions, ..
   }
   checkOptions(options, ADD_OPTIONS, 'add')
   const id = options.id === undefined ? undefined : checkName('the id of the job', options.id)
-  return { type: 'add', queue, id, inMs: spanOf('delayMs', options.delayMs, 0), ...templateIn(queue, data, options) }
+  const { deduplicationKey } = options
+  const key = deduplicationKey === undefined ? undefined : checkName('deduplicationKey', deduplicationKey)
+  if (id !== undefined && key !== undefined)
+    refuse(
+      'a job has both id and deduplicationKey: leave out id, which also deduplicates against running and done jobs',
+    )
+  const inMs = spanOf('delayMs', options.delayMs, 0)
+  return { type: 'add', queue, id, key, inMs, ...templateIn(queue, data, options) }
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */

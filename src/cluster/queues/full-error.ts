@@ -18,7 +18,7 @@ function describeLimit(limit: QueueLimit, { limits, parts }: ClusterState): stri
   const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
   switch (limit) {
     case 'queues':
-      return `there are ${queues} queues already: use one queue, and a group for each customer`
+      return `there are ${queues} queues already: use one queue, and a group for each customer. To free one of cluster.queues(), stop its workers, unschedule and resume it, and remove its jobs`
     case 'schedules':
       return `there are ${schedules} schedules already: unschedule some`
     case 'openJobs':

@@ -84,7 +84,7 @@ export class JobEvents {
         all.delete(own)
         if (all.size === 0) this.#awaited.delete(name.number)
       })
-    if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or has been evicted`)
+    if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or has been evicted or removed`)
     const error = errorOf(job)
     if (job.state === 'done' && error === null) return valueOf(job.result)
     const { message = '', stack = '' } = error ?? {}

@@ -12,6 +12,12 @@ export function logLosses({ node, logger, clock, state }: Engine): void {
     if (stage === 'failed' && stalls >= QUEUE_LIMITS.stalls && node.isLeader)
       logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
   })
+  state.events.on('overlapped', ({ queue, name: schedule }, running) => {
+    if (!node.isLeader || !throttle.allows(`overlapped ${queue} ${schedule}`)) return
+    const text =
+      'A scheduled run was skipped, because earlier runs are still running: set timeoutMs if they hang, or schedule it less often'
+    logger.warn({ node: node.id, queue, schedule, running }, text)
+  })
   state.events.on('pressure', ({ budget, owner: queue, count, isExpired, schedule }: QueuePressure) => {
     if (!node.isLeader) return
     if (isExpired && throttle.allows(`expired ${queue}`)) {

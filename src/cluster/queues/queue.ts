@@ -75,6 +75,10 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return await this.#isYes({ type: 'cancel', queue: this.name, id: checkName('the id of the job', id) })
   }
 
+  async remove(id: string): Promise<boolean> {
+    return await this.#isYes({ type: 'remove', queue: this.name, id: checkName('the id of the job', id) })
+  }
+
   async retry(id: string): Promise<boolean> {
     return await this.#isYes({ type: 'retry', queue: this.name, id: checkName('the id of the job', id) })
   }

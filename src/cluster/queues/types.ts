@@ -46,6 +46,12 @@ export interface Queue<Data, Result> {
    * Resolves with false if the job has ended or doesn't exist.
    */
   cancel(id: string): Promise<boolean>
+  /**
+   * Removes a job in any state, which frees its `id`. An unfinished job is cancelled, as with `cancel`. Resolves with
+   * false if there is no such job.
+   * @throws RaftError RAFT_VERSION: a member runs a release without this method
+   */
+  remove(id: string): Promise<boolean>
   /** Runs a failed job once more. Resolves with false if it hasn't failed. */
   retry(id: string): Promise<boolean>
   /**
@@ -61,7 +67,8 @@ export interface Queue<Data, Result> {
   /**
    * Adds a job on a recurring schedule. There is only one schedule with this name, however many processes declare it,
    * and the latest declaration wins. It stays until `unschedule` is called. A run is skipped while the previous one is
-   * still waiting or the queue is full, and several missed runs result in a single catch-up run.
+   * still waiting, the queue is full, or earlier runs hold half of the concurrency that other schedules leave. Several
+   * missed runs result in a single catch-up run.
    */
   schedule<Given = Data>(
     name: string,
@@ -107,10 +114,16 @@ export interface JobOptions {
 export interface AddOptions extends JobOptions {
   /**
    * The job's id, which deduplicates: nothing is added while a job with this id is waiting, running, or done and still
-   * retained. A failed job is replaced.
+   * retained. A failed job is replaced, and `remove` frees the id.
    * @defaultValue a generated id
    */
   readonly id?: string | undefined
+  /**
+   * Deduplicates against waiting and delayed jobs only: if one has this key, nothing is added, and it keeps its data and
+   * options. A job that is added during a run waits for that run to end. It can't be combined with `id`, and rejects
+   * with `RAFT_VERSION` while a member runs a release without it.
+   */
+  readonly deduplicationKey?: string | undefined
   /** Delay before the job may start, in ms. @defaultValue 0 */
   readonly delayMs?: number | undefined
   /** @deprecated Use `delayMs`. */
@@ -137,12 +150,12 @@ export interface JobPage<Data, Result> {
 export interface AddedJob<Result> {
   /** The id that was given, or a generated one. */
   readonly id: string
-  /** False if a job with this id already existed. */
+  /** False if the job was a duplicate. `id` and `result` then refer to the existing job. */
   readonly added: boolean
   /**
    * Resolves with the job's return value, whichever process ran it. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_JOB_FAILED: it has failed, with its last error as `cause`, or was cancelled or has been
-   *   evicted. RAFT_INVALID_OPTION: the job is done, but its return value couldn't be stored. RAFT_TIMEOUT,
+   *   evicted or removed. RAFT_INVALID_OPTION: the job is done, but its return value couldn't be stored. RAFT_TIMEOUT,
    *   RAFT_ABORTED, RAFT_STOPPED
    */
   result(options?: CallOptions): Promise<Result>

@@ -126,7 +126,7 @@ export class QueueWorker {
     const { room } = this.#plan
     const isWorthAsking = (): true | undefined =>
       state.processes.get(incarnation) === undefined ||
-      state.parts.queues.hasCapacityFor(incarnation, room.queue) ||
+      state.parts.queues.hasCapacityFor(incarnation, room.queue, state.versionInForce) ||
       undefined
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       this.#incarnation = incarnation

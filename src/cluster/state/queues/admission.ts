@@ -3,6 +3,7 @@
 import { BUDGETS_VERSION } from '../versions.js'
 import type { PartContext } from '../part.js'
 import type { AddCommand, QueueCommand, QueueLimit, ScheduleCommand } from './commands.js'
+import { deduplicationKeyOf } from './deduplication-keys.js'
 import { heapOfJob, heapOfNewJob, heapOfSchedule, QUEUE_HEAP_BYTES } from './heap-size.js'
 import { type Job, occupiesId, sizeOf } from './job.js'
 import type { Jobs } from './jobs.js'
@@ -93,12 +94,14 @@ export class Admission {
     return budget.limitOf(command.queue, { own: growth, all: growth }, context)
   }
 
-  #growthOf({ queue, id, data, group = '' }: AddCommand, { version }: PartContext): Amount {
-    const before = id === undefined ? undefined : this.#contents.tables.get(queue)?.jobs.get(id)
+  #growthOf(command: AddCommand, context: PartContext): Amount {
+    const { queue, id = LONGEST_ID, data, group = '' } = command
+    const key = deduplicationKeyOf(command, context)
+    const before = this.#contents.tables.get(queue)?.jobWith(command.id, key)
     if (occupiesId(before)) return noAmount()
-    const bytes = (id ?? LONGEST_ID).length + data.length + group.length
-    const heapBytes = heapOfNewJob(id ?? LONGEST_ID, data, group)
-    if (before === undefined || version < BUDGETS_VERSION) return { jobs: 1, bytes, heapBytes }
+    const bytes = id.length + data.length + group.length + key.length
+    const heapBytes = heapOfNewJob({ id, data, group, key })
+    if (before === undefined || context.version < BUDGETS_VERSION) return { jobs: 1, bytes, heapBytes }
     // The new job replaces a failed or cancelled job with the same id. Credit the freed space only up to the new job's
     // size, because one write may name the same id twice.
     const freedHeap = heapOfJob({ ...before, run: null })

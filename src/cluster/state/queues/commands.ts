@@ -15,6 +15,8 @@ export interface AddCommand extends JobTemplate {
   readonly type: 'add'
   readonly queue: string
   readonly id?: string | undefined
+  /** The job's deduplication key. Ignored if `id` is set, and before state version 5. */
+  readonly key?: string | undefined
   readonly inMs?: number | undefined
 }
 
@@ -85,7 +87,8 @@ export type QueueCommand =
   | FinishCommand
   /** Reports progress. Also confirms that a pending run has started. */
   | ({ readonly type: 'progress'; readonly progress: Uint8Array } & OfRun)
-  | { readonly type: 'cancel' | 'retry'; readonly queue: string; readonly id: string }
+  /** `remove` is like `cancel`, but also deletes a finished job. It requires state version 5. */
+  | { readonly type: 'cancel' | 'remove' | 'retry'; readonly queue: string; readonly id: string }
   | { readonly type: 'pause'; readonly queue: string; readonly isPaused: boolean }
   | ScheduleCommand
   /**

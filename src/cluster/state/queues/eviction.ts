@@ -9,11 +9,13 @@ import type { Job } from './job.js'
 import type { Jobs } from './jobs.js'
 import { QUEUE_LIMITS, RETENTION_MS } from './limits.js'
 import type { QueueBudget, QueuePressure } from './queue-budget.js'
+import type { QueueTable } from './queue-table.js'
 
 /** A job to remove, and the budget that requires its removal. The budget is null if the job has simply expired. */
 type Victim = readonly [job: Job, budget: BudgetName | null]
 
 interface Contents {
+  readonly tables: ReadonlyMap<string, QueueTable>
   readonly jobs: Jobs
   readonly budget: QueueBudget
   readonly remove: (job: Job) => void
@@ -55,6 +57,20 @@ export class Eviction {
       left -= heapOfJob(victim[0])
     }
     this.#report(victims)
+  }
+
+  /**
+   * Empties the oldest queues that have only done jobs, so that all the named queues can exist. Evicts nothing if there
+   * are too few such queues.
+   */
+  makeSpaceForQueues(names: ReadonlySet<string>): void {
+    const { tables, remove } = this.#contents
+    const excess = tables.size + [...names].filter((name) => !tables.has(name)).length - QUEUE_LIMITS.queues
+    const unused = [...tables.values()].filter((table) => table.isEvictable && !names.has(table.name))
+    if (unused.length < excess) return
+    const jobs = unused.slice(0, excess).flatMap((table) => [...table.jobs.values()])
+    for (const job of jobs) remove(job)
+    this.#report(jobs.map((job) => [job, 'queues']))
   }
 
   #overBudget(context: PartContext): Victim | null {

@@ -10,8 +10,8 @@ export const QUEUE_HEAP_BYTES = 3_000
 /** Memory per job: its record, its boxed numbers, and its entries in the queue's map and in an index. */
 const JOB_BYTES = 300
 /**
- * Memory of the index of one job group. It is charged to every job that belongs to a group, because a delayed or failed
- * job may later be its group's only job and need a new index.
+ * Memory of the index of one job group or deduplication key. It is charged to every job that has one, because a delayed
+ * or failed job may later be the only one and need a new index.
  */
 const GROUP_BYTES = 270
 const RUN_BYTES = 160
@@ -30,23 +30,27 @@ const ARRAY_BYTES = 200
  */
 const RESERVED_ERROR_BYTES: number = ERROR_BYTES + STRING_BYTES + SHORT_ERROR_BYTES
 
-export function heapOfJob({ id, data, group, state, run, result, error }: Job): number {
+export function heapOfJob({ id, data, group, key, state, run, result, error }: Job): number {
   const errorBytes = error === null ? 0 : ERROR_BYTES + heapOfText(error.message) + heapOfText(error.stack)
-  const bytes = JOB_BYTES + heapOfText(id) + heapOfKept(data) + heapOfText(group)
+  const bytes = JOB_BYTES + heapOfText(id) + heapOfKept(data) + heapOfText(group) + heapOfText(key)
   if (state === 'done') return bytes + heapOfKept(result) + errorBytes
   const runBytes = run === null ? 0 : RUN_BYTES + heapOfKept(run.progress)
-  return bytes + runBytes + (group === '' ? 0 : GROUP_BYTES) + Math.max(errorBytes, RESERVED_ERROR_BYTES)
+  return bytes + runBytes + heapOfIndex(group) + heapOfIndex(key) + Math.max(errorBytes, RESERVED_ERROR_BYTES)
 }
 
 /** Returns the estimated memory of a job that is about to be added. */
-export function heapOfNewJob(id: string, data: Uint8Array, group: string): number {
-  const groupBytes = group === '' ? 0 : GROUP_BYTES + heapOfText(group)
-  return JOB_BYTES + heapOfText(id) + heapOfKept(data) + groupBytes + RESERVED_ERROR_BYTES
+export function heapOfNewJob({ id, data, group, key }: Pick<Job, 'id' | 'data' | 'group' | 'key'>): number {
+  const names = heapOfText(id) + heapOfText(group) + heapOfText(key)
+  return JOB_BYTES + names + heapOfKept(data) + heapOfIndex(group) + heapOfIndex(key) + RESERVED_ERROR_BYTES
 }
 
 export function heapOfSchedule({ name, template }: Pick<Schedule, 'name' | 'template'>): number {
   // Count the schedule's name twice, because it is also part of the id of the schedule's latest job.
   return SCHEDULE_BYTES + 2 * heapOfText(name) + template.data.length + heapOfText(template.group ?? '')
+}
+
+function heapOfIndex(name: string): number {
+  return name === '' ? 0 : GROUP_BYTES
 }
 
 function heapOfText(text: string): number {

@@ -46,6 +46,8 @@ export interface Job {
   readonly priority: number
   /** Empty if the job has no group. */
   readonly group: string
+  /** The deduplication key; empty if the job has none. */
+  readonly key: string
   /** When the job was added, on the replicated clock, in ms since the epoch. */
   readonly addedAt: number
   readonly state: JobStage
@@ -87,7 +89,7 @@ export function idOf(number: number): string {
 }
 
 export function newJob(
-  { queue, id }: Pick<Job, 'queue' | 'id'>,
+  { queue, id, key }: Pick<Job, 'queue' | 'id' | 'key'>,
   given: JobTemplate & { readonly inMs?: number | undefined },
   { now, number }: Moment,
 ): Job {
@@ -102,6 +104,7 @@ export function newJob(
     timeoutMs: given.timeoutMs ?? 0,
     priority: given.priority ?? 0,
     group: given.group ?? '',
+    key,
     addedAt: now,
     state: inMs > 0 ? 'delayed' : 'waiting',
     place: number,
@@ -129,12 +132,12 @@ export function withRun(job: Job, run: Run): Job {
 function copyOf(job: Job): { -readonly [Field in keyof Job]: Job[Field] } {
   // biome-ignore format: one line for the job's options, and one for its current state
   const {
-    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, addedAt,
     state, place, at, failures, stalls, run, result, error,
   } = job
   // biome-ignore format: one line for the job's options, and one for its current state
   return {
-    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, addedAt,
     state, place, at, failures, stalls, run, result, error,
   }
 }
@@ -209,8 +212,7 @@ export function occupiesId(job: Job | undefined): job is Job & { readonly state:
  * Returns the job's size for the byte limits. Progress is excluded, because the number of running jobs is already
  * bounded.
  */
-export function sizeOf({ id, data, group, result, error }: Job): number {
-  return (
-    id.length + data.length + group.length + result.length + (error ? error.message.length + error.stack.length : 0)
-  )
+export function sizeOf({ id, data, group, key, result, error }: Job): number {
+  const errorSize = error ? error.message.length + error.stack.length : 0
+  return id.length + data.length + group.length + key.length + result.length + errorSize
 }

@@ -2,7 +2,10 @@
 // machine version.
 
 export const QUEUE_LIMITS = {
-  /** Maximum number of queues. A queue counts while it has a job, a worker or a schedule, or is paused. */
+  /**
+   * Maximum number of queues. A queue counts while it has a job, a worker or a schedule, or is paused. From state
+   * version 5, a queue that has only done jobs is evicted for a new one.
+   */
   queues: 1_000,
   schedules: 10_000,
   /** Maximum number of waiting, running and delayed jobs, across all queues, before version 4. */

@@ -39,6 +39,7 @@ type JobRecord = readonly [
   run: (Omit<Run, 'progress'> & { readonly progress: Uint8Array }) | null,
   result: Uint8Array,
   error: Job['error'],
+  key?: string,
 ]
 
 export type QueueRecord = { readonly lastNumber: number } | TableRecord | WorkerRecord | Schedule | JobRecord
@@ -67,21 +68,22 @@ function recordOf(job: Job): JobRecord {
   const { id, number, attempts, retryMs, timeoutMs, priority, group, addedAt, state, place, at, failures, stalls } = job
   const run = job.run && { ...job.run, progress: savedBytes(job.run.progress) }
   // biome-ignore format: one line for what was given, one for what became of it
-  return [
+  const record = [
     id, number, savedBytes(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
     state, place, at, failures, stalls, run, savedBytes(job.result), job.error,
-  ]
+  ] as const
+  return job.key === '' ? record : [...record, job.key]
 }
 
 export function jobOf(queue: string, record: JobRecord): Job {
   // biome-ignore format: as above
   const [
     id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
-    state, place, at, failures, stalls, run, result, error,
+    state, place, at, failures, stalls, run, result, error, key = '',
   ] = record
   // biome-ignore format: as above
   return {
-    queue, id, number, data: keptBytes(data), attempts, retryMs, timeoutMs, priority, group, addedAt,
+    queue, id, number, data: keptBytes(data), attempts, retryMs, timeoutMs, priority, group, key, addedAt,
     state, place, at, failures, stalls, run: run && { ...run, progress: keptBytes(run.progress) }, result: keptBytes(result), error,
   }
 }

@@ -1,9 +1,12 @@
 // One replicated queue: its jobs, workers and schedules, and its queue-wide settings.
 import type { Incarnation } from '../part.js'
 import type { JobTemplate } from './commands.js'
+import { DeduplicationKeys } from './deduplication-keys.js'
 import type { Job, JobStage } from './job.js'
 import { byTime } from './job-index.js'
+import { QUEUE_LIMITS } from './limits.js'
 import { ReadyQueue } from './ready-queue.js'
+import { ScheduledRuns } from './scheduled-runs.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 /** A worker, created by one `work` call in a process. */
@@ -60,12 +63,14 @@ export class QueueTable {
   readonly jobs: Map<string, Job> = new Map()
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
   readonly readyQueue: ReadyQueue = new ReadyQueue()
+  readonly keys: DeduplicationKeys = new DeduplicationKeys(this.readyQueue)
   /** All waiting jobs, longest-waiting first. Used only by `queue.list`, not for dispatching. */
   readonly waiting: SortedBlocks<Job> = new SortedBlocks(byTime)
   readonly workers: Set<Worker> = new Set()
   /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)
   readonly schedules: Map<string, Schedule> = new Map()
+  readonly scheduledRuns: ScheduledRuns = new ScheduledRuns()
   /** The totals of this queue's unfinished jobs, failed jobs and schedules. */
   readonly held: Amount = noAmount()
   /** The totals of this queue's done jobs. */
@@ -85,6 +90,19 @@ export class QueueTable {
     return !this.isPaused && (this.atOnceInAll === 0 || this.counts.running < this.atOnceInAll)
   }
 
+  /** How many jobs can run concurrently, across all processes. */
+  get slots(): number {
+    let slots = 0
+    for (const { room, jobs } of this.workers) slots += Math.max(room, jobs.size)
+    return this.atOnceInAll === 0 ? slots : Math.min(slots, this.atOnceInAll)
+  }
+
+  /** Returns the job with this id, or without an id the waiting or delayed job with this deduplication key. */
+  jobWith(id: string | undefined, key: string): Job | undefined {
+    if (id !== undefined) return this.jobs.get(id)
+    return key === '' ? undefined : this.keys.queuedWith(key)
+  }
+
   /**
    * Updates the number of jobs in a stage. Each field is accessed by name, because a computed key is much slower in V8.
    */
@@ -97,9 +115,15 @@ export class QueueTable {
   }
 
   /** Returns the worker that can start this new job immediately; undefined if the job may have to wait. */
-  workerFor({ state, group }: Job): Worker | undefined {
-    const isNext = state === 'waiting' && group === '' && this.readyQueue.next === undefined
+  workerFor({ state, group, key }: Job): Worker | undefined {
+    const isNext = state === 'waiting' && group === '' && key === '' && this.readyQueue.next === undefined
     return isNext && this.isOpen ? this.free.first : undefined
+  }
+
+  /** Whether only done jobs keep the table from being dropped, and one log entry can evict them all. */
+  get isEvictable(): boolean {
+    const isUnused = this.held.jobs + this.workers.size + this.schedules.size === 0 && !this.isPaused
+    return isUnused && this.jobs.size <= QUEUE_LIMITS.dueAtOnce
   }
 
   /** Whether the table can be dropped. The concurrency limits aren't lost, because every worker supplies them again. */

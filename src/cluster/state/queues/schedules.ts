@@ -3,13 +3,16 @@
 // the replicated state must not depend on it.
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
-import type { Incarnation } from '../part.js'
-import type { ScheduleCommand } from './commands.js'
+import type { Incarnation, PartContext } from '../part.js'
+import { FEATURES } from '../versions.js'
+import type { QueueCommand, ScheduleCommand } from './commands.js'
 import { heapOfSchedule } from './heap-size.js'
 import type { Moment } from './job.js'
 import type { QueueBudget } from './queue-budget.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
+
+type ScheduleChange = QueueCommand & { readonly type: 'unschedule' | 'knows' | 'date' }
 
 export class Schedules {
   readonly #queueEvent: StateEmitter['queueEvent']
@@ -48,6 +51,34 @@ export class Schedules {
       knownTo: everyMs > 0 ? [] : [process, ...others],
     })
     if (before?.everyMs === 0 && everyMs > 0) this.#queueEvent('unruled', before)
+  }
+
+  /** Applies a command to an existing schedule. Returns whether it had an effect. */
+  change(table: QueueTable, command: ScheduleChange, process: Incarnation): boolean {
+    const schedule = table.schedules.get(command.name)
+    if (schedule === undefined) return false
+    if (command.type === 'date') {
+      if (schedule.question !== command.question || schedule.dueAt !== 0) return false
+      if (command.dueAt === undefined) this.remove(table, schedule)
+      else this.put(table, { ...schedule, dueAt: Math.max(command.dueAt, schedule.after + 1) })
+    } else if (command.type === 'unschedule') this.remove(table, schedule)
+    else if (schedule.everyMs > 0 || schedule.knownTo.includes(process)) return false
+    else this.put(table, { ...schedule, knownTo: [...schedule.knownTo, process] })
+    return true
+  }
+
+  /**
+   * Returns whether a due run must be skipped: while the previous one is still waiting, so that runs never pile up, and
+   * from state version 5 while earlier runs hold the schedule's share of the slots.
+   */
+  skips(table: QueueTable, schedule: Schedule, { version }: PartContext): boolean {
+    const last = table.jobs.get(schedule.lastJob)?.state
+    const running = table.scheduledRuns.of(schedule.name)
+    const isLimited = running > 0 && version >= FEATURES.scheduleShares.version
+    const isSkipped =
+      last === 'waiting' || last === 'delayed' || (isLimited && table.scheduledRuns.hasUsedShare(table, schedule.name))
+    if (isSkipped && running > 0) this.#queueEvent('overlapped', schedule, running)
+    return isSkipped
   }
 
   /** Advances a schedule after its job was added. The next run is in the future, however many were missed. */

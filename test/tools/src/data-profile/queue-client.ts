@@ -44,8 +44,12 @@ export class QueueClient {
     const { random, engine, checkers } = this.#process
     const queue = random.pick(this.#queues)
     const add = async (): Promise<void> => {
+      const naming = engine.versions.has('deduplicationKeys') ? random.pick(['id', 'deduplicationKey']) : 'id'
       const { id } = await queue.add(this.#newData(), {
-        ...{ id: random.chance(0.2) ? random.pick(IDS) : undefined, delayMs: random.pick([0, 0, engine.aliveMs / 2]) },
+        ...{
+          [naming]: random.chance(0.3) ? random.pick(IDS) : undefined,
+          delayMs: random.pick([0, 0, engine.aliveMs / 2]),
+        },
         ...{ attempts: random.pick([1, 1, 2]), retryMs: engine.aliveMs / 10, group: random.pick([undefined, 'g']) },
       })
       checkers.queues.acknowledged(queue.name, id)
@@ -59,6 +63,7 @@ export class QueueClient {
     const id = random.pick([...(engine.state.parts.queues.table(queue.name)?.jobs.keys() ?? []), 'none'])
     return random.pick<() => Promise<unknown>>([
       () => queue.cancel(id),
+      () => queue.remove(id),
       () => queue.retry(id),
       () => queue.retryFailed(),
       () => queue.deleteFailed(),

@@ -74,7 +74,7 @@ function causeOf(job: Job, commands: readonly QueueCommand[], logTime: number): 
 }
 
 function removes(command: QueueCommand, job: Job): boolean {
-  if (command.type === 'cancel') return command.id === job.id
+  if (command.type === 'cancel' || command.type === 'remove') return command.id === job.id
   if (command.type === 'deleteFailed') return job.state === 'failed'
   return command.type === 'add' && command.id === job.id && job.state === 'failed'
 }

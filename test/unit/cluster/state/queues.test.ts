@@ -213,7 +213,7 @@ it('a stopped worker is deregistered once its last job ends, and a queue with no
 
 it('at the maximum number of cluster.queue queues, commands that would create another queue are rejected, and other commands still work', () => {
   withLimits(QUEUE_LIMITS, { queues: 1, jobsOfProcess: 2 }, () => {
-    const hasRoom = (queue: string) => q.state.parts.queues.hasCapacityFor(1, queue)
+    const hasRoom = (queue: string) => q.state.parts.queues.hasCapacityFor(1, queue, q.version)
     expect([hasRoom('r'), q.room(1).room, hasRoom('r'), hasRoom('q')]).toEqual([true, 1, false, true])
     const other = { queue: 'r', name: 's', data: bytes(1) }
     const makers = [

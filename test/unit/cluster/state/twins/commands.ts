@@ -122,7 +122,8 @@ function templateOf(draw: Draw, queue: string) {
 }
 
 function addCommand(draw: Draw, queue: string): AddCommand {
-  return { type: 'add', ...templateOf(draw, queue), id: draw.maybe(draw.name(...'abcde')), inMs: draw.of(0, 0, 30) }
+  const names = { id: draw.maybe(draw.name(...'abcde')), key: draw.maybe(draw.name('k', 'l')) }
+  return { type: 'add', ...templateOf(draw, queue), ...names, inMs: draw.of(0, 0, 30) }
 }
 
 function queueCommand(draw: Draw): QueueCommand {
@@ -147,7 +148,7 @@ function queueCommand(draw: Draw): QueueCommand {
   return draw.of<QueueCommand>(
     ...[room, room, room],
     { type: 'progress', ...run, progress: draw.bytes() },
-    { type: draw.of('cancel', 'retry'), queue, id: draw.among(jobs)?.id ?? 'none' },
+    { type: draw.of('cancel', 'remove', 'retry'), queue, id: draw.among(jobs)?.id ?? 'none' },
     { type: draw.of('retryFailed', 'deleteFailed'), queue, upTo: draw.maybe(draw.among(jobs)?.place) },
     { type: 'pause', queue, isPaused: draw.chance(0.2) },
     { type: 'schedule', ...templateOf(draw, queue), name: draw.name('s', 't'), everyMs: draw.maybe(draw.of(7, 40)) },
