@@ -18,13 +18,15 @@ import type { BullJob } from '../cluster/state/bullmq/job.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
 import type { Cluster } from '../cluster/types.js'
 import { isRaftError } from '../errors.js'
+import { BoundedMap } from '../node/platform/bounded-map.js'
+import { TimeSlices } from '../node/platform/time-slices.js'
 import { refuse, show } from '../option-checks.js'
 import { jobsToClean } from './cleaning.js'
 import { type BackendOptions, textsOf } from './connection.js'
 import { accepted, errorOf } from './errors.js'
 import { stageOf } from './getters.js'
 import { newJobOf, priorityOf, templateOf, textOf, clampInteger } from './job-json.js'
-import { addLargeFlow, canStage } from './large-flow.js'
+import { addLargeFlow, canStage, mustStage } from './large-flow.js'
 import { Link } from './link.js'
 import { Runs } from './runs.js'
 
@@ -35,6 +37,8 @@ import { Runs } from './runs.js'
 const BATCH_SIZE = 300_000
 /** Per-job overhead in a command, excluding the job's strings. */
 const JOB_SIZE = 100
+/** The number of queues for which a FlowProducer keeps a backend. */
+const MAX_FLOW_QUEUES = 100
 
 const links = new WeakMap<object, Link>()
 
@@ -94,8 +98,17 @@ interface FlowEntry extends Omit<Entry, 'job'> {
 }
 
 class Backend extends Runs implements IQueueBackend {
+  #others: BoundedMap<string, Backend> | null = null
+
+  /** Reuses backends, because a FlowProducer calls this for every job of a flow, in one turn of the event loop. */
   forQueue(name: string, prefix = this.prefix): IQueueBackend {
-    return new Backend(this.link, name, { ...this.options, prefix })
+    const others = (this.#others ??= new BoundedMap(MAX_FLOW_QUEUES))
+    const key = JSON.stringify([prefix, name])
+    const known = others.get(key)
+    if (known !== undefined && known.closing === undefined) return known
+    const backend = new Backend(this.link, name, { ...this.options, prefix })
+    others.set(key, backend)
+    return backend
   }
 
   async addJob(job: JobJson, jobId: string, parentKeyOpts?: ParentKeyOpts): Promise<string> {
@@ -128,15 +141,25 @@ class Backend extends Runs implements IQueueBackend {
 
   /** Adds all jobs of a flow (a tree of parent and child jobs) atomically. */
   async addFlow(entries: readonly FlowEntry[]): Promise<[Error | null, string | number][]> {
-    const jobs = entries.map(({ prefix, queueName, jobData, jobId, parentKeyOpts }) => {
+    const jobs: NewJob[] = []
+    const slices = new TimeSlices(this.link.engine.clock)
+    // A small flow is proposed without yielding, so that later calls don't overtake it.
+    const isLarge = entries.length > BULL_LIMITS.atOnce
+    // BullMQ has just spent this turn of the event loop on building the entries.
+    if (isLarge) await slices.next()
+    for (const { prefix, queueName, jobData, jobId, parentKeyOpts } of entries) {
       const queue = checkName('the name of the queue with its prefix', `${prefix}:${queueName}`)
-      return newJobOf(queue, jobData, jobId, parentKeyOpts)
-    })
-    const ids = await this.#add(jobs).catch(async (error: unknown) => {
-      if (!isRaftError(error, 'RAFT_TOO_LARGE') || !canStage(jobs)) throw error
-      const outcome = await addLargeFlow(this.link, this.qualifiedName, jobs)
-      return idsOf(jobs, accepted(outcome, { call: 'add', link: this.link }))
-    })
+      jobs.push(newJobOf(queue, jobData, jobId, parentKeyOpts))
+      if (isLarge && slices.isOver()) await slices.next()
+    }
+    const addInParts = async (): Promise<readonly (string | Refused)[]> =>
+      idsOf(jobs, accepted(await addLargeFlow(this.link, this.qualifiedName, jobs), { call: 'add', link: this.link }))
+    const ids = await (mustStage(this.link, jobs)
+      ? addInParts()
+      : this.#add(jobs).catch((error: unknown) => {
+          if (!isRaftError(error, 'RAFT_TOO_LARGE') || !canStage(jobs)) throw error
+          return addInParts()
+        }))
     return ids.map((id) => {
       if (!isRefused(id)) return [null, id]
       const error = errorOf(id.refused, { call: 'addJob', link: this.link })

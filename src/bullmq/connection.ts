@@ -41,6 +41,7 @@ export class Connection extends EventEmitter {
   protected readonly options: BackendOptions
   protected readonly prefix: string
   readonly #name: string
+  #keys: Record<string, string> | null = null
   #client: LocalClient | null = null
   /**
    * Number of the last event to skip when a reader starts from `$`, the Redis stream id that means "only new events".
@@ -65,7 +66,7 @@ export class Connection extends EventEmitter {
   }
 
   get keys(): Record<string, string> {
-    return Object.fromEntries(KEYS.map((key) => [key, this.toKey(key)]))
+    return (this.#keys ??= Object.fromEntries(KEYS.map((key) => [key, this.toKey(key)])))
   }
 
   toKey(type: string): string {

@@ -33,6 +33,20 @@ describe('a flow above limits.commandBytes', () => {
     expect(jobsIn(a)).toBe(201)
   })
 
+  it('a BullMQ flow that certainly exceeds limits.commandBytes is never proposed as one command', async () => {
+    a.node.reconfigure({ limits: { commandBytes: 100_000 } })
+    const propose = vi.spyOn(a.engine, 'propose')
+    await sim.settled(addFlow(childrenOf(1_500, 1)))
+    const types = propose.mock.calls.flatMap(([part, { type }]) => (part === 'bullmq' ? type : []))
+    expect([types, jobsIn(a)]).toEqual([['addStaged'], 1_501])
+  })
+
+  it('the jobs of a BullMQ flow that are in one queue share a backend', async () => {
+    const { job, children = [] } = await sim.settled(addFlow(childrenOf(3, 1)))
+    const jobs: any[] = [job, ...children.map((child) => child.job)]
+    expect(new Set(jobs.map(({ queue }) => queue.backend)).size).toBe(2)
+  })
+
   it('a large BullMQ flow leaves no jobs or uploaded parts if its process dies during the upload', async () => {
     const dying = sim.followers[0]!
     const survivor = sim.leader

@@ -3,7 +3,7 @@
 import { admit, type Growth, limitOfResult } from './capacity.js'
 import type { AddedId, BullLimit, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
-import { list, wakeIfFree } from './flows.js'
+import { list, listUnprocessed, wakeIfFree } from './flows.js'
 import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
 import { RECORD_SIZE } from './limits.js'
@@ -22,7 +22,10 @@ export function add(store: Store, jobs: readonly NewJob[]): readonly AddedId[] |
    * may follow.
    */
   const parents: JobName[] = []
-  const ids = jobs.map((job) => addOne(store, job, parents))
+  /** Consecutive new children of one parent, which doesn't list them yet. */
+  const siblings: BullJob[] = []
+  const ids = jobs.map((job) => addOne(store, job, { parents, siblings }))
+  listUnprocessed(store, siblings)
   const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))
   for (const parent of parents) if (!lacking.has(keyOf(parent))) wakeIfFree(store, parent)
   return ids.map((id, at) => (id === jobs[at]?.id ? null : id))
@@ -50,19 +53,30 @@ function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
   return admit(store, ...growths.values())
 }
 
-function addOne(store: Store, given: NewJob, parents: JobName[]): string | Refused {
+function addOne(
+  store: Store,
+  given: NewJob,
+  { parents, siblings }: { parents: JobName[]; siblings: BullJob[] },
+): string | Refused {
   if (given.parent !== undefined && store.job(given.parent) === undefined) return { refused: 'noParent' }
   const table = store.touch(given.queue)
   store.advanceId(table)
   const id = given.id ?? String(table.head.lastId)
+  const isPlain = !table.jobs.has(id) && given.deduplication === undefined
+  // An existing or deduplicated job may read or remove the parent, so the parent must be up to date by then.
+  if (!isPlain || !isSameJob(siblings[0]?.parent, given.parent)) listUnprocessed(store, siblings.splice(0))
   const before = table.jobs.get(id)
   if (before !== undefined) return addAgain(store, before, given, parents)
   const job = newJob(given, id)
   const other = given.deduplication === undefined ? null : deduplicate(store, job, given.deduplication)
   if (other !== null) return other
   enqueue(store, job, given.hasChildren)
-  list(store, job, 'unprocessed')
+  if (job.parent !== null) siblings.push(job)
   return id
+}
+
+function isSameJob(one: JobName | null | undefined, other: JobName | undefined): boolean {
+  return one?.id === other?.id && one?.queue === other?.queue
 }
 
 function addAgain(store: Store, before: BullJob, { parent }: NewJob, parents: JobName[]): string | Refused {

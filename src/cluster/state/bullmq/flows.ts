@@ -35,19 +35,29 @@ export function list(store: Store, child: BullJob, kind: Kind | null, value = ''
   const parent = store.job(child.parent)
   if (parent === undefined) return
   const [family, key] = [ensureFamily(store.touch(parent.queue), parent.id), keyOf(child)]
-  // The child's key counts twice towards the size, because it is stored both as one string and split into queue name
-  // and job id.
-  const size = RECORD_SIZE + 2 * key.length
-  let { familySize } = parent
-  for (const each of KINDS) {
-    const before = family[each].get(key)
-    if (before !== undefined) familySize -= size + before.value.length
-    family[each].delete(key)
-  }
+  let familySize = parent.familySize - unlist(family, key)
   if (kind !== null) family[kind].set(key, { queue: child.queue, id: child.id, value })
-  familySize += kind === null ? 0 : size + value.length
+  familySize += kind === null ? 0 : sizeOfRecord(key) + value.length
   if (familySize === 0) store.touch(parent.queue).families.delete(parent.id)
   store.put(parent, { familySize })
+}
+
+/**
+ * Records children of one parent as unprocessed. It has the same result as `list` for each, but stores the parent only
+ * once.
+ */
+export function listUnprocessed(store: Store, children: readonly BullJob[]): void {
+  const parent = store.job(children[0]?.parent ?? null)
+  if (parent === undefined) return
+  const family = ensureFamily(store.touch(parent.queue), parent.id)
+  let { familySize } = parent
+  for (const child of children) {
+    const key = keyOf(child)
+    familySize += sizeOfRecord(key) - unlist(family, key)
+    family.unprocessed.set(key, { queue: child.queue, id: child.id, value: '' })
+  }
+  // The digest includes the number of changes to each job.
+  store.put({ ...parent, revision: parent.revision + children.length - 1 }, { familySize })
 }
 
 export function ensureFamily({ families }: BullTable, id: string): Family {
@@ -102,6 +112,23 @@ export function detach(store: Store, child: BullJob): boolean {
   if (kindOf(store, child) !== 'unprocessed') return false
   list(store, child, null)
   return true
+}
+
+/** Removes a parent's record of a child, and returns its size; 0 if there was none. */
+function unlist(family: Family, key: string): number {
+  let size = 0
+  for (const kind of KINDS) {
+    const before = family[kind].get(key)
+    if (before === undefined) continue
+    size += sizeOfRecord(key) + before.value.length
+    family[kind].delete(key)
+  }
+  return size
+}
+
+/** The child's key counts twice, because it is stored both as one string and split into queue name and job id. */
+function sizeOfRecord(key: string): number {
+  return RECORD_SIZE + 2 * key.length
 }
 
 /** Returns whether the parent can store its child's result or failure reason, and reports the loss if it can't. */

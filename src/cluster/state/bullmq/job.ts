@@ -76,6 +76,22 @@ export function newJob(given: NewJob, id: string): BullJob {
   }
 }
 
+/** Copies a job field by field. This is a hot path, and V8 is several times slower at spreading such an object. */
+export function copyOf(job: BullJob): { -readonly [Field in keyof BullJob]: BullJob[Field] } {
+  // biome-ignore format: as in `newJob`
+  const {
+    queue, id, name, data, opts, timestamp, delay, priority, isLifo, parent, key, scheduler,
+    stage, rank, place, revision, run, attemptsMade, attemptsStarted, stalls, isOrphan,
+    processedOn, processedBy, progress, result, failedReason, stacktrace, doom, logs, logSize, familySize,
+  } = job
+  // biome-ignore format: as in `newJob`
+  return {
+    queue, id, name, data, opts, timestamp, delay, priority, isLifo, parent, key, scheduler,
+    stage, rank, place, revision, run, attemptsMade, attemptsStarted, stalls, isOrphan,
+    processedOn, processedBy, progress, result, failedReason, stacktrace, doom, logs, logSize, familySize,
+  }
+}
+
 /** Copies only the known fields, so that nothing is stored without counting towards the size limits. */
 export function parentOf(parent: Parent | undefined): Parent | null {
   return parent === undefined ? null : { queue: parent.queue, id: parent.id, onFailure: parent.onFailure }
