@@ -1,7 +1,8 @@
 // Tests that a queue neither loses nor repeats work when jobs fail, values can't be stored, or a schedule's rule fails.
 // Runs on a cluster of one process in virtual time.
+import { once } from 'node:events'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Queue } from '../../../../src/cluster/index.js'
+import type { AddedJob, Queue } from '../../../../src/cluster/index.js'
 import { DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/budgets.js'
 import { QUEUE_LIMITS, RETENTION_MS } from '../../../../src/cluster/state/queues/limits.js'
 import { RaftError } from '../../../../src/errors.js'
@@ -46,6 +47,47 @@ async function failJobs(count: number): Promise<void> {
   await sim.settled(Promise.all(Array.from({ length: count }, () => queue.add(1, { attempts: 1 }))))
   await sim.runUntil(() => queue.counts.failed === count)
 }
+
+describe('a change during a run', () => {
+  const options = { deduplicationKey: 'article 7' }
+  const write = (data: unknown) => own.cluster.write((writes) => writes.queue('mails').add(data, options))
+  const calls: [string, (data: unknown) => Promise<AddedJob<unknown> | undefined>][] = [
+    ['add', (data) => queue.add(data, options)],
+    ['addMany', async (data) => (await queue.addMany([{ data, ...options }]))[0]],
+    ['cluster.write', async (data) => (await write(data))![0]],
+  ]
+
+  it.each(calls)('%s with a deduplicationKey queues one more run while the first is running', async (_, add) => {
+    let release = (): void => {}
+    const released = new Promise<void>((resolve) => (release = resolve))
+    queue.work(({ data }) => released.then(() => data))
+    await sim.settled(add('first'))
+    await sim.runUntil(() => queue.counts.running === 1)
+    const [second, third] = [await sim.settled(add('second')), await sim.settled(add('third'))]
+    expect([second?.added, third?.added, third?.id, queue.counts.running]).toEqual([true, false, second?.id, 1])
+    release()
+    expect(await sim.settled(third!.result())).toBe('second')
+  })
+
+  it.each([...calls, ['remove', () => queue.remove('a')] as const])(
+    '%s rejects with RAFT_VERSION while a member lacks deduplication keys and remove',
+    async (_, call) => {
+      await stayOnVersion2()
+      await expect(sim.settled<unknown>(call(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+      expect(queue.counts.waiting).toBe(0)
+    },
+  )
+
+  it('a job with both an id and a deduplicationKey is refused', async () => {
+    await expect(queue.add(1, { id: 'a', ...options })).rejects.toThrow('both id and deduplicationKey')
+  })
+
+  it('queue.remove lets the id of a done job run again', async () => {
+    queue.work(({ data }) => data)
+    await resultOf('first', { id: 'a' })
+    expect([await sim.settled(queue.remove('a')), await resultOf('second', { id: 'a' })]).toEqual([true, 'second'])
+  })
+})
 
 describe('failed jobs', () => {
   it('a queue that is full of failed jobs refuses add and cluster.write, with an error that suggests retryFailed and deleteFailed', async () => {
@@ -229,6 +271,14 @@ describe('schedules', () => {
       expect(queue.counts.done).toBe(1)
     },
   )
+
+  it('a schedule whose runs hang is named in a warning, and leaves slots for other jobs', async () => {
+    queue.work(({ data, signal }) => data ?? once(signal, 'abort'), { concurrency: 4, closeMs: 0 })
+    await sim.settled(queue.schedule('digest', { everyMs: 100 }, null))
+    await sim.run(1_000)
+    expect(linesWith('earlier runs are still running')).toEqual([expect.stringContaining('"digest","running":2')])
+    expect(await resultOf('other')).toBe('other')
+  })
 
   it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {
     await failJobs(1)
