@@ -38,6 +38,7 @@ export class QueueLedger {
       coverage.count(`data.queue.state.${job.state}`)
     }
     this.#jobs = after
+    this.#checkKeys(entry)
     const commands = commandsOf(entry)
     const isReported = evictionReportsOf(entry, 'doneJobs')
     for (const [number, job] of before) {
@@ -48,6 +49,19 @@ export class QueueLedger {
       if (cause !== null || isEvicted()) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
       else invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} was ${job.state}, and is gone`)
     }
+  }
+
+  /** Checks that a duplicate is dropped only for a job that is yet to run, and that a key never has two runs. */
+  #checkKeys({ command, answer, index }: AppliedEntry): void {
+    const fail = (problem: string): void =>
+      this.#world.invariants.fail('job-accounted-for', `at entry ${index} ${problem}`)
+    const running = [...this.#jobs.values()].filter(({ key, run }) => key !== '' && run !== null)
+    if (new Set(running.map(({ queue, key }) => `${queue} ${key}`)).size < running.length)
+      fail('two jobs with one deduplication key are running')
+    if (answer.type !== 'added' || answer.isNew || command[0] !== 'queues') return
+    if (command[2].type !== 'add' || command[2].id !== undefined) return
+    const state = this.#jobs.get(answer.number)?.state
+    if (state !== 'waiting' && state !== 'delayed') fail(`a job was dropped as a duplicate of one that is ${state}`)
   }
 }
 

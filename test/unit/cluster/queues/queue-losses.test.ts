@@ -79,7 +79,7 @@ describe('a change during a run', () => {
   )
 
   it('a job with both an id and a deduplicationKey is refused', async () => {
-    await expect(queue.add(1, { id: 'a', ...options })).rejects.toThrow('both id and deduplicationKey')
+    await expect(sim.settled(queue.add(1, { id: 'a', ...options }))).rejects.toThrow('both id and deduplicationKey')
   })
 
   it('queue.remove lets the id of a done job run again', async () => {
