@@ -82,7 +82,9 @@ export function withStringKeys(options: object): object | null {
   let decoder = stringDecoders.get(encoding)
   if (decoder === undefined) {
     const decode = (key: string): string => (NOT_ASCII.test(key) ? encoding.decode(copyFor(encoding, key)) : key)
-    stringDecoders.set(encoding, (decoder = Object.create(encoding, { decode: { value: decode } }) as object))
+    // `seek` registers an iterator's encoding with the database by name, which must not replace `utf8` there.
+    decoder = Object.create(encoding, { name: { value: 'helios-string-keys' }, decode: { value: decode } }) as object
+    stringDecoders.set(encoding, decoder)
   }
   return { ...options, [KEY_ENCODING]: decoder }
 }

@@ -68,3 +68,13 @@ it('iterators with text encodings allocate no ArrayBuffer for an entry, also on 
   await nested.values({ valueEncoding: 'buffer' }).all()
   expect(allocations).toHaveBeenCalledTimes(1)
 })
+
+it('a seek in an iterator of text keys leaves the utf8 encoding of its database unchanged', async () => {
+  const db = (await Driver.open()).level<string, string>('db')
+  await db.batch(['a', 'b', 'é'].map((key) => ({ type: 'put', key, value: key })))
+  const iterator = db.iterator()
+  iterator.seek('b')
+  expect((await iterator.all()).flat()).toEqual(['b', 'b', 'é', 'é'])
+  expect(await db.getMany(['a', 'é'], { valueEncoding: 'utf8' })).toEqual(['a', 'é'])
+  expect(await db.keys({ keyEncoding: 'utf8' }).all()).toEqual(['a', 'b', 'é'])
+})
