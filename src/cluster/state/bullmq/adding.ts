@@ -71,7 +71,10 @@ function addOne(
   const other = given.deduplication === undefined ? null : deduplicate(store, job, given.deduplication)
   if (other !== null) return other
   enqueue(store, job, given.hasChildren)
-  if (job.parent !== null) siblings.push(job)
+  if (job.parent === null) return id
+  // Touch the parent's queue now, because queues dispatch in that order, and so number their runs by it.
+  store.touch(job.parent.queue)
+  siblings.push(job)
   return id
 }
 

@@ -246,3 +246,15 @@ it('a failing child does not fail a parent that no longer waits for it', () => {
   q.fail('b')
   expect([q.job('p')?.doom, q.family('p')]).toEqual(['', []])
 })
+
+it.each([3, 4])("a batch dispatches in a parent's queue right after its child's, under state version %i", (version) => {
+  q = new BullReplica(version)
+  q.put('p', { hasChildren: true })
+  q.open(2, { queue: 'r' })
+  q.take({ room: 1 })
+  q.take({ queue: 'r', client: 2, room: 1 })
+  q.do('add', {
+    jobs: [jobOf({ queue: 'c', ...childOf('p') }), jobOf({ queue: 'r', id: 'second' }), jobOf({ id: 'first' })],
+  })
+  expect(q.job('second', 'r')!.run!.number).toBeGreaterThan(q.runOf('first'))
+})
