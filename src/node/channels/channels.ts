@@ -5,7 +5,7 @@ import { CHANNELS_SINCE } from '../../codec/message-layout.js'
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
 import type { Message, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { guaranteedEntryBytes } from '../options/limits.js'
 import type { Peers } from '../peers/peers.js'
@@ -39,9 +39,11 @@ export interface Receiver {
   end(failure: unknown): void
 }
 
+type PeerLookups = Pick<Peers, 'protocolOf' | 'runOf' | 'isAbsent'>
+
 export class Channels implements Component {
   readonly #runtime: NodeRuntime
-  readonly #peers: Pick<Peers, 'protocolOf' | 'runOf'>
+  readonly #peers: PeerLookups
   readonly #boot: number
   readonly #arrivals = new Arrivals()
   readonly #receivers = new Map<string, Set<Receiver>>()
@@ -58,7 +60,7 @@ export class Channels implements Component {
   #isTurnDue = false
   #throttle: LogThrottle | null = null
 
-  constructor(runtime: NodeRuntime, peers: Pick<Peers, 'protocolOf' | 'runOf'>, boot: number) {
+  constructor(runtime: NodeRuntime, peers: PeerLookups, boot: number) {
     this.#runtime = runtime
     this.#peers = peers
     this.#boot = boot
@@ -98,16 +100,9 @@ export class Channels implements Component {
     return this.#peers.runOf(peer)
   }
 
-  /** Resolves with true if nothing listens at a member's address. A slow or unreachable member isn't absent. */
-  async isAbsent(peer: NodeId): Promise<boolean> {
-    const { configuration, options } = this.#runtime
-    const address = configuration?.members.find(({ id }) => id === peer)?.address
-    try {
-      if (address !== undefined) await options.transport.whoIsAt?.(address)
-      return false
-    } catch (error) {
-      return !isRaftError(error)
-    }
+  /** See `Peers.isAbsent`. */
+  isAbsent(peer: NodeId): Promise<boolean> {
+    return this.#peers.isAbsent(peer)
   }
 
   /** Handles channel messages. Returns false for any other message. */
