@@ -18,6 +18,9 @@ export const RESERVE: { readonly items: number; readonly mapBytes: number } = {
   mapBytes: 4 * 1024 * 1024,
 }
 
+/** How many map names beyond the limit only session stores may take, so that a first login succeeds. */
+export const SESSION_MAP_NAMES = 16
+
 const LONGEST_APPLICATION_NAME = 1_024
 
 /** Returns whether a map name or `once` key is one that applications can't use: empty, or too long. */

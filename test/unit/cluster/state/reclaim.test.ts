@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { versionRequest } from '../../../../src/cluster/state/cluster-state.js'
 import { EXCLUDED_MAP } from '../../../../src/cluster/state/excluded.js'
 import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
-import { CRON_LOCK_PREFIX, CRON_MAP, RESERVE } from '../../../../src/cluster/state/reserved.js'
+import { CRON_LOCK_PREFIX, CRON_MAP, RESERVE, SESSION_MAP_NAMES } from '../../../../src/cluster/state/reserved.js'
 import { STAGING_MAP } from '../../../../src/cluster/state/staged-jobs.js'
 import { bytes, StateReplica } from './state-replica.js'
 
@@ -56,6 +56,19 @@ describe('map names', () => {
     expect([replica.set('c'), replica.items('mapNames')]).toEqual([FULL, 2])
     replica.version = 5
     expect([replica.set('c').type, replica.set('d').type, replica.set('a')]).toEqual(['changed', 'changed', FULL])
+  })
+
+  it('with all map names taken, session stores get a bounded number more from state version 5', async () => {
+    lower(MAP_LIMITS, { maps: 1 })
+    const replica = new Replica(4)
+    const logIn = (map: string): string => replica.set(map, { budget: 'sessions' }).type
+    const { version } = replica.set('a')
+    expect(logIn('sessions')).toBe('full')
+    replica.version = 5
+    const answers = Array.from({ length: SESSION_MAP_NAMES + 1 }, (_, at) => logIn(`sessions ${at}`))
+    expect(answers).toEqual([...Array(SESSION_MAP_NAMES).fill('changed'), 'full'])
+    await replica.restart()
+    expect([replica.set('a', { ifVersion: version }).type, replica.set('b')]).toEqual(['changed', FULL])
   })
 
   it('a map that was dropped and created again never repeats a version, even after a restart', async () => {
