@@ -8,7 +8,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { oneLine } from '../../values.js'
-import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
+import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { type Holding, Tickets } from './tickets.js'
 import type { Grant, HeldLock, Lock, LockOptions } from '../types.js'
@@ -92,7 +92,7 @@ class ClusterLock implements Lock {
 
   async tryAcquire(): Promise<HeldLock | null> {
     try {
-      const options = { waits: false, timeoutMs: CALL_TIMEOUT_MS, releasesWhenLost: true }
+      const options = { waits: false, timeoutMs: undefined, releasesWhenLost: true }
       const held = await this.#locks.tickets.take(this.#name, options)
       if (held === null) return null
       const release = held.release
@@ -117,7 +117,7 @@ class ClusterLock implements Lock {
       if (waits && !isFree) timer = this.#watchOwnHolder()
     }
     try {
-      const timeoutMs = waits ? waitMs : CALL_TIMEOUT_MS
+      const timeoutMs = waits ? waitMs : undefined
       // The task's end releases the lock. Releasing it sooner would let in the next task while this one is running.
       const options = { waits, timeoutMs, signal, onAsked, releasesWhenLost: false }
       const held = await this.#locks.tickets.take(this.#name, options)

@@ -4,7 +4,7 @@ import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { fullError } from '../maps/checks.js'
-import type { Engine } from '../engine/engine.js'
+import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { TASKS_MS } from '../engine/liveness.js'
 import type { Incarnation } from '../state/part.js'
 import type { Grant } from '../types.js'
@@ -12,7 +12,8 @@ import type { Grant } from '../types.js'
 export interface TakeOptions {
   /** Whether to queue for the lock. If false, the call acquires it immediately or gives up. */
   readonly waits: boolean
-  readonly timeoutMs: number
+  /** Includes the wait for this process's earlier calls. If undefined, each step has the default timeout instead. */
+  readonly timeoutMs: number | undefined
   /** Cancels the wait for the lock or role. After the grant, aborting it also aborts the holder's signal. */
   readonly signal?: AbortSignal | undefined
   /** Called once the cluster has responded, with whether the lock was free. May be called more than once. */
@@ -58,7 +59,8 @@ export class Tickets {
    */
   async take(name: string, options: TakeOptions): Promise<Holding | null> {
     const { waits, timeoutMs, signal, onAsked, releasesWhenLost } = options
-    const left = this.#engine.deadline({ timeoutMs, signal })
+    const own = timeoutMs === undefined ? null : this.#engine.deadline({ timeoutMs, signal })
+    const left = own ?? ((): CallOptions => ({ timeoutMs: CALL_TIMEOUT_MS, signal }))
     for (;;) {
       // A ticket (a lock request) belongs to one registration of this process. Remember which one, because a failed
       // request must be withdrawn under that same registration.
@@ -67,7 +69,7 @@ export class Tickets {
       const mine = { process, ticket: this.#last }
       const ask = { type: 'ask', lock: name, ticket: mine.ticket, waits } as const
       try {
-        const answer = await this.#engine.proposeIn(process, this.#part, ask, left())
+        const answer = await this.#engine.proposeIn(process, this.#part, ask, own?.() ?? { signal })
         onAsked?.(answer?.type === 'held')
         if (answer?.type === 'taken') return null
         if (answer?.type === 'full')

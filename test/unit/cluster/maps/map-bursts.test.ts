@@ -41,3 +41,14 @@ it("an update, a job and a newly opened cache don't overtake an earlier burst of
   await sim.settled(Promise.all([...sets, ...others]))
   expect([map.get('18'), map.get('19')]).toEqual(['newer', true])
 })
+
+it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', async () => {
+  const map = own.cluster.map('data')
+  const burst = Promise.all(Array.from({ length: COUNT }, (_, at) => map.set(`${at}`, LARGE)))
+  const held = own.cluster.lock('report').tryAcquire()
+  let sizeAtRun = Number.NaN
+  const once = own.cluster.once('report', { forMs: 5_000 }, () => void (sizeAtRun = map.size))
+  const [lock] = await sim.settled(Promise.all([held, once, burst]))
+  expect(lock?.signal.aborted).toBe(false)
+  expect(sizeAtRun).toBeLessThan(COUNT / 4)
+})
