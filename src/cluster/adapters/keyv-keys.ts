@@ -98,6 +98,7 @@ export class KeyvKeys {
   }
 
   async clear(prefix: string): Promise<void> {
+    await this.#store?.afterWrites()
     const all = await this.#hideShared(prefix)
     while (all.length > 0) await Promise.all(all.splice(-CLEAR_CONCURRENCY).map((key) => this.#map.delete(key)))
   }

@@ -52,3 +52,38 @@ it('during a long burst of map writes, once runs at its time and tryAcquire wait
   expect(lock?.signal.aborted).toBe(false)
   expect(sizeAtRun).toBeLessThan(COUNT / 4)
 })
+
+it("cluster.write on a cache's map follows an earlier burst of the cache", async () => {
+  const map = own.cluster.map('data')
+  const cache = keyvStore(map)
+  await sim.settled(own.cluster.queue('mails').add(null))
+  const sets = Array.from({ length: 20 }, (_, at) => cache.set(`${at}`, LARGE))
+  await sim.settled(Promise.all([...sets, own.cluster.write((writes) => writes.map('data').delete('19'))]))
+  expect([map.size, map.has('19')]).toEqual([19, false])
+})
+
+it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", async () => {
+  const [map, other] = [own.cluster.map('data'), own.cluster.map('other')]
+  const cache = keyvStore(map)
+  const sets = Array.from({ length: 20 }, (_, at) => other.set(`${at}`, LARGE))
+  const write = own.cluster.write((writes) => writes.map('data').set('key', 'older'))
+  await sim.settled(Promise.all([...sets, write, cache.set('key', 'newer')]))
+  expect(map.get('key')).toBe('newer')
+})
+
+it.each(['cache', 'session store'])('clear of a %s also removes an earlier burst of writes', async (kind) => {
+  const text = 'x'.repeat(LARGE.length)
+  const map = own.cluster.map('data')
+  const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
+  const calls: Promise<unknown>[] = []
+  if (kind === 'cache') {
+    const cache = keyvStore(map)
+    calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
+  } else {
+    const sessions = sessionStore(own.cluster, { map: 'data' })
+    calls.push(...ids.map((id) => new Promise((done) => sessions.set(id, { text }, done))))
+    calls.push(new Promise((done) => sessions.clear(done)))
+  }
+  expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
+  expect(map.size).toBe(0)
+})
