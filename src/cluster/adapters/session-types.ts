@@ -39,7 +39,7 @@ export interface SessionStore {
    */
   touch(id: string, session: object, done?: (error: Error | null) => void): void
   destroy(id: string, done?: (error: Error | null) => void): void
-  /** Lists all sessions, each with its `id`. */
+  /** Lists all sessions, each with its `id`. Fails with RAFT_TOO_LARGE if they wouldn't fit in memory. */
   all<Session>(done: (error: Error | null, sessions?: (Session & { id: string })[]) => void): void
   ids(done: (error: Error | null, ids?: string[]) => void): void
   length(done: (error: Error | null, length?: number) => void): void

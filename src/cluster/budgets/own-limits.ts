@@ -78,10 +78,15 @@ function checkLimit(name: keyof StateLimits, value: number | undefined): void {
  * Returns the default for `memoryBytes`. Some of the state is kept outside the heap, so the default must fit both the
  * heap limit and the total memory.
  */
-function memoryBytesFor({ heapBytes, totalBytes }: Memory): number {
-  const usable = Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
+function memoryBytesFor(memory: Memory): number {
+  const usable = usableBytesOf(memory)
   const least = usable >= LARGE.usableBytes ? LARGE.memoryBytes : MIN_MEMORY_BYTES
   return Math.max(least, Math.floor((usable * DATA_SHARE) / MIB) * MIB)
+}
+
+/** Returns the memory that is available for data. It is negative in a very small heap. */
+export function usableBytesOf({ heapBytes, totalBytes }: Memory = memoryOfProcess()): number {
+  return Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
 }
 
 function memoryOfProcess(): Memory {

@@ -1,0 +1,24 @@
+// Calls that return everything decoded fail before they exhaust the heap.
+import { sessionStore } from 'helios-raft/cluster'
+import { afterEach, expect, it, vi } from 'vitest'
+import { a, sim, useCluster } from '../../bullmq/bullmq-cluster.js'
+
+/** About 4 MB when decoded. */
+const BULKY = Array.from({ length: 70_000 }, () => [])
+const TOO_LARGE = { code: 'RAFT_TOO_LARGE' }
+
+useCluster()
+afterEach(() => void vi.unstubAllEnvs())
+
+function shrinkHeap(): void {
+  vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=64')
+}
+
+it("a session store's all fails only if the decoded sessions exceed the spare memory", async () => {
+  const store = sessionStore(a.cluster)
+  for (let at = 0; at < 5; at++) await sim.settled(new Promise((done) => store.set(`${at}`, { BULKY }, done)))
+  const all = () => sim.settled(new Promise((done) => store.all((error, sessions) => done(error ?? sessions?.length))))
+  expect(await all()).toBe(5)
+  shrinkHeap()
+  expect(await all()).toMatchObject(TOO_LARGE)
+})
