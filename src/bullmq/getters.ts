@@ -1,27 +1,40 @@
 // The backend's read operations. They are served from the local node's state, so a dashboard puts no load on the
 // cluster.
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
+import { ReadBudget } from '../cluster/budgets/read-budget.js'
 import { type EndStage, RESULT_NOT_STORED, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
 import { keyIn } from '../cluster/state/bullmq/deduplication.js'
 import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
 import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/bullmq/table.js'
 import { RaftError } from '../errors.js'
 import { ignore } from '../node/platform/promises.js'
+import { microtask } from '../timers.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
 
 /** How long a lookup waits for the leader when the job isn't in the local state, in ms. */
 const MISSING_JOB_SYNC = { timeoutMs: 1_000 }
 const CHILDREN_PER_PAGE = 20
+/** Roughly the memory of BullMQ's `Job` and of the promises that load it, without its data, in bytes. */
+const JOB_BYTES = 1_500
 
 type Returned<Name extends 'getDependencies' | 'paginate'> = Awaited<ReturnType<IQueueBackend[Name]>>
 
 export class Getters extends Connection {
+  /** Shared by the reads that start together, because `getJobs` requests each of its jobs separately. */
+  #budget: ReadBudget | null = null
+
+  /** @throws RaftError RAFT_TOO_LARGE */
   async getJobData(id: string): Promise<JobJson | undefined> {
+    if (this.#budget === null) microtask(() => (this.#budget = null))
+    const budget = (this.#budget ??= new ReadBudget(this.link.engine.state, 'pass a smaller range to getJobs'))
+    budget.take(JOB_BYTES)
     await this.#catchUpFor(id)
     return this.#read(({ jobs }) => {
       const job = jobs.get(String(id))
-      return job && jsonOf(job)
+      if (job === undefined) return undefined
+      for (const json of [job.data, job.result, job.progress, job.stacktrace]) budget.take(parsedBytesOf(json))
+      return jsonOf(job)
     })
   }
 
@@ -251,6 +264,20 @@ export class Getters extends Connection {
 
 export function stageOf(type: string): Stage | undefined {
   return type === 'waiting' ? 'wait' : STAGES.find((stage) => stage === type)
+}
+
+/** Estimates the memory that `JSON.parse` will allocate, as `decodedBytesOf` does for a value. */
+function parsedBytesOf(json: string): number {
+  let [bytes, isInString] = [json.length, false]
+  for (let at = 0; at < json.length; at++) {
+    const character = json[at]
+    if (character === '"') isInString = !isInString
+    else if (character === '\\') at += 1
+    else if (isInString) continue
+    else if (character === ',') bytes += 8
+    else if (character === '[' || character === '{') bytes += 56
+  }
+  return bytes
 }
 
 type List<Item> = Pick<SortedBlocks<Item>, 'size' | 'slice'>
