@@ -3,8 +3,10 @@
 import type { Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
 
-/** How long a free role waits for other candidates before its task starts, in ms. */
-const CANDIDATES_MS = 500
+/** How often a free role checks for other candidates before its task starts, in ms. */
+export const CANDIDATES_MS = 500
+/** How long it waits for them at most, in ms. Processes that are started together are ready within seconds. */
+const LONGEST_WAIT_MS = 3_000
 
 export class RoleBalancer {
   readonly #engine: Engine
@@ -14,20 +16,35 @@ export class RoleBalancer {
    */
   readonly #inFlight = new Map<Incarnation, number>()
   #lastFreeAt = Number.NEGATIVE_INFINITY
+  #waitMs = 0
 
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
   /**
-   * Records that this process has acquired a free role, and returns how long to wait for other candidates, in ms. The
-   * first role of a burst starts immediately. If all did, the first of several starting processes would keep them all.
+   * Records that this process has acquired a free role, and returns how long to wait for other candidates at most, in
+   * ms. The first role of a burst starts immediately, and each further one waits longer: a few roles start soon, and
+   * the first of several starting processes doesn't keep hundreds.
    */
   onFreeRole(): number {
     const { node, clock } = this.#engine
     const isBurst = clock.now() - this.#lastFreeAt < CANDIDATES_MS
     this.#lastFreeAt = clock.now()
-    return isBurst && node.status().configuration.members.length > 1 ? CANDIDATES_MS : 0
+    const mayWait = isBurst && node.status().configuration.members.length > 1
+    this.#waitMs = mayWait ? Math.min(this.#waitMs + CANDIDATES_MS, LONGEST_WAIT_MS) : 0
+    return this.#waitMs
+  }
+
+  /** Whether roles are still waiting for candidates. Those can move without interrupting a task, so they go first. */
+  get isSpreading(): boolean {
+    return this.#engine.clock.now() < this.#lastFreeAt + this.#waitMs + CANDIDATES_MS
+  }
+
+  /** Returns whether the role has fewer candidates than the cluster has members. */
+  lacksCandidates(role: string): boolean {
+    const { node, state } = this.#engine
+    return state.parts.roles.requestersOf(role).length < node.status().configuration.members.length
   }
 
   /**

@@ -6,7 +6,7 @@ import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { checkName } from '../engine/check-name.js'
 import type { Engine } from '../engine/engine.js'
 import { TASKS_MS } from '../engine/liveness.js'
-import { RoleBalancer } from './role-balancer.js'
+import { CANDIDATES_MS, RoleBalancer } from './role-balancer.js'
 import { TaskContext } from './task-context.js'
 import { type Holding, Tickets } from './tickets.js'
 import type { Grant, LeadOptions, RoleHandle } from '../types.js'
@@ -112,11 +112,15 @@ class RoleCandidate implements RoleHandle {
 
   /**
    * Runs the task, unless the role is handed over first. Resolves when the signal has aborted and the task has ended.
-   * @param delayMs - how long to wait for other candidates
+   * @param delayMs - how long to wait for other candidates at most
    */
   async #hold(held: Holding, delayMs: number): Promise<void> {
     const { role, task, rebalance } = this.#candidacy
-    if (delayMs > 0) await this.#handOverIfSurplus(held, delayMs)
+    for (let leftMs = delayMs; leftMs > 0 && !held.signal.aborted; leftMs -= CANDIDATES_MS) {
+      await this.#engine.liveness.waiters.pause(CANDIDATES_MS, held.signal)
+      if (!this.#roles.balancer.lacksCandidates(role)) break
+    }
+    if (delayMs > 0) this.#handOverIfSurplus(held)
     if (held.signal.aborted) return
     if (rebalance) void this.#rebalance(held)
     await this.#engine.run(role, held, (grant) => this.#context.run(() => task(grant)), 'role')
@@ -124,11 +128,13 @@ class RoleCandidate implements RoleHandle {
   }
 
   async #rebalance(held: Holding): Promise<void> {
-    while (!held.signal.aborted) await this.#handOverIfSurplus(held, this.#engine.aliveMs)
+    while (!held.signal.aborted) {
+      await this.#engine.liveness.waiters.pause(this.#engine.aliveMs, held.signal)
+      if (!this.#roles.balancer.isSpreading) this.#handOverIfSurplus(held)
+    }
   }
 
-  async #handOverIfSurplus(held: Holding, afterMs: number): Promise<void> {
-    await this.#engine.liveness.waiters.pause(afterMs, held.signal)
+  #handOverIfSurplus(held: Holding): void {
     if (held.signal.aborted) return
     this.#endHandover = this.#roles.balancer.beginHandover(this.#candidacy.role)
     if (this.#endHandover === null) return

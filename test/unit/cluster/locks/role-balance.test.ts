@@ -29,6 +29,22 @@ it('300 roles that processes request 100 ms apart start within a second, once ea
   expect([counts(), grants.length]).toEqual([[100, 100, 100], 300])
 })
 
+it('300 roles are spread over a process that requests them two seconds late, and start once each', async () => {
+  for (const process of all.slice(0, 2)) lead(process, 300)
+  await sim.run(2_000)
+  lead(all[2]!, 300)
+  await sim.run(900)
+  expect([counts(), grants.length]).toEqual([[100, 100, 100], 300])
+})
+
+it('without other candidates, two roles start within a second, and all within four', async () => {
+  lead(all[0]!, 30)
+  await sim.run(900)
+  expect(grants).toHaveLength(2)
+  await sim.run(3_000)
+  expect(grants).toHaveLength(30)
+})
+
 it('a single free role starts without waiting for other candidates', async () => {
   lead(all[0]!, 1)
   await sim.run(100)
@@ -42,7 +58,7 @@ it.each([
   'with rebalance $rebalance, a late process leaves 30 running roles spread as $expected',
   async ({ rebalance, expected, moves }) => {
     for (const process of all.slice(0, 2)) lead(process, 30, { rebalance })
-    await sim.run(1_000)
+    await sim.run(4_000)
     lead(all[2]!, 30, { rebalance })
     await sim.run(5_000)
     const interrupted = grants.filter(({ signal }) => signal.aborted)
