@@ -14,10 +14,10 @@ it('limits.md lists the actual limits of replicated maps', () => {
     'one value': `${count(valueBytes)} bytes as MessagePack`,
     'keys of all maps': count(keys),
     '`maps`': `\`mapBytes\` | ${mebibytes(bytes)}`,
-    '`mapNames`, `queues`, `rateLimiters`': `${count(maps)} each`,
+    '`mapNames`': count(maps),
     '`ephemeral` keys per process': count(keysOfProcess),
     expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
-    'history for watchers': `${mebibytes(HISTORY_BYTES)}, or an eighth of \`limits.memoryBytes\` if that is less, split evenly among maps`,
+    'history for watchers': `${mebibytes(HISTORY_BYTES)}, at most an eighth of \`memoryBytes\`, split evenly among maps`,
   }
   for (const [what, bound] of Object.entries(expected)) expect(page).toContain(`\n| ${what} | ${bound} |`)
 })

@@ -87,3 +87,23 @@ it.each(['cache', 'session store'])('clear of a %s also removes an earlier burst
   expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
   expect(map.size).toBe(0)
 })
+
+it.each(['data', 'cache'])(
+  "a write and a cache's change of the same key keep their order during a burst to the map '%s'",
+  async (name) => {
+    const map = own.cluster.map('cache')
+    const cache = keyvStore(map)
+    await sim.settled(own.cluster.write((writes) => writes.map('cache').set('warm', 0)))
+    const burst = Array.from({ length: 20 }, (_, at) => own.cluster.map(name).set(`${at}`, LARGE))
+    const calls = [
+      cache.set('written last', 'older'),
+      own.cluster.write((writes) => {
+        writes.map('cache').set('written last', 'newer')
+        writes.map('cache').set('written first', 'older')
+      }),
+      cache.set('written first', 'newer'),
+    ]
+    await sim.settled(Promise.all([...burst, ...calls]))
+    expect([map.get('written last'), map.get('written first')]).toEqual(['newer', 'newer'])
+  },
+)

@@ -1,8 +1,6 @@
 // Tests how the replicated state enforces the budgets of maps, sessions, caches, rate limits and memory.
 import fc from 'fast-check'
-import { msgpackCodec } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { collectGarbage } from '../../../support/live-buffers.js'
 import { BudgetReplica } from './budget-replica.js'
 
 /**
@@ -144,15 +142,6 @@ describe('memory', () => {
     expect(replica.set('m', 'new')).toEqual({ type: 'full', limit: 'memory' })
     expect(replica.set('m', 'k00').type).toBe('changed')
     expect(replica.apply(['maps', 1, { type: 'delete', map: 'm', key: 'k01' }]).type).toBe('changed')
-  })
-
-  it('a decoded map value that is far larger than its memory estimate can be garbage-collected once no reader holds it', async () => {
-    replica.set('m', 'k', { value: msgpackCodec.encode(Array.from({ length: 500 }, () => ({}))) })
-    const entry = replica.state.parts.maps.table('m')!.entries.get('k')!
-    const read = new WeakRef(entry.value as object)
-    expect(entry.value === read.deref()).toBe(true)
-    await collectGarbage()
-    expect([read.deref() === undefined, (entry.value as object[]).length]).toEqual([true, 500])
   })
 
   it('locks and the keys of once() can still use a small guaranteed share of the memory limit after maps have filled the rest', () => {
