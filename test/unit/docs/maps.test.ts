@@ -14,7 +14,7 @@ it('limits.md lists the actual limits of replicated maps', () => {
     'one value': `${count(valueBytes)} bytes as MessagePack`,
     'keys of all maps': count(keys),
     '`maps`': `\`mapBytes\` | ${mebibytes(bytes)}`,
-    '`mapNames`': count(maps),
+    '`mapNames`': `${count(maps)}; 16 more for login sessions`,
     '`ephemeral` keys per process': count(keysOfProcess),
     expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
     'history for watchers': `${mebibytes(HISTORY_BYTES)}, at most an eighth of \`memoryBytes\`, split evenly among maps`,
