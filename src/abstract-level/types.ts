@@ -1,6 +1,7 @@
 // The public types of helios-raft/abstract-level.
 import type {
   AbstractBatchOperation,
+  AbstractDatabaseHooks,
   AbstractDatabaseOptions,
   AbstractPutOptions,
   AbstractSnapshot,
@@ -179,6 +180,9 @@ export type ReplicatedSublevel<Parent, K = string, V = string> = SublevelMethods
 
 /** What a `ReplicatedSublevel` adds to abstract-level's sublevel. Writes run the sublevel's hooks and events. */
 export interface SublevelMethods<K, V> {
+  /** abstract-level's hooks. Redeclared so that the sublevel is assignable to `AbstractLevel`. */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter is invariant
+  hooks: AbstractDatabaseHooks<any>
   /** abstract-level's `put`, with the additional options `ifUnchanged` and `ttlMs`. */
   put(key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition & ExpiryOptions): Promise<void>
   /** Like `ReplicatedLevel.update`, for a key of this sublevel. */
