@@ -17,6 +17,11 @@ export interface Support {
   readonly boot: number
   /** The storage limits that the process requests, where they differ from `DEFAULT_LIMITS`. */
   readonly limits?: Partial<StateLimits> | undefined
+  /**
+   * The state version that was requested although the budgets had no space for `versionRequest`. Every process repeats
+   * it until it is in force, so that it outlives the requester. Only releases with version 5 read it.
+   */
+  readonly requests?: number | undefined
 }
 
 export interface Announcement extends Support {
@@ -40,6 +45,8 @@ export const MAX_ANNOUNCEMENTS = 1_024
 const UNANNOUNCED = { id: '', parts: {}, boot: 0, index: 0 }
 
 export class Announcements {
+  /** The highest `requests` so far; 0 if there was none. */
+  requestedVersion = 0
   readonly #byId = new BoundedMap<string, Announcement>(MAX_ANNOUNCEMENTS)
   /**
    * The time of the last heartbeat (on the replicated clock) of each process that sends no announcements, by id. Not
@@ -79,6 +86,7 @@ export class Announcements {
   record(id: string, support: Support | undefined, index: number): void {
     if (support === undefined) this.#byId.delete(id)
     else this.#byId.set(id, { ...support, id, index })
+    this.requestedVersion = Math.max(this.requestedVersion, support?.requests ?? 0)
   }
 
   /** Records the time of the `hello` or `beat` that was just passed to `record`. */
@@ -104,6 +112,7 @@ export class Announcements {
   }
 
   clear(): void {
+    this.requestedVersion = 0
     this.#byId.clear()
     this.#unannounced.clear()
     this.#unannouncedAt = null
@@ -117,6 +126,7 @@ export class Announcements {
   load(saved: readonly Announcement[]): void {
     for (const each of saved)
       if (each.id !== UNANNOUNCED.id) this.#byId.set(each.id, { ...each, heardAt: each.heardAt ?? 0 })
+    this.requestedVersion = Math.max(0, ...saved.map(({ requests = 0 }) => requests))
     // Trust the placeholder's time only if every announcement has `heardAt`. An older release copies the placeholder
     // into its snapshots without updating the time, and the announcements that such a release records lack `heardAt`.
     if (saved.every(({ heardAt }) => heardAt !== undefined))

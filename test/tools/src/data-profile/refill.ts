@@ -17,7 +17,7 @@ const WITHIN_MS = 120_000
 /** The budgets that must be empty. Done jobs aren't listed, because they are evicted whenever space is needed. */
 // biome-ignore format: a list
 const EMPTIED: readonly BudgetName[] = ['sessions', 'cache', 'legacy', 'mapNames', 'rateLimits', 'rateLimiters', 'jobs', 'bullmqJobs']
-/** The share of `mapBytes` that is filled again. The rest is for the keys, and for a request for a state version. */
+/** The share of `mapBytes` that is filled again. The rest is for the keys. */
 const FILLED_RATIO = 0.8
 /** More memory than the new maps and `once` keys take, in bytes. */
 const REFILL_BYTES = 12_000
@@ -52,7 +52,7 @@ async function refill(member: DataMember): Promise<void> {
   // Under a tiny limit, the queues that still have workers and the requests for state versions can leave too little memory.
   const { parts, limits } = engine.state
   const requests = parts.orders.save().filter(({ key }) => isInternalName(key)).length
-  const isEmpty = usage.maps.items <= 1 && usage.once.items === requests
+  const isEmpty = usage.maps.items === 0 && usage.once.items === requests
   if (isEmpty && usage.memory.bytes + REFILL_BYTES > limits.memoryBytes) return
   const value = 'x'.repeat((Math.min(limits.mapBytes, 2_048) * FILLED_RATIO) / MAP_NAMES)
   await Promise.all(Array.from({ length: MAP_NAMES }, (_, at) => cluster.map(`new ${at}`).set('k', value)))

@@ -3,8 +3,6 @@ import type { StateMachine, StateMachineParts } from 'helios-raft'
 import { type Cluster, keyvStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
-import { EXCLUDED_MAP } from '../../../../src/cluster/state/excluded.js'
-import { Maps } from '../../../../src/cluster/state/maps/maps.js'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
 import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { ClientSession } from '../../../../src/node/sessions/session.js'
@@ -177,25 +175,19 @@ describe('while the newest version is held back', () => {
     expect(logged(NOT_ENFORCED)).toHaveLength(1)
   })
 
-  it('a cluster whose once keys are full still upgrades to the newest state version', async () => {
+  it('a cluster with no space for a request still upgrades to the newest state version', async () => {
     startBelowNewestVersion()
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
     onTestFinished(() => full.mockRestore())
     await sim.openAll(IDS, () => LIMITS)
-    await sim.run(ALIVE_MS)
-    expect(versions()).toEqual([stateOf(sim.of('a')).version])
+    await sim.run(2 * ALIVE_MS)
+    expect(versions()).toEqual([NEWEST_VERSION])
   })
 
-  it("a cluster that can't request a state version upgrade because its once keys and maps are full keeps accepting writes, and upgrades when a key is freed", async () => {
-    startBelowNewestVersion()
+  it("a cluster that can't request state version 4 because cluster.once has no free key keeps accepting writes, and upgrades when a key is freed", async () => {
+    poseAsOlderRelease(['c'], 4)
     const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
-    const { apply } = Maps.prototype
-    const fullMaps = vi.spyOn(Maps.prototype, 'apply').mockImplementation(function (this: Maps, command, ...rest) {
-      return command.map === EXCLUDED_MAP ? { type: 'full', limit: 'maps' } : apply.call(this, command, ...rest)
-    })
-    onTestFinished(() => {
-      for (const spy of [full, fullMaps]) spy.mockRestore()
-    })
+    onTestFinished(() => full.mockRestore())
     await sim.openAll(IDS, () => LIMITS)
     expect(await firstWriteMs(sim.of('a'))).toBeLessThan(500)
     await expect(sim.settled(sim.of('a').queue('q').add(1))).rejects.toThrow('takes one key of cluster.once')
@@ -203,7 +195,7 @@ describe('while the newest version is held back', () => {
     expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
     full.mockRestore()
     await sim.run(2 * ALIVE_MS)
-    expect(versions()).toEqual([NEWEST_VERSION])
+    expect(versions()).toEqual([4])
   })
 
   it("the application's state machine is upgraded even while an older member blocks the upgrade of the cluster's own state", async () => {
