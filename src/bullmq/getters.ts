@@ -249,6 +249,9 @@ export class Getters extends Connection {
   async #read<T>(read: (table: BullTable) => T): Promise<T> {
     if (!this.link.isReady) await this.link.ready()
     await this.link.nextTurn()
+    // A large flow is applied over several turns, and must not be seen in part.
+    const { state } = this.link.engine
+    while (state.applying !== null) await state.applying
     return read(this.table)
   }
 

@@ -16,6 +16,7 @@ import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
 import { type MembershipOptions, Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { announceVersions } from './engine/announce-versions.js'
+import { withSlicedApply } from './engine/sliced-apply.js'
 import { AnnouncedKnowledge } from './engine/version-knowledge.js'
 import { restartingIds } from './engine/version-support.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
@@ -89,11 +90,11 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
     ...(await predecessor.retryWhileBusy(() => membershipOptionsOf(resolved))),
   }
   const membership = disk?.adjustMembership(usual) ?? usual
+  const { clock = systemClock, maxClockDriftRatio } = given
   const state = new ClusterState()
-  const machine = combine({ ...states, [PART]: state })
+  const machine = combine({ ...states, [PART]: withSlicedApply(state, clock) })
   const wasRestored = watchRestore(machine)
   const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
-  const { clock = systemClock, maxClockDriftRatio } = given
   const engine = new Engine({ node, clock, logger, state, aliveMs, maxClockDriftRatio, wrap })
   const knowledge = new AnnouncedKnowledge(engine, machine.parts)
   versionKnowledge.set(machine, knowledge)

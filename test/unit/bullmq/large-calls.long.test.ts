@@ -2,6 +2,7 @@
 import { FlowProducer } from 'bullmq'
 import { describe, expect, it, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
+import { TimeSlices } from '../../../src/node/platform/time-slices.js'
 import { a, b, factoryOf, OPTIONS, produceIn, queue, queueIn, sim, useCluster, work } from './bullmq-cluster.js'
 
 useCluster()
@@ -12,6 +13,32 @@ const addFlow = (children: ReturnType<typeof childrenOf>, process = a) =>
   new FlowProducer(OPTIONS, factoryOf(process)).add({ name: 'whole', queueName: 'mails', children })
 const stagedIn = ({ state }: typeof a) => state.parts.maps.table('')?.entries.size ?? 0
 const jobsIn = ({ state }: typeof a) => state.parts.bullmq.store.held.jobs
+
+it.each([
+  ['in one command', 1],
+  ['that is uploaded', 40_000],
+])('a BullMQ flow %s is added and removed over several turns, and no getter sees a part of it', async (_, length) => {
+  const parts = queueIn(b, 'parts')
+  await sim.settled(parts.count())
+  const reads: Promise<number>[] = []
+  const held = new Set<number>()
+  vi.spyOn(TimeSlices.prototype, 'isOver').mockImplementation(() => {
+    if (b.state.applying !== null) {
+      held.add(jobsIn(b))
+      reads.push(parts.count())
+    }
+    return true
+  })
+  const { job } = await sim.settled(addFlow(childrenOf(30, 'x'.repeat(length))))
+  await sim.run(200)
+  const whileAdding = [held.has(15), new Set(await sim.settled(Promise.all(reads.splice(0))))]
+  held.clear()
+  await sim.settled(job.remove())
+  await sim.run(200)
+  expect(whileAdding).toEqual([true, new Set([30])])
+  expect([held.has(15), new Set(await sim.settled(Promise.all(reads)))]).toEqual([true, new Set([0])])
+  expect(b.state.digest()).toBe(a.state.digest())
+})
 
 describe('a flow above limits.commandBytes', () => {
   it('a BullMQ flow larger than limits.commandBytes is added atomically, and its parent runs after every child', async () => {

@@ -4,6 +4,7 @@ import { MemorySnapshotStore, RaftNode, type Transport, type TransportLocal } fr
 import { announceVersions } from '../../../src/cluster/engine/announce-versions.js'
 import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.js'
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
+import { withSlicedApply } from '../../../src/cluster/engine/sliced-apply.js'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import type { Clock } from '../../../src/interfaces/clock.js'
 import { TestClock, memberOptions, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
@@ -112,7 +113,13 @@ export class EngineCluster {
     this.#stores.set(id, logStore)
     this.heal({ id })
     const node = new RaftNode({
-      ...{ ...options, logStore, stateMachine: state, logger: QUIET, maxVersion: this.maxVersion },
+      ...{
+        ...options,
+        logStore,
+        stateMachine: withSlicedApply(state, this.clock),
+        logger: QUIET,
+        maxVersion: this.maxVersion,
+      },
       snapshotStore: new MemorySnapshotStore(),
       transport: this.#transport(id),
     }) as unknown as RaftNode

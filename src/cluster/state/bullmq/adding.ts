@@ -1,5 +1,6 @@
 // Adds jobs: a single job, a batch, or a flow across several queues. A job whose id already exists isn't added again,
 // but may gain a parent.
+import type { Steps } from '../steps.js'
 import { admit, type Growth, limitOfResult } from './capacity.js'
 import type { AddedId, BullLimit, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
@@ -14,8 +15,8 @@ import type { Store } from './store.js'
 /** The longest possible generated id, used to estimate a job's size. */
 const LONGEST_ID = String(Number.MAX_SAFE_INTEGER)
 
-export function add(store: Store, jobs: readonly NewJob[]): readonly AddedId[] | Refused {
-  const refused = limitOf(store, jobs)
+export function* add(store: Store, jobs: readonly NewJob[]): Steps<readonly AddedId[] | Refused> {
+  const refused = yield* limitOf(store, jobs)
   if (refused !== null) return { refused }
   /**
    * Parents that gained an already completed child. They are woken only after the whole batch, because more children
@@ -24,7 +25,11 @@ export function add(store: Store, jobs: readonly NewJob[]): readonly AddedId[] |
   const parents: JobName[] = []
   /** Consecutive new children of one parent, which doesn't list them yet. */
   const siblings: BullJob[] = []
-  const ids = jobs.map((job) => addOne(store, job, { parents, siblings }))
+  const ids: (string | Refused)[] = []
+  for (const job of jobs) {
+    ids.push(addOne(store, job, { parents, siblings }))
+    yield
+  }
   listUnprocessed(store, siblings)
   const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))
   for (const parent of parents) if (!lacking.has(keyOf(parent))) wakeIfFree(store, parent)
@@ -35,7 +40,7 @@ function isLost(id: string | Refused | undefined): boolean {
   return typeof id !== 'string'
 }
 
-function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
+function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null> {
   const growths = new Map<string, Required<Growth>>()
   for (const given of jobs) {
     const { queue } = given
@@ -48,6 +53,7 @@ function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
       heapOfJob(job) + 2 * link + (key === 0 ? 0 : HEAP.key + 2 * key) + (given.hasChildren ? HEAP.family : 0)
     const size = sizeOf(job) + link + key
     growths.set(queue, { queue, jobs: before.jobs + 1, size: before.size + size, heap: before.heap + heap })
+    yield
   }
   if (!makeSpaceForQueues(store, [...growths.keys()])) return 'queues'
   return admit(store, ...growths.values())

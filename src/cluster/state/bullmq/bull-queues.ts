@@ -3,6 +3,7 @@
 import type { BudgetUsage, StateLimits } from '../budgets.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
+import { finish, type Steps } from '../steps.js'
 import { add } from './adding.js'
 import { evictFinished } from './capacity.js'
 import { changeJob, limit, pause, reviveAll, setMeta } from './changes.js'
@@ -21,6 +22,14 @@ import { BullTable } from './table.js'
 
 /** The commands that may create a queue. `add` does its own check, because it may name several. */
 const QUEUE_CREATING_COMMANDS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
+
+/** The commands that take one step for each job of a flow. */
+const FLOW_COMMANDS = ['add', 'addStaged', 'remove', 'prune'] as const
+export type FlowCommand = Extract<BullCommand, { readonly type: (typeof FLOW_COMMANDS)[number] }>
+
+export function isFlowCommand(command: BullCommand): command is FlowCommand {
+  return (FLOW_COMMANDS as readonly string[]).includes(command.type)
+}
 
 type TakeStaged = (keys: readonly string[]) => readonly NewJob[] | null
 
@@ -64,18 +73,20 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   }
 
   apply(command: BullCommand, process: Incarnation, context: PartContext): BullAnswer {
+    if (isFlowCommand(command)) return finish(this.stepsOf(command, process, context))
+    const end = this.#begin(command, process, context)
+    return end(this.#outcomeOf(command, process))
+  }
+
+  *stepsOf(command: FlowCommand, process: Incarnation, context: PartContext): Steps<BullAnswer> {
     const { store } = this
-    store.begin(context)
-    store.now = command.now
-    const heapBefore = store.heapBytes
-    const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
-    if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers'))
-      store.losses.add(command.queue, 'writes', outcome.refused)
-    // Allow enough evictions to free as much memory as the command added, even if the completed jobs are very small.
-    const added = Math.max(0, store.heapBytes - heapBefore)
-    if (store.hasBudgets) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
-    this.#settle(process)
-    return { type: 'bullmq', outcome }
+    const end = this.#begin(command, process, context)
+    if (command.type === 'add' || command.type === 'addStaged') {
+      const jobs = command.type === 'add' ? command.jobs : this.#takeStaged(command.keys)
+      return end(jobs === null ? { refused: 'noJob' } : yield* add(store, jobs))
+    }
+    const job = store.touch(command.queue).jobs.get(command.id)
+    return end(yield* command.type === 'remove' ? remove(store, job, command.withChildren) : prune(store, job))
   }
 
   processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void {
@@ -113,12 +124,25 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     this.#loading = loadRecord(this.store, this.#loading, record as BullRecord)
   }
 
-  #outcomeOf(command: Exclude<BullCommand, { readonly type: 'add' }>, process: Incarnation): Outcome {
+  /** Returns the function that ends the command. */
+  #begin({ now, queue }: BullCommand, process: Incarnation, context: PartContext): (outcome: Outcome) => BullAnswer {
     const { store } = this
-    if (command.type === 'addStaged') {
-      const jobs = this.#takeStaged(command.keys)
-      return jobs === null ? { refused: 'noJob' } : add(store, jobs)
+    store.begin(context)
+    store.now = now
+    const heapBefore = store.heapBytes
+    return (outcome) => {
+      if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers'))
+        store.losses.add(queue, 'writes', outcome.refused)
+      // Allow enough evictions to free as much memory as the command added, even if the completed jobs are very small.
+      const added = Math.max(0, store.heapBytes - heapBefore)
+      if (store.hasBudgets) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
+      this.#settle(process)
+      return { type: 'bullmq', outcome }
     }
+  }
+
+  #outcomeOf(command: Exclude<BullCommand, FlowCommand>, process: Incarnation): Outcome {
+    const { store } = this
     if (QUEUE_CREATING_COMMANDS.includes(command.type) && !makeSpaceForQueues(store, [command.queue]))
       return { refused: 'queues' }
     const table = store.touch(command.queue)
@@ -148,10 +172,6 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
       case 'prioritize':
       case 'revive':
         return changeJob(store, table.jobs.get(command.id), command)
-      case 'remove':
-        return remove(store, table.jobs.get(command.id), command.withChildren)
-      case 'prune':
-        return prune(store, table.jobs.get(command.id))
       case 'detach':
         return detachFromParent(store, table.jobs.get(command.id))
       default:

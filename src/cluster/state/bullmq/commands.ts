@@ -160,7 +160,8 @@ export type BullRequest =
   | { readonly type: 'reviveAll'; readonly stage: EndStage | 'delayed'; readonly until: number }
   | { readonly type: 'remove'; readonly id: string; readonly withChildren: boolean }
   /** `prune` removes the job's unprocessed children; `detach` removes the job from its parent. */
-  | { readonly type: 'prune' | 'detach'; readonly id: string }
+  | { readonly type: 'prune'; readonly id: string }
+  | { readonly type: 'detach'; readonly id: string }
   /**
    * Removes the listed jobs. A job is kept if it has moved since the caller selected it, that is, if its position no
    * longer matches `places`.

@@ -1,5 +1,6 @@
 // Removes a job with its descendants, a batch of jobs, or a whole queue. Flows are traversed iteratively, because the
 // depth at which the stack overflows differs between nodes.
+import type { Steps } from '../steps.js'
 import { type Asked, type Outcome, STAGES } from './commands.js'
 import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
@@ -9,19 +10,19 @@ import { pushWaiting } from './moves.js'
 import type { Store } from './store.js'
 import { type BullTable, type Kind, KINDS, NEW_HEAD } from './table.js'
 
-export function remove(store: Store, job: BullJob | undefined, withChildren: boolean): Outcome {
+export function* remove(store: Store, job: BullJob | undefined, withChildren: boolean): Steps<Outcome> {
   if (job === undefined) return 1
   if (store.touch(job.queue).isScheduled(job)) return { refused: 'ofScheduler' }
   if (treeOf(store, job, withChildren ? ['unprocessed'] : []).some(isLocked)) return 0
-  removeTree(store, treeOf(store, job, withChildren ? KINDS : []))
+  yield* removeTree(store, treeOf(store, job, withChildren ? KINDS : []))
   return 1
 }
 
 /** Removes a job's unprocessed descendants, except running or failed jobs and their subtrees. */
-export function prune(store: Store, job: BullJob | undefined): number {
+export function* prune(store: Store, job: BullJob | undefined): Steps<number> {
   if (job === undefined) return 0
   const tree = treeOf(store, job, ['unprocessed'], (child) => !isLocked(child) && child.stage !== 'failed').slice(1)
-  removeTree(store, tree)
+  yield* removeTree(store, tree)
   return tree.length
 }
 
@@ -132,12 +133,13 @@ function treeOf(
 }
 
 /** Removes the jobs of a tree, children first. */
-function removeTree(store: Store, tree: readonly BullJob[]): void {
+function* removeTree(store: Store, tree: readonly BullJob[]): Steps<void> {
   for (const name of tree.toReversed()) {
     const job = store.job(name)
     if (job === undefined) continue
     freeKey(store, job)
     removeFinished(store, job)
     store.emitOf(job, 'removed', 'prev', job.stage)
+    yield
   }
 }
