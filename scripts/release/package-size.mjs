@@ -5,19 +5,19 @@ import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 4_500_000
+const PACKED_MAX = 4_600_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 925_000,
-  './core': 158_000,
+  '.': 930_000,
+  './core': 159_000,
   './level': 162_000,
   './wal': 159_000,
   './files': 49_000,
   './tcp': 158_000,
   './prometheus': 33_000,
-  './cluster': 1_640_000,
+  './cluster': 1_695_000,
   './abstract-level': 305_000,
-  './bullmq': 512_000,
+  './bullmq': 570_000,
   './status-page': 112_000,
   './opentelemetry': 12_000,
   './testing': 2_590_000,

@@ -2,7 +2,7 @@
 // and the number of voters that differ, which decides whether joint consensus is needed. `membership.ts` decides when
 // to take each step.
 import { configurationProblem } from './configuration.js'
-import { OVERFLOW_KEY } from './member-tags.js'
+import { OVERFLOW_KEY } from './tag-values.js'
 import type { Configuration, LogIndex, Member, NodeId } from './types.js'
 
 /**

@@ -2,7 +2,7 @@
 // would delay every member's heartbeats at once, and cause an election.
 import type { Clock } from '../../interfaces/clock.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore, isThenable } from '../../node/platform/promises.js'
 import { TimeSlices } from '../../node/platform/time-slices.js'
 import type { ClusterAnswer, ClusterCommand, ClusterState } from '../state/cluster-state.js'
 import type { Steps } from '../state/steps.js'
@@ -20,8 +20,8 @@ export function withSlicedApply(state: ClusterState, clock: Clock): StateMachine
     const steps = state.stepsOf(command, entry)
     if (steps === null) return apply(command, entry)
     const answer = run(steps, new TimeSlices(clock))
-    if (!(answer instanceof Promise)) return answer
-    const applied = answer.finally(() => (state.applying = null))
+    if (!isThenable(answer)) return answer
+    const applied = Promise.resolve(answer).finally(() => (state.applying = null))
     state.applying = applied.then(ignore, ignore)
     return applied
   }

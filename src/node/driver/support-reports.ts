@@ -9,7 +9,8 @@ import type { Message } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
 import type { Channels } from '../channels/channels.js'
-import { changedListTags, hasOverflowed, LIST_TAGS, type Lists } from '../options/member-tags.js'
+import { changedListTags } from '../options/list-tags.js'
+import { hasOverflowed, LIST_TAGS, type Lists } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { StateVersionStatus } from '../reporting/version-status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -142,7 +143,8 @@ export class SupportReports {
       }
     } else if (state.role !== 'leader') {
       const isNewer = version > stateVersionOf(configuration)
-      if (isNewer || this.#changedTags(configuration, options.id, lists).length > 0) this.#runtime.send(leaderId, report)
+      if (isNewer || this.#changedTags(configuration, options.id, lists).length > 0)
+        this.#runtime.send(leaderId, report)
     }
   }
 

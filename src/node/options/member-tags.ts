@@ -1,10 +1,9 @@
 // Member tags: the properties that a process declares in its member metadata, where every leader can read them even
 // while the process is down. A member without tags runs an older release or was added by hand, so autopilot never
 // promotes or removes it.
-import { findMember } from '../../core/configuration.js'
-import { OVERFLOW_KEY, OVERFLOWED, tagValue, withMemberTag } from '../../core/member-tags.js'
 import type { SupportReport } from '../../core/messages.js'
-import type { Configuration, Member, MemberTag, NodeId } from '../../core/types.js'
+import { OVERFLOW_KEY, OVERFLOWED, tagValue } from '../../core/tag-values.js'
+import type { Member } from '../../core/types.js'
 
 export interface MemberTags {
   /** Whether the member may become a voter. A `diskless` member never votes, and never returns after it exits. */
@@ -84,26 +83,6 @@ export function withoutTags(member: Member): Readonly<Record<string, string>> {
   const tags = [...Object.values(LIST_TAGS), ...(tagsOf(member) === null ? [] : NAMES.map((name) => `helios.${name}`))]
   if (hasOverflowed(member)) tags.push(OVERFLOW_KEY)
   return Object.fromEntries(Object.entries(member.metadata ?? {}).filter(([name]) => !tags.includes(name)))
-}
-
-/**
- * Returns the tags that must change for the configuration to record a member's lists. If there is no space for the list
- * of its states without commands, the overflow tag says that it has some.
- */
-export function changedListTags(
-  configuration: Configuration,
-  { id, withoutCommands = '', parts = '' }: Partial<Lists> & { readonly id: NodeId },
-  entryBytes: number | undefined,
-): readonly MemberTag[] {
-  const listed = { id, key: LIST_TAGS.withoutCommands, value: withoutCommands }
-  const fits = withMemberTag(configuration, listed, entryBytes) !== null
-  const tags = [
-    fits ? listed : { ...listed, value: '' },
-    { id, key: OVERFLOW_KEY, value: fits ? '' : OVERFLOWED },
-    { id, key: LIST_TAGS.parts, value: parts },
-  ]
-  const member = findMember(configuration, id)
-  return tags.filter(({ key, value }) => value !== tagValue(member, key))
 }
 
 export function hasOverflowed(member: Member | null): boolean {
