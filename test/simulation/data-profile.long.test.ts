@@ -3,6 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the data profile', () => {
+  it('a cluster whose memory is full under state version 4 reaches the newest version', async () => {
+    expect(await runSeed(216n, { profile: 'data' })).toMatchObject({ violation: null })
+  })
+
   // Each search starts at a seed that is known to find the bug.
   it.each([
     ['failed-jobs-evicted', 'job-accounted-for', 9n],
@@ -20,7 +24,7 @@ describe('the data profile', () => {
     ['once-keys-never-freed', 'liveness', 7n],
     ['map-versions-restart', 'version-increases', 7n],
     ['cron-without-reserve', 'no-starvation', 7n],
-    ['queue-without-reserve', 'no-starvation', 56n],
+    ['queue-without-reserve', 'no-starvation', 109n],
   ] as const)(
     'the simulation of queues and budgets detects the injected bug %s with the check %s',
     async (bug, due, firstSeed) => {

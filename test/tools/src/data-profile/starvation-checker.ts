@@ -1,6 +1,7 @@
 // Checks each write that is refused because a storage budget is full. From state version 4 on, the space used by
 // sessions, caches and rate limits must not cause such a refusal, and one full queue must not block another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
+import { QUEUE_RESERVE } from '../../../../dist/cluster/state/queues/limits.js'
 import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
 import type { MapCommand } from '../../../../dist/cluster/state/maps/commands.js'
@@ -76,7 +77,11 @@ export class StarvationChecker {
 
   #expectNotShutOut(entry: AppliedEntry, kind: 'jobs' | 'bullmqJobs', queue: string): void {
     const held = heldJobsOf(entry.state, kind)
-    if (held.has(queue) || held.size > 1) return
+    const [own, limit] = [held.get(queue) ?? 0, entry.state.limits.jobs]
+    const isReserveUnused = [...held.values()].reduce((sum, count) => sum + count, 0) <= limit
+    if (kind === 'jobs' && isReserveUnused && own + 1 <= limit * QUEUE_RESERVE)
+      this.#fail(entry, `${queue} is refused a job, although it has only ${own} and the reserve is unused`)
+    if (own > 0 || held.size > 1) return
     this.#fail(entry, `the first job of ${queue} is refused, because ${[...held.keys()].join()} is full`)
   }
 
