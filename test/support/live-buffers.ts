@@ -19,7 +19,7 @@ export function collectGarbageNow(): void {
   gc()
 }
 
-export async function collectGarbage(): Promise<void> {
+async function collectGarbage(): Promise<void> {
   // A weak reference keeps its target alive until the end of the event loop turn in which it was created or read.
   await nextTurn()
   collectGarbageNow()
