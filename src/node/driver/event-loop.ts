@@ -19,6 +19,9 @@ import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 /** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
 
+/** Schedules microtasks more cheaply than queueMicrotask, which creates an async resource for each callback. */
+const SOON = Promise.resolve()
+
 /** The driver's per-turn callbacks. If either throws, the node fails. */
 interface Turns {
   /** Carries out what the core requested in an `Output`, such as writing to the log and sending messages. */
@@ -62,6 +65,9 @@ export class EventLoop implements Component {
   #isRunning = false
   #isInTurn = false
   #isDraining = false
+  /** Whether this turn has passed messages to the transport, or entries to the log store. */
+  #hasStartedIo = false
+  #isEndDue = false
 
   constructor(runtime: NodeRuntime, context: EventLoopContext) {
     this.#runtime = runtime
@@ -122,17 +128,34 @@ export class EventLoop implements Component {
   /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
   readonly #turn = (): void => {
     this.#hasTurn = false
+    // A test's clock may run the next turn before any microtask.
+    this.#endTurn()
     if (!this.#isRunning || this.#isInTurn) return
     this.#isInTurn = true
+    this.#isDraining = true
+    this.#hasStartedIo = false
     try {
-      this.#isDraining = true
       this.#drain()
-      this.#isDraining = false
+    } catch (error) {
+      this.#runtime.fail(invariantError(error))
+    }
+    this.#isEndDue = true
+    // The transport and the log stores make their system calls within two microtasks. Apply after those, so that the
+    // disk and the other members work meanwhile.
+    const { state, appliedIndex } = this.#runtime
+    if (this.#hasStartedIo && state.commitIndex > appliedIndex) void SOON.then().then(this.#endTurn)
+    else this.#endTurn()
+  }
+
+  readonly #endTurn = (): void => {
+    if (!this.#isEndDue) return
+    this.#isEndDue = false
+    this.#isDraining = false
+    try {
       if (this.#isRunning) this.#context.turns.afterTurn()
     } catch (error) {
       this.#runtime.fail(invariantError(error))
     } finally {
-      this.#isDraining = false
       this.#isInTurn = false
     }
   }
@@ -255,6 +278,7 @@ export class EventLoop implements Component {
     const { core, observer } = this.#context
     observer.observeHandOut?.(core.state)
     this.#unaccountedBytes = 0
+    if (output.append !== undefined || output.messages.length > 0) this.#hasStartedIo = true
     if (!isEmpty && this.#isRunning) this.#context.turns.processOutput(output)
   }
 }

@@ -147,6 +147,7 @@ describe('snapshots that block the event loop', () => {
     const { leader } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     await write(leader, 60)
+    await cluster.runUntil(() => takenBy(leader).length === 2)
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
