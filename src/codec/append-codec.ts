@@ -4,7 +4,7 @@
 // error. Browser-compatible.
 import type { AppendEntries, AppendEntriesResponse } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
-import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry } from './entries-field.js'
+import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry, putEntryHeader } from './entries-field.js'
 import { float64At, integerAt, isCount, putInteger, putUint32, uint32At } from './integers.js'
 
 /** Returns a buffer of `size` bytes. It may be uninitialized, because the caller overwrites all of it. */
@@ -16,6 +16,8 @@ const RESPONSE_HEAD = 0x0106_0000
 const COUNT_OFFSET = 48
 const ENTRIES_OFFSET = 52
 const RESPONSE_BYTES = 49
+/** The average payload from which two more pieces per entry cost less than a copy. */
+const MIN_SCATTERED_BYTES = 4096
 const OUTCOMES = ['success', 'mismatch', 'busy'] as const
 
 /** Encodes an AppendEntries. Returns null unless its entries are contiguous and none is a configuration entry. */
@@ -28,17 +30,45 @@ export function encodeAppend(
   const payloadBytes = payloadBytesOf(message)
   if (payloadBytes === -1 || entries.length > MAX_ENTRIES_PER_MESSAGE) return null
   const bytes = allocate(prefixBytes + ENTRIES_OFFSET + entries.length * entryOverheadBytes + payloadBytes)
-  putUint32(bytes, prefixBytes, APPEND_HEAD)
-  putUint32(bytes, prefixBytes + 4, 0)
-  putInteger(bytes, prefixBytes + 8, message.term)
-  putInteger(bytes, prefixBytes + 16, message.addedAt)
-  putInteger(bytes, prefixBytes + 24, message.prevLogIndex)
-  putInteger(bytes, prefixBytes + 32, message.prevLogTerm)
-  putInteger(bytes, prefixBytes + 40, message.leaderCommit)
-  putUint32(bytes, prefixBytes + COUNT_OFFSET, entries.length)
-  let at = prefixBytes + ENTRIES_OFFSET
+  let at = putHead(bytes, prefixBytes, message)
   for (const entry of entries) at = putEntry(bytes, at, entry)
   return bytes
+}
+
+/**
+ * Like `encodeAppend`, but returns pieces that include the entries' own payloads, without a copy. The first piece has
+ * the prefix. Also returns null if the payloads are so small that copying them is cheaper.
+ */
+export function scatterAppend(message: AppendEntries, prefixBytes: number, allocate: Allocate): Uint8Array[] | null {
+  const { entries } = message
+  let payloadBytes = 0
+  for (const { data } of entries) payloadBytes += data.length
+  if (payloadBytes <= MIN_SCATTERED_BYTES * entries.length || entries.length > MAX_ENTRIES_PER_MESSAGE) return null
+  if (payloadBytesOf(message) === -1 || message.prevTermTimestamp !== undefined) return null
+  const headers = allocate(prefixBytes + ENTRIES_OFFSET + entries.length * entryOverheadBytes)
+  const pieces: Uint8Array[] = []
+  let start = 0
+  let end = putHead(headers, prefixBytes, message)
+  for (const entry of entries) {
+    end = putEntryHeader(headers, end, entry)
+    pieces.push(headers.subarray(start, end))
+    if (entry.data.length > 0) pieces.push(entry.data)
+    start = end
+  }
+  return pieces
+}
+
+/** Writes the fields before the entries, and returns the offset after them. */
+function putHead(bytes: Uint8Array, at: number, message: AppendEntries): number {
+  putUint32(bytes, at, APPEND_HEAD)
+  putUint32(bytes, at + 4, 0)
+  putInteger(bytes, at + 8, message.term)
+  putInteger(bytes, at + 16, message.addedAt)
+  putInteger(bytes, at + 24, message.prevLogIndex)
+  putInteger(bytes, at + 32, message.prevLogTerm)
+  putInteger(bytes, at + 40, message.leaderCommit)
+  putUint32(bytes, at + COUNT_OFFSET, message.entries.length)
+  return at + ENTRIES_OFFSET
 }
 
 /**

@@ -53,15 +53,25 @@ export function writeEntry(writer: ByteWriter, entry: LogEntry): void {
 }
 
 /** Like `writeEntry`, for an entry that is already validated. Returns the offset after the entry. */
-export function putEntry(bytes: Uint8Array, at: number, { index, term, timestamp, type, data }: LogEntry): number {
+export function putEntry(bytes: Uint8Array, at: number, entry: LogEntry): number {
+  const start = putEntryHeader(bytes, at, entry)
+  bytes.set(entry.data, start)
+  return start + entry.data.length
+}
+
+/** Like `putEntry`, without the payload. Returns the offset after the header. */
+export function putEntryHeader(
+  bytes: Uint8Array,
+  at: number,
+  { index, term, timestamp, type, data }: LogEntry,
+): number {
   putInteger(bytes, at, index)
   putInteger(bytes, at + 8, term)
   putFloat64(bytes, at + 16, timestamp)
   // Write the type byte and the three reserved bytes together.
   putUint32(bytes, at + 24, type === 'command' ? 0 : ENTRY_TYPES.indexOf(type) << 24)
   putUint32(bytes, at + 28, data.length)
-  bytes.set(data, at + entryOverheadBytes)
-  return at + entryOverheadBytes + data.length
+  return at + entryOverheadBytes
 }
 
 /** Reads the next entry and copies its payload. */

@@ -29,6 +29,7 @@ const FIRST_BODY_BYTES = 128 * 1024
 const BODY_GROWTH = 20
 
 const NOTHING = new Uint8Array(0)
+const NO_PIECES: readonly Uint8Array[] = []
 
 /** Precomputed CRC of the first four header bytes, for each frame kind. */
 const FIRST_CRCS = KINDS.map((_, number) => crc32(Uint8Array.of(MAGIC >>> 8, MAGIC & 0xff, VERSION, number)))
@@ -41,14 +42,18 @@ const NIBBLE_CRCS = Uint32Array.from({ length: 16 }, (_, half) => {
 
 /**
  * Writes the header into the first FRAME_HEADER_BYTES of `frame`, which must already contain the payload after them.
+ * @param rest - further pieces of the payload, none of them empty
  */
-export function sealFrame(kind: FrameKind, frame: Uint8Array<ArrayBuffer>): void {
+export function sealFrame(kind: FrameKind, frame: Uint8Array, rest: readonly Uint8Array[] = NO_PIECES): void {
   const number = KINDS.indexOf(kind)
-  const length = frame.length - FRAME_HEADER_BYTES
-  const payload = new Uint8Array(frame.buffer, frame.byteOffset + FRAME_HEADER_BYTES, length)
+  const first = new Uint8Array(frame.buffer, frame.byteOffset + FRAME_HEADER_BYTES, frame.length - FRAME_HEADER_BYTES)
+  let { length } = first
+  for (const piece of rest) length += piece.length
+  let crc = crc32(first, headerCrc(number, length))
+  for (const piece of rest) crc = crc32(piece, crc)
   putUint32(frame, 0, (MAGIC << 16) | (VERSION << 8) | number)
   putUint32(frame, 4, length)
-  putUint32(frame, CRC_OFFSET, crc32(payload, headerCrc(number, length)))
+  putUint32(frame, CRC_OFFSET, crc)
 }
 
 /** Builds a frame with a copy of `payload`. */
@@ -76,11 +81,12 @@ export class FrameParser {
   readonly #handler: FrameHandler
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   readonly #view = new DataView(this.#header.buffer)
-  readonly #checkedHeader = this.#header.subarray(0, CRC_OFFSET)
   #headerBytes = 0
   /** Buffer for a payload that arrives in several chunks; it grows with the data received. */
   #body = NOTHING
   #bodyBytes = 0
+  /** CRC of the frame so far. It is updated with each chunk, so that a large frame doesn't block the event loop. */
+  #crc = 0
   #isDone = false
 
   constructor(handler: FrameHandler) {
@@ -101,15 +107,15 @@ export class FrameParser {
       }
       const length = this.#view.getUint32(4)
       const available = chunk.byteLength - offset
-      if (this.#bodyBytes === 0 && available >= length) {
-        this.#finish(chunk.subarray(offset, offset + length))
-        offset += length
+      const piece = chunk.subarray(offset, offset + Math.min(length - this.#bodyBytes, available))
+      offset += piece.length
+      this.#crc = crc32(piece, this.#crc)
+      if (piece.length === length) {
+        this.#finish(piece)
         continue
       }
-      const taken = Math.min(length - this.#bodyBytes, available)
-      this.#collect(chunk.subarray(offset, offset + taken), length)
-      offset += taken
-      if (taken === chunk.byteLength) this.#handler.onCopied?.(chunk)
+      this.#collect(piece, length)
+      if (piece.length === chunk.byteLength) this.#handler.onCopied?.(chunk)
       if (this.#bodyBytes < length) return
       this.#finish(this.#body.subarray(0, length))
     }
@@ -148,6 +154,7 @@ export class FrameParser {
     const length = this.#view.getUint32(4)
     const limit = this.#handler.maxPayloadBytes()
     if (length > limit) this.#fail(`it claims ${length} bytes, ${limit} are allowed here`)
+    this.#crc = headerCrc(this.#view.getUint8(3), length)
   }
 
   #collect(piece: Uint8Array, length: number): void {
@@ -164,7 +171,7 @@ export class FrameParser {
 
   #finish(payload: Uint8Array): void {
     const kind = this.#kind
-    const crc = frameCrc(this.#checkedHeader, payload)
+    const crc = this.#crc
     const claimed = this.#view.getUint32(CRC_OFFSET)
     if (kind === undefined || crc !== claimed) this.#fail(`its CRC is ${claimed}, its content gives ${crc}`)
     this.#headerBytes = 0
@@ -189,8 +196,4 @@ function headerCrc(number: number, length: number): number {
   let crc = ~(FIRST_CRCS[number] as number) ^ swapped
   for (let half = 0; half < 8; half += 1) crc = (crc >>> 4) ^ (NIBBLE_CRCS[crc & 0xf] as number)
   return ~crc >>> 0
-}
-
-function frameCrc(header: Uint8Array, payload: Uint8Array): number {
-  return crc32(payload, crc32(header))
 }

@@ -3,7 +3,8 @@
 // delivers a message. A killed process, which closes all its connections, is therefore reported only once.
 import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
-import { type Frame, Lane, type LaneContext } from './lane.js'
+import { Lane, type LaneContext } from './lane.js'
+import type { Frame } from './message-frames.js'
 import { MAX_CONTROL_QUEUED_BYTES, PLANNED_ABSENCE_MS } from './limits.js'
 import { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
