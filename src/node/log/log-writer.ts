@@ -20,7 +20,7 @@ type Watch = Pick<StorageWatch, 'began' | 'ended'>
 
 /**
  * Size at which a batch is closed, in bytes. A node that is catching up receives more than this in a burst. Encoding it
- * all in one turn would delay heartbeats (H16), and writing it would delay a vote. A single larger run is not split.
+ * all in one turn would delay heartbeats (H16), and writing it would delay a vote.
  */
 const MAX_BATCH_BYTES = 1024 * 1024
 
@@ -38,20 +38,21 @@ class Batch {
   hardState: HardState | undefined
   readonly envelopes: Envelope[] = []
 
-  add({ append, hardState }: Pick<Output, 'append' | 'hardState'>): void {
-    if (hardState !== undefined) this.hardState = hardState
-    if (append === undefined) return
-    const first = append.entries[0]?.index ?? 0
+  /** Adds the entries from position `from` until the batch is full. Returns the position of the first one left over. */
+  add({ entries, epoch }: NonNullable<Output['append']>, from: number): number {
+    const first = entries[from]?.index ?? 0
     // Later entries overwrite the ones they overlap. The store truncates its own log from the write's first entry
     // onward.
     const kept = first - (this.entries[0]?.index ?? first)
-    if (kept <= 0) this.entries = append.entries.slice()
-    else {
-      this.entries.length = Math.min(this.entries.length, kept)
-      for (const entry of append.entries) this.entries.push(entry)
+    if (kept < this.entries.length) this.entries.length = Math.max(0, kept)
+    this.epoch = epoch
+    let at = from
+    for (; at < entries.length && !this.isFull; at++) {
+      const entry = entries[at] as LogEntry
+      this.entries.push(entry)
+      this.#costBytes += entry.data.length + ENTRY_STORAGE_OVERHEAD_BYTES
     }
-    this.epoch = append.epoch
-    for (const { data } of append.entries) this.#costBytes += data.length + ENTRY_STORAGE_OVERHEAD_BYTES
+    return at
   }
 
   get isFull(): boolean {
@@ -103,9 +104,12 @@ export class LogWriter {
    */
   write(output: Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist'>): void {
     if (this.#isClosed) return
-    const writes = output.append !== undefined || output.hardState !== undefined
+    const { append, hardState } = output
+    const writes = append !== undefined || hardState !== undefined
     const hasEarlierWrites = this.#running !== null || this.#waiting.length > 0
-    if (writes) this.#open().add(output)
+    // The term goes first, because a stored entry must never have a higher term than the stored hard state.
+    if (hardState !== undefined) this.#open().hardState = hardState
+    if (append !== undefined) for (let at = 0; at < append.entries.length; ) at = this.#open().add(append, at)
     if (output.messagesAfterPersist.length > 0) {
       const behind = this.#waiting.at(-1) ?? this.#running
       if (behind === null || !this.#answersWait({ writes, hasEarlierWrites })) {

@@ -101,7 +101,24 @@ describe('LogWriter', () => {
     store.isHeld = false
     store.release()
     await settle()
-    expect(store.writes.map(({ entries = [] }) => entries.length)).toEqual([0, 4_100, 4_100, 1_800])
+    expect(store.writes.map(({ entries = [] }) => entries.length)).toEqual([0, 4_096, 4_096, 1_808])
+  })
+
+  test('LogWriter splits one large append, writes its term first, and responds only after the last part', async () => {
+    const { store, writer, durable, released } = await makeWriter()
+    const entries = run(1, 5).map((entry) => ({ ...entry, data: new Uint8Array(600 * 1024) }))
+    writer.write(output({ append: { entries, epoch: 3 }, vote: 'b', answers: ['b'] }))
+    for (const answers of [[], [], ['b']]) {
+      await settle()
+      store.release()
+      await settle()
+      expect(released).toEqual(answers)
+    }
+    expect(durable).toEqual([
+      { hardState: { currentTerm: 1, votedFor: 'b' }, index: 2, epoch: 3 },
+      { hardState: null, index: 4, epoch: 3 },
+      { hardState: null, index: 5, epoch: 3 },
+    ])
   })
 
   test('LogWriter.reset runs after the write in flight and drops the entries queued before it', async () => {
