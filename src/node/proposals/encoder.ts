@@ -1,4 +1,5 @@
 // Encodes commands and copies the bytes, because a codec may reuse its buffer while the log still holds them (H96, H97).
+import { encodeTemporarily, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
@@ -34,7 +35,7 @@ export function encoderOf(
 function encode(codec: Codec<unknown>, command: unknown): Uint8Array {
   let encoded: unknown
   try {
-    encoded = codec.encode(command)
+    encoded = codec === msgpackCodec ? encodeTemporarily(command) : codec.encode(command)
   } catch (error) {
     if (isRaftError(error)) throw error
     const message = `the codec can't encode the command: ${textOf(error)}`

@@ -2,6 +2,7 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { bytesCodec, jsonCodec, msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
+import { encodeTemporarily } from '../../../src/codec/msgpack.js'
 
 const roundTrip = (codec: typeof msgpackCodec, value: unknown) => codec.decode(new Uint8Array(codec.encode(value)))
 const refusal = (code: () => unknown) => {
@@ -18,6 +19,21 @@ cycle.self = cycle
 class Point {}
 
 describe('msgpackCodec', () => {
+  test('a value that msgpackCodec has decoded is unchanged by later decoding, and so is an encoded one by later encoding', () => {
+    const encoded = msgpackCodec.encode({ bytes: Uint8Array.of(1, 2, 3) })
+    const decoded = msgpackCodec.decode(encoded)
+    msgpackCodec.decode(encodeTemporarily({ other: Uint8Array.of(7, 8, 9) }))
+    expect([decoded, msgpackCodec.decode(encoded)]).toEqual(Array(2).fill({ bytes: Uint8Array.of(1, 2, 3) }))
+  })
+
+  test('msgpackCodec rejects every prefix of a command, even just after it has decoded the whole command', () => {
+    const whole = msgpackCodec.encode({ text: 'x'.repeat(100), list: [1, 2.5, 70_000], bytes: new Uint8Array(9) })
+    for (let length = 0; length < whole.length; length++) {
+      msgpackCodec.decode(whole)
+      expect(() => msgpackCodec.decode(whole.subarray(0, length)), `${length} bytes`).toThrow(/damaged/)
+    }
+  })
+
   test('msgpackCodec round-trips every plain value, and re-encodes it to the same bytes', () => {
     const key = fc.string({ unit: 'grapheme' }).filter((text) => text !== '__proto__')
     const plain = fc.letrec((tie) => ({
