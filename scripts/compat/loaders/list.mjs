@@ -17,9 +17,10 @@ const use = ({ take }) => `${take('writeFileSync', 'node:fs')}
 ${take('consoleLogger', 'helios-raft')}
 ${take('openCluster', 'helios-raft/cluster')}
 
-async function use() {
+async function use(isReady = Promise.resolve(0)) {
   const options = { directory: 'data', node: { logger: consoleLogger('error') } }
   const first = await openCluster(options)
+  await isReady
   await first.lock('door').run({}, () => first.map('shop').set('order', { items: ['bolt'] }))
   await first.close()
   const second = await openCluster(options)
@@ -31,7 +32,10 @@ async function use() {
 /** Expected contents of the `read` file. */
 export const WRITTEN = '{"items":["bolt"]}'
 
-const program = (kind) => `${use(kind)}void use()\n`
+/** A program writes only once a thread of the log has answered some calls, so that bundling can't break those unseen. */
+const program = (kind) => `${use(kind)}let replies = 0
+void use(new Promise((resolve) => process.on('worker', (thread) => thread.on('message', () => ++replies === 8 && resolve(0)))))
+`
 const testOf = (kind, first = '') => `${use(kind)}it('writes', async () => {\n${first}\nawait use()\n})\n`
 const isEsm = (kind) => kind === ESM
 

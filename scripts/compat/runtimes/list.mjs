@@ -36,6 +36,7 @@ const lives = (store) => [
 export const FEATURES = [
   { name: 'nodes in memory', lives: [{ args: ['memory.mjs'] }] },
   { name: 'append-only files', lives: lives('wal') },
+  { name: 'a blocked thread pool', lives: [{ args: ['busy-pool.mjs', 'DIRECTORY'] }] },
   { name: 'LevelDB', lives: lives('level') },
   { name: 'TCP with certificates', lives: [{ args: ['tcp.mjs', 'certificates'] }] },
   { name: 'TCP with a secret', lives: [{ args: ['tcp.mjs', 'secret'] }] },

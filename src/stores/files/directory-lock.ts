@@ -16,6 +16,7 @@ import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { warningsAbout } from './file-system.js'
+import { FILE_THREADS } from './file-threads.js'
 import { type Machine, MachineMarker, THIS_MACHINE } from './machine.js'
 import { idsAmong, OwnerFiles, STATE_OWNER, HEARTBEAT_PREFIX, SOCKET_PREFIX, STATE_STARTING } from './owner-files.js'
 import { OwnerSocket } from './owner-socket.js'
@@ -59,16 +60,23 @@ export function ownerIn(error: unknown): string | undefined {
 
 /** The directory lock that a store holds. It can be acquired again after release, each time with a new `Claim`. */
 export class DirectoryLock implements StorePlace {
-  warnings: readonly string[] = []
   /** Whether the lock's holder opened the directory read-only. */
   isReadOnly = false
   lost: Promise<Error> = new Promise(() => undefined)
   readonly #directory: string
   #claim: Claim | null = null
+  #warnings: readonly string[] = []
 
   /** `directory` is an absolute path and must exist. */
   constructor(directory: string) {
     this.#directory = directory
+  }
+
+  get warnings(): readonly string[] {
+    const { problem } = FILE_THREADS
+    if (problem === null) return this.#warnings
+    const text = `The log can't use threads of its own (${problem}), so its writes wait for the application's work in the thread pool`
+    return [...this.#warnings, `${text}. Allow worker threads, or raise UV_THREADPOOL_SIZE.`]
   }
 
   /**
@@ -85,12 +93,15 @@ export class DirectoryLock implements StorePlace {
       marker: await MachineMarker.forDirectory(directory),
       machine: THIS_MACHINE,
     })
-    if (this.#claim === null) DESCRIPTOR_RESERVE.hold()
+    if (this.#claim === null) {
+      DESCRIPTOR_RESERVE.hold()
+      FILE_THREADS.hold()
+    }
     this.#claim = claim
     this.lost = claim.lost
     try {
       await claim.take()
-      this.warnings = await warningsAbout(directory)
+      this.#warnings = await warningsAbout(directory)
     } catch (error) {
       await this.release()
       throw hasCode(error, 'EADDRINUSE') ? inUse(directory) : error
@@ -110,8 +121,9 @@ export class DirectoryLock implements StorePlace {
   async release(): Promise<void> {
     const claim = this.#claim
     this.#claim = null
-    if (claim !== null) DESCRIPTOR_RESERVE.release()
-    await claim?.release()
+    if (claim === null) return
+    DESCRIPTOR_RESERVE.release()
+    await claim.release().finally(() => FILE_THREADS.release())
   }
 }
 

@@ -4,7 +4,8 @@ import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
-import { namesIn, openFile } from './open-file.js'
+import { fileCall } from './file-calls.js'
+import { namesIn, openDescriptor } from './open-file.js'
 import { exhaustionAdvice } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
@@ -86,8 +87,8 @@ export async function syncDirectory(directory: string): Promise<boolean> {
   // Windows can't open a directory to sync it. Its file system journal makes renames durable in order.
   if (process.platform === 'win32') return true
   try {
-    const handle = await openFile(directory, 'r')
-    await handle.sync().finally(() => handle.close())
+    const descriptor = await openDescriptor(directory, 'r')
+    await fileCall('fsync', descriptor.fd).finally(() => descriptor.close())
     return true
   } catch (error) {
     if (hasCode(error, ...SYNC_UNSUPPORTED_CODES)) return false

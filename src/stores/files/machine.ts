@@ -1,11 +1,13 @@
 // Machine-local facilities for directory-lock.ts: clocks, process liveness, and a marker file in shared memory that
 // records what a local owner last wrote to its heartbeat file.
 import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs'
-import { type FileHandle, open, stat, statfs, unlink } from 'node:fs/promises'
+import { stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
+import { writeSome } from './file-calls.js'
 import { TMPFS } from './file-system.js'
+import { type Descriptor, openWithoutReserve } from './open-file.js'
 import { markerHeader, markerName, removeStaleMarkers } from './stale-markers.js'
 
 const SHARED_MEMORY = '/dev/shm'
@@ -68,7 +70,7 @@ export class MachineMarker {
   /** Path of the marker file; null if there is no machine-local directory for it. */
   readonly #path: string | null
   readonly #header: string
-  #handle: FileHandle | null = null
+  #handle: Descriptor | null = null
 
   private constructor(path: string | null, header = '') {
     this.#header = header
@@ -106,9 +108,9 @@ export class MachineMarker {
     try {
       if (this.#handle === null) {
         await unlink(this.#path).catch(() => undefined)
-        this.#handle = await open(this.#path, 'wx', 0o600)
+        this.#handle = await openWithoutReserve(this.#path, 'wx', 0o600)
       }
-      await this.#handle.write(this.#header + text, 0)
+      await writeSome(this.#handle.fd, Buffer.from(this.#header + text), 0)
     } catch {
       // Ignoring the failure is safe: the stale marker file won't match the new heartbeat, so no process will rely on
       // it.
@@ -127,7 +129,7 @@ export class MachineMarker {
 
 /**
  * Reads a lock marker; returns an empty string if it is missing or untrusted. Synchronous, because the file is small
- * and local, and reading many markers would otherwise occupy the thread pool that the log needs.
+ * and local, and reading many markers would otherwise occupy the thread pool.
  */
 function readMarker(path: string): string {
   try {

@@ -1,10 +1,13 @@
 // Opens files and lists directories for the stores, tolerating descriptor exhaustion. Falls back to the descriptor
 // reserve and, if that is empty too, retries until a descriptor is free. Rejects with the system's error.
-import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, read, readdirSync, write } from 'node:fs'
-import { open as openHandle, readdir } from 'node:fs/promises'
+import { closeSync, fdatasync, fstat, fsync, ftruncate, openSync, read, readdirSync, write } from 'node:fs'
+import { open as openHandle } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 import { retryOnExhaustion } from './exhaustion.js'
+import { fileCall } from './file-calls.js'
+
+const DEFAULT_MODE = 0o666
 
 /** The part of a FileHandle that the stores need. */
 export interface OpenFile {
@@ -23,7 +26,7 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
-/** A raw file descriptor, for callback-based calls that avoid the promise overhead of a FileHandle. */
+/** A raw file descriptor, for the functions of file-calls.ts. */
 export interface Descriptor {
   readonly fd: number
   /** Closes the descriptor. Call it once, with no call in progress. */
@@ -37,19 +40,26 @@ export function openFile(path: string, flags: string, mode?: number): Promise<Op
   )
 }
 
-export function openDescriptor(path: string, flags: number): Promise<Descriptor> {
+export function openDescriptor(path: string, flags: number | string, mode: number = DEFAULT_MODE): Promise<Descriptor> {
   return orFromReserve(
-    async () => {
-      const fd = await promisify(open)(path, flags)
-      return { fd, close: () => promisify(close)(fd) }
-    },
-    () => lent(openSync(path, flags)),
+    () => openWithoutReserve(path, flags, mode),
+    () => lent(openSync(path, flags, mode)),
   )
+}
+
+/** Like `openDescriptor`, but rejects at once if no descriptor is free. */
+export async function openWithoutReserve(
+  path: string,
+  flags: number | string,
+  mode: number = DEFAULT_MODE,
+): Promise<Descriptor> {
+  const fd = await fileCall('open', path, flags, mode)
+  return { fd, close: () => fileCall('close', fd) }
 }
 
 export function namesIn(directory: string): Promise<string[]> {
   return orFromReserve(
-    () => readdir(directory),
+    () => fileCall('readdir', directory),
     () => {
       const names = readdirSync(directory)
       DESCRIPTOR_RESERVE.reclaim()

@@ -2,15 +2,16 @@
 // operation reopens the file, because NFS and SMB fetch other machines' changes only on open; only on a local disk does
 // the file stay open between heartbeat renewals. Renewal is built to work even on a full disk and without a free
 // descriptor, because an owner that can't renew its heartbeat must stop writing.
-import { closeSync, fstatSync, futimesSync, openSync, readdirSync, readSync, writeSync } from 'node:fs'
-import { type FileHandle, open, readdir, stat, unlink } from 'node:fs/promises'
+import { closeSync, openSync, readdirSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from '../../codec/crc32.js'
 import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
+import { EXACT, fileCall, readSome, writeSome } from './file-calls.js'
 import { isLocal } from './file-system.js'
+import { type Descriptor, openWithoutReserve } from './open-file.js'
 
 /** Name prefix of a heartbeat file, followed by the claim's id. */
 export const HEARTBEAT_PREFIX = 'owner-'
@@ -41,15 +42,6 @@ const MAX_HEARTBEAT_BYTES = 1024
  */
 const EVEN_BITS = 0x07fffffe
 
-/** The part of a FileHandle that is needed for a heartbeat file. */
-interface HeartbeatFile {
-  stat(): Promise<{ readonly mtimeMs: number }>
-  read(buffer: Buffer, offset: number, length: number, position: number): Promise<{ readonly bytesRead: number }>
-  write(text: string, position: number): Promise<unknown>
-  utimes(accessed: number, modified: number): Promise<void>
-  close(): Promise<void>
-}
-
 /** Returns the claim ids of all heartbeat files, or of all sockets, among `names`. */
 export function idsAmong(
   names: readonly string[],
@@ -72,7 +64,7 @@ export class OwnerFiles {
    */
   #unwritten: { readonly seems: string; readonly text: string } | null = null
   /** This process's heartbeat file, if it is on a local disk. */
-  #own: { readonly name: string; readonly file: FileHandle; readonly inode: bigint } | null = null
+  #own: { readonly name: string; readonly file: Descriptor; readonly inode: bigint } | null = null
 
   constructor(directory: string) {
     this.#directory = directory
@@ -80,16 +72,18 @@ export class OwnerFiles {
 
   names(): Promise<readonly string[]> {
     return this.#orWithSpare(
-      () => readdir(this.#directory),
+      () => fileCall('readdir', this.#directory),
       () => readdirSync(this.#directory),
     )
   }
 
   async create(name: string, text: string): Promise<void> {
-    const file = await retryOnExhaustion(() => open(join(this.#directory, name), 'wx+', ALL_READ))
+    const path = join(this.#directory, name)
+    const file = await retryOnExhaustion(() => openWithoutReserve(path, 'wx+', ALL_READ))
     try {
       await this.#writeHeartbeat(file, text)
-      if (await isLocal(this.#directory)) this.#own = { name, file, inode: (await file.stat({ bigint: true })).ino }
+      if (await isLocal(this.#directory))
+        this.#own = { name, file, inode: (await fileCall('fstat', file.fd, EXACT)).ino }
     } finally {
       if (this.#own === null) await file.close()
     }
@@ -106,19 +100,22 @@ export class OwnerFiles {
    * missing.
    */
   async renew(name: string, text: string, isOwn: (found: string) => boolean): Promise<boolean> {
-    const rewrite = async (file: HeartbeatFile): Promise<boolean> => {
-      const found = await contentOf(file)
+    const rewrite = async (file: Descriptor, mtimeMs?: number): Promise<boolean> => {
+      const found = await contentOf(file, mtimeMs)
       if (!isOwn(found === this.#unwritten?.seems ? this.#unwritten.text : found)) return false
       await this.#writeHeartbeat(file, text)
       return true
     }
-    const kept = await this.#keptFile(name)
-    return kept === null ? ((await this.#with(name, 'r+', rewrite)) ?? false) : await rewrite(kept)
+    const [own, path] = [this.#own, join(this.#directory, name)]
+    // Use the file that is kept open, unless it has since been deleted or replaced.
+    const found = own?.name === name ? await fileCall('stat', path, EXACT).catch(nullIfMissing) : null
+    if (own !== null && found?.ino === own.inode) return await rewrite(own.file, Number(found.mtimeMs))
+    return (await this.#with(name, 'r+', rewrite)) ?? false
   }
 
   /** Removes a file. A missing file is not an error. */
   async remove(name: string): Promise<void> {
-    await unlink(join(this.#directory, name)).catch(nullIfMissing)
+    await fileCall('unlink', join(this.#directory, name)).catch(nullIfMissing)
   }
 
   /** Closes the descriptors that are kept open. Idempotent. */
@@ -127,24 +124,6 @@ export class OwnerFiles {
     this.#own = null
     this.#closeSpare()
     await own?.file.close()
-  }
-
-  /** Returns the heartbeat file that is kept open; null if it has since been deleted or replaced. */
-  async #keptFile(name: string): Promise<HeartbeatFile | null> {
-    if (this.#own?.name !== name) return null
-    const { file, inode } = this.#own
-    const found = await stat(join(this.#directory, name), { bigint: true }).catch(nullIfMissing)
-    if (found?.ino !== inode) return null
-    return {
-      stat: async () => ({ mtimeMs: Number(found.mtimeMs) }),
-      read: (...where) => file.read(...where),
-      write: (text, position) => file.write(text, position),
-      utimes: async (accessed, modified) => {
-        await file.utimes(accessed, modified)
-        found.mtimeMs = (await file.stat({ bigint: true })).mtimeMs
-      },
-      close: async () => {},
-    }
   }
 
   #closeSpare(): void {
@@ -156,24 +135,24 @@ export class OwnerFiles {
    * Writes the heartbeat text. On a full disk, encodes the state and a checksum of the text in the file's mtime
    * instead.
    */
-  async #writeHeartbeat(file: HeartbeatFile, text: string): Promise<void> {
+  async #writeHeartbeat(file: Descriptor, text: string): Promise<void> {
     try {
-      await file.write(text, 0)
+      await writeSome(file.fd, Buffer.from(text), 0)
       this.#unwritten = null
     } catch (error) {
       if (!isExhaustion(error)) throw error
       const state = text.includes(STATE_OWNER) ? STATE_OWNER : STATE_STARTING
       const seconds = TIMES[state] * 2 ** STATE_SHIFT + (crc32(Buffer.from(text)) & EVEN_BITS)
-      await file.utimes(seconds, seconds)
+      await fileCall('futimes', file.fd, seconds, seconds)
       this.#unwritten = { seems: await contentOf(file), text }
     }
   }
 
-  async #with<T>(name: string, flags: string, work: (file: HeartbeatFile) => Promise<T>): Promise<T | null> {
+  async #with<T>(name: string, flags: string, work: (file: Descriptor) => Promise<T>): Promise<T | null> {
     const path = join(this.#directory, name)
-    const file = await this.#orWithSpare<HeartbeatFile>(
-      () => open(path, flags),
-      () => fileAt(openSync(path, flags), () => this.#keepSpare()),
+    const file = await this.#orWithSpare<Descriptor>(
+      () => openWithoutReserve(path, flags),
+      () => this.#inPlaceOfSpare(openSync(path, flags)),
     ).catch(nullIfMissing)
     if (file === null) return null
     try {
@@ -203,6 +182,15 @@ export class OwnerFiles {
     })
   }
 
+  /** Wraps a descriptor that is closed synchronously, so that the spare takes it back in the same event loop turn. */
+  #inPlaceOfSpare(fd: number): Descriptor {
+    const close = async (): Promise<void> => {
+      closeSync(fd)
+      this.#keepSpare()
+    }
+    return { fd, close }
+  }
+
   #keepSpare(): void {
     try {
       this.#spare ??= openSync(devNull, 'r')
@@ -213,24 +201,12 @@ export class OwnerFiles {
   }
 }
 
-/** Wraps a descriptor with synchronous calls. `onClosed` runs in the same event loop turn that frees the descriptor. */
-function fileAt(descriptor: number, onClosed: () => void): HeartbeatFile {
-  return {
-    stat: async () => fstatSync(descriptor),
-    read: async (...where) => ({ bytesRead: readSync(descriptor, ...where) }),
-    write: async (text, position) => writeSync(descriptor, text, position),
-    utimes: async (accessed, modified) => futimesSync(descriptor, accessed, modified),
-    close: async () => {
-      closeSync(descriptor)
-      onClosed()
-    },
-  }
-}
-
-async function contentOf(file: HeartbeatFile): Promise<string> {
+/** @param knownMtimeMs - saves a call, each of which takes a turn of a busy event loop */
+async function contentOf({ fd }: Descriptor, knownMtimeMs?: number): Promise<string> {
   const buffer = Buffer.alloc(MAX_HEARTBEAT_BYTES)
-  // Read from an explicit position, because the file may have been read before.
-  const [{ mtimeMs }, { bytesRead }] = await Promise.all([file.stat(), file.read(buffer, 0, MAX_HEARTBEAT_BYTES, 0)])
+  // One call at a time: if one failed, the descriptor would be closed during the other.
+  const mtimeMs = knownMtimeMs ?? Number((await fileCall('fstat', fd, EXACT)).mtimeMs)
+  const bytesRead = await readSome(fd, buffer, 0)
   const seconds = Math.floor(mtimeMs / 1_000)
   const state = ([STATE_STARTING, STATE_OWNER] as const).find((each) => TIMES[each] === seconds >> STATE_SHIFT)
   const text = buffer.toString('utf8', 0, bytesRead)

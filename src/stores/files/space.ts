@@ -1,15 +1,16 @@
 // Measures the free space of a directory's volume, and the size of a directory's files. No function here rejects: a
 // measurement that fails is reported as unknown.
-import { lstat, readdir, statfs } from 'node:fs/promises'
+import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
+import { fileCall } from './file-calls.js'
 
 /** LevelDB's info logs hold no data, and may be sparse files of any length. */
 const INFO_LOGS = ['LOG', 'LOG.old']
 
 /** Resolves to the space on the directory's volume; null if unknown, as on FUSE mounts that report a size of zero. */
 export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | null> {
-  const stats = await statfs(directory).catch(() => null)
+  const stats = await fileCall('statfs', directory).catch(() => null)
   if (stats === null || !(stats.blocks * stats.bsize > 0)) return null
   // `bavail` excludes the blocks that only root may use. Some systems report it as negative once those are in use.
   const freeBlocks = stats.bavail > stats.blocks ? 0 : stats.bavail

@@ -1,17 +1,16 @@
 // The LogFiles implementation for a real directory. With O_DSYNC, a durable write takes one system call; otherwise each
 // write is followed by a sync. Failed writes and syncs are never retried (H78).
-import { constants, fdatasync, fstat, read, write } from 'node:fs'
-import { rename, unlink } from 'node:fs/promises'
+import { constants } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { inBackground } from '../../timers.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, syncDirectory } from '../files/directory.js'
+import { EXACT, fileCall, readSome, writeSome } from '../files/file-calls.js'
 import { syncsWrites } from '../files/file-system.js'
 import { refuseMissingLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
-import { type Descriptor, namesIn, type OpenFile, openDescriptor, openFile } from '../files/open-file.js'
+import { type Descriptor, namesIn, openDescriptor } from '../files/open-file.js'
 import type { LogFile, LogFiles } from './log-files.js'
 
 const OWNER_ONLY = 0o600
@@ -19,9 +18,6 @@ const ZEROS_BYTES = 1024 * 1024
 const A_WHILE_MS = 1_000
 /** O_DSYNC where it is reliable. macOS has the flag, but leaves the data in the disk's cache. */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? constants.O_DSYNC : 0
-
-const sizeOf = promisify(fstat)
-const syncData = promisify(fdatasync)
 
 export class DirectoryFiles implements LogFiles {
   readonly place: string
@@ -58,7 +54,7 @@ export class DirectoryFiles implements LogFiles {
 
   async create(name: string, sizeBytes: number): Promise<void> {
     await this.#lock.guard(async () => {
-      const file = await openFile(join(this.#directory, name), 'w', OWNER_ONLY)
+      const file = await openDescriptor(join(this.#directory, name), 'w', OWNER_ONLY)
       await fill(file, sizeBytes).finally(() => file.close())
     })
   }
@@ -66,9 +62,9 @@ export class DirectoryFiles implements LogFiles {
   async open(name: string): Promise<LogFile> {
     const descriptor = await openDescriptor(join(this.#directory, name), constants.O_RDWR | DSYNC)
     try {
-      const { size } = await sizeOf(descriptor.fd)
+      const sizeBytes = Number((await fileCall('fstat', descriptor.fd, EXACT)).size)
       this.#syncsWrites ??= DSYNC !== 0 && (await syncsWrites(this.#directory))
-      return new DirectoryFile(descriptor, { sizeBytes: size, syncsWrites: this.#syncsWrites, lock: this.#lock })
+      return new DirectoryFile(descriptor, { sizeBytes, syncsWrites: this.#syncsWrites, lock: this.#lock })
     } catch (error) {
       await descriptor.close()
       throw error
@@ -77,13 +73,13 @@ export class DirectoryFiles implements LogFiles {
 
   async rename(from: string, to: string): Promise<void> {
     await this.#lock.guard(async () => {
-      await rename(join(this.#directory, from), join(this.#directory, to))
+      await fileCall('rename', join(this.#directory, from), join(this.#directory, to))
       await syncDirectory(this.#directory)
     })
   }
 
   async remove(name: string): Promise<void> {
-    await this.#lock.guard(() => unlink(join(this.#directory, name)))
+    await this.#lock.guard(() => fileCall('unlink', join(this.#directory, name)))
   }
 
   newSeed(): number {
@@ -96,12 +92,11 @@ export class DirectoryFiles implements LogFiles {
 }
 
 /** Fills a file with zeros, syncing each chunk. Syncing all of them at the end would stall the log's writes. */
-async function fill(file: OpenFile, sizeBytes: number): Promise<void> {
+async function fill({ fd }: Descriptor, sizeBytes: number): Promise<void> {
   const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, sizeBytes))
-  for (let left = sizeBytes; left > 0; ) {
-    const { bytesWritten } = await file.write(zeros, 0, Math.min(left, zeros.byteLength))
-    left -= bytesWritten
-    await file.sync()
+  for (let done = 0; done < sizeBytes; ) {
+    done += await writeSome(fd, zeros.subarray(0, sizeBytes - done), done)
+    await fileCall('fsync', fd)
   }
 }
 
@@ -127,40 +122,24 @@ class DirectoryFile implements LogFile {
   async read(position: number, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {
     const bytes = new Uint8Array(Math.max(0, Math.min(sizeBytes, this.sizeBytes - position)))
     for (let done = 0; done < bytes.byteLength; ) {
-      const count = await this.#readSome(bytes, done, position + done)
+      const count = await readSome(this.#descriptor.fd, bytes.subarray(done), position + done)
       if (count === 0) throw new Error(`a file of ${this.sizeBytes} bytes ends at byte ${position + done}`)
       done += count
     }
     return bytes
   }
 
-  async write(position: number, bytes: Uint8Array): Promise<void> {
-    await this.#lock.guard(async () => {
-      // Usually a single call, but a nearly full disk may cause a short write.
-      for (let done = 0; done < bytes.byteLength; ) done += await this.#writeSome(bytes, done, position + done)
-      if (!this.#syncsWrites) await syncData(this.#descriptor.fd)
+  write(position: number, bytes: Uint8Array): Promise<void> {
+    const { fd } = this.#descriptor
+    return this.#lock.guard(async () => {
+      let done = await writeSome(fd, bytes, position)
+      // A write is short if it is very large, or the disk is nearly full.
+      while (done < bytes.length) done += await writeSome(fd, bytes.subarray(done), position + done)
+      if (!this.#syncsWrites) await fileCall('fdatasync', fd)
     })
   }
 
   async close(): Promise<void> {
     await this.#descriptor.close()
-  }
-
-  #readSome(bytes: Uint8Array, offset: number, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      const length = bytes.byteLength - offset
-      read(this.#descriptor.fd, bytes, offset, length, position, (error, count) =>
-        error ? reject(error) : resolve(count),
-      )
-    })
-  }
-
-  #writeSome(bytes: Uint8Array, offset: number, position: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      const length = bytes.byteLength - offset
-      write(this.#descriptor.fd, bytes, offset, length, position, (error, count) =>
-        error ? reject(error) : resolve(count),
-      )
-    })
   }
 }

@@ -1,7 +1,7 @@
 // How the stores report file systems with weaker durability than a disk. Such file systems are mocked, except for
 // tmpfs, which every Linux has.
-import { constants } from 'node:fs'
-import { mkdtemp, open, rm, statfs } from 'node:fs/promises'
+import fs, { constants } from 'node:fs'
+import { mkdtemp, rm, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { syncsWrites, warningsAbout } from '../../../src/stores/files/file-system.js'
@@ -11,7 +11,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:fs/promises', async (load) => {
   const real = await load<typeof import('node:fs/promises')>()
-  return { ...real, open: vi.fn(real.open), statfs: vi.fn(real.statfs) }
+  return { ...real, statfs: vi.fn(real.statfs) }
 })
 
 let root = ''
@@ -22,19 +22,15 @@ beforeEach(() => {
 
 afterEach(() => {
   vi.resetAllMocks()
+  vi.restoreAllMocks()
 })
 
 /** Makes every fsync of a directory fail with `code`. */
-async function refuseDirectorySync(code: string): Promise<void> {
-  const real = await vi.importActual<typeof import('node:fs/promises')>('node:fs/promises')
-  vi.mocked(open).mockImplementation(async (path, flags, mode) => {
-    const handle = await real.open(path, flags, mode)
-    if ((await handle.stat()).isDirectory()) {
-      handle.sync = async () => {
-        throw Object.assign(new Error(`${code}: fsync`), { code })
-      }
-    }
-    return handle
+function refuseDirectorySync(code: string): void {
+  const { fsync } = fs
+  vi.spyOn(fs, 'fsync').mockImplementation((fd, done) => {
+    if (fs.fstatSync(fd).isDirectory()) done(Object.assign(new Error(`${code}: fsync`), { code }))
+    else fsync(fd, done)
   })
 }
 
@@ -42,7 +38,7 @@ describe('a directory that cannot be fsynced', () => {
   test.each(['EINVAL', 'ENOTSUP', 'EBADF'])(
     'walStorage opens with a warning when directory fsync fails with %s',
     async (code) => {
-      await refuseDirectorySync(code)
+      refuseDirectorySync(code)
       const { logStore } = walStorage({ directory: join(root, 'node') })
       await logStore.open()
       expect(logStore.storePlace?.warnings).toEqual([
@@ -53,7 +49,7 @@ describe('a directory that cannot be fsynced', () => {
   )
 
   test('levelStorage refuses a file system without directory fsync, and names it as the cause', async () => {
-    await refuseDirectorySync('EINVAL')
+    refuseDirectorySync('EINVAL')
     const { logStore } = levelStorage({ directory: join(root, 'node') })
     await expect(logStore.open()).rejects.toMatchObject({
       code: 'RAFT_STORAGE',
@@ -62,7 +58,7 @@ describe('a directory that cannot be fsynced', () => {
   })
 
   test('walStorage fails to open when a directory fsync returns EIO, instead of assuming that directory fsync is unsupported', async () => {
-    await refuseDirectorySync('EIO')
+    refuseDirectorySync('EIO')
     await expect(walStorage({ directory: join(root, 'node') }).logStore.open()).rejects.toMatchObject({
       code: 'RAFT_STORAGE',
       message: expect.stringContaining('EIO'),

@@ -3,6 +3,7 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
+import workerThreads from 'node:worker_threads'
 
 let faults = { clockMs: 0, writeMs: 0, isFull: false, mutePorts: [] }
 process.on('message', (changes) => {
@@ -27,6 +28,9 @@ fs.promises.statfs = async (...args) => {
   const stats = await statfs(...args)
   return faults.isFull ? { ...stats, bavail: 1 } : stats
 }
+fs.statfs = (path, done) => void fs.promises.statfs(path).then((stats) => done(null, stats), done)
+// Without threads of its own, the log makes its calls on this thread's `node:fs`.
+Object.assign(workerThreads, { Worker: undefined })
 syncBuiltinESMExports()
 
 const send = Socket.prototype.write

@@ -2,6 +2,7 @@
 // process sets.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import workerThreads from 'node:worker_threads'
 
 const { write } = fs
 let writeMs = 0
@@ -15,4 +16,6 @@ Object.assign(fs, {
     else setTimeout(() => write(descriptor, ...rest), writeMs)
   },
 })
+// Without threads of its own, the log makes its calls on this thread's `node:fs`.
+Object.assign(workerThreads, { Worker: undefined })
 syncBuiltinESMExports()

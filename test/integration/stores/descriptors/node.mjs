@@ -2,6 +2,7 @@
 // failed opens. Prints the number of acknowledged writes, and whether a snapshot works afterwards.
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import workerThreads from 'node:worker_threads'
 import './no-reserve.mjs'
 
 const [, , directory] = process.argv
@@ -23,14 +24,16 @@ function watched(open) {
 
 const openHandle = watched(fs.promises.open)
 const openFile = watched(
-  (path, flags) =>
+  (path, flags, mode) =>
     new Promise((resolve, reject) => {
-      open(path, flags, (error, file) => (error ? reject(error) : resolve(file)))
+      open(path, flags, mode, (error, file) => (error ? reject(error) : resolve(file)))
     }),
 )
 const { open } = fs
 fs.promises.open = openHandle
-fs.open = (path, flags, done) => void openFile(path, flags).then((file) => done(null, file), done)
+fs.open = (path, flags, mode, done) => void openFile(path, flags, mode).then((file) => done(null, file), done)
+// Without threads of its own, the log makes its calls on this thread's `node:fs`.
+Object.assign(workerThreads, { Worker: undefined })
 syncBuiltinESMExports()
 
 const { bytesCodec, RaftNode } = await import('helios-raft')

@@ -4,7 +4,7 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
-import { isMainThread } from 'node:worker_threads'
+import workerThreads, { isMainThread } from 'node:worker_threads'
 import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './control-messages.js'
 
 const initialFaults = JSON.parse(
@@ -61,6 +61,8 @@ Object.assign(fs, {
     return write(...args)
   },
 })
+// Without threads of its own, the log makes its calls on this thread's `node:fs`.
+Object.assign(workerThreads, { Worker: undefined })
 syncBuiltinESMExports()
 
 /** The file contents that a write replaced. `atMs` is the time of the write on the monotonic clock. */

@@ -1,0 +1,145 @@
+// The stores' own thread pool. It grows when calls overlap, so that a hung write delays neither another log nor the
+// renewal of a lock. Calls go to libuv's pool while there is no thread, or when all are busy and no more can start.
+import fs from 'node:fs'
+import { devNull } from 'node:os'
+import { textOf } from '../../errors.js'
+import { inBackground } from '../../timers.js'
+import { type Done, FileThread } from './file-thread.js'
+
+/** Enough for one log: its write, read and preallocation, its lock, and its free space. Each takes about 10 MB. */
+export const MAX_FILE_THREADS = 5
+/** A process that opens a store only briefly, such as a test or a command, doesn't pay for starting a thread. */
+const THREADS_AFTER_MS = 1_000
+/** Time before another thread is started after one has failed to, as for lack of descriptors. */
+const RETRY_MS = 60_000
+
+/** Begins a call on an idle thread, or in libuv's pool if given null. */
+type Begin = (thread: FileThread | null) => void
+
+export class FileThreads {
+  /** Why the last attempt to start a thread failed; null if it didn't. */
+  problem: string | null = null
+  readonly #delayMs: number
+  /** The threads in use, whether idle or busy. */
+  readonly #threads = new Set<FileThread>()
+  #idle: FileThread[] = []
+  #starting: FileThread | null = null
+  /** Calls that take the next idle thread. They wait only while one is starting. */
+  #waiting: Begin[] = []
+  #holderCount = 0
+  #mayStart = false
+  #cancelTimer: (() => void) | null = null
+
+  constructor(delayMs: number = THREADS_AFTER_MS) {
+    this.#delayMs = delayMs
+  }
+
+  /** Increments the reference count. Threads run only while there is a holder. */
+  hold(): void {
+    this.#holderCount += 1
+    if (this.#holderCount === 1) this.#allowStartIn(this.#delayMs)
+  }
+
+  /** Decrements the reference count. After the last holder, each thread ends as soon as it is idle. */
+  async release(): Promise<void> {
+    this.#holderCount -= 1
+    if (this.#holderCount > 0) return
+    const unused = [...this.#idle.splice(0), this.#starting]
+    this.#cancelTimer?.()
+    this.#mayStart = false
+    this.#threads.clear()
+    this.#endStart()
+    await Promise.all(unused.map(async (thread) => await thread?.end()))
+  }
+
+  /** Runs `call` with an idle thread, or with null if it is to use libuv's pool. Settles as `call` reports. */
+  run<T>(call: (thread: FileThread | null, done: Done<T>) => void, needsLibuv: boolean = false): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const done: Done<T> = (error, value) => (error ? reject(error) : resolve(value))
+      const begin: Begin = (thread) => {
+        try {
+          call(thread, done)
+        } catch (error) {
+          reject(error)
+          if (thread !== null) this.onIdle(thread)
+        }
+      }
+      if (needsLibuv) begin(null)
+      else this.#assign(begin)
+    })
+  }
+
+  onIdle(thread: FileThread): void {
+    if (thread === this.#starting) return
+    if (!this.#threads.has(thread)) return void thread.end()
+    const next = this.#waiting.shift()
+    if (next === undefined) this.#idle.push(thread)
+    else next(thread)
+  }
+
+  onFailed(thread: FileThread): void {
+    this.#threads.delete(thread)
+    this.#idle = this.#idle.filter((other) => other !== thread)
+  }
+
+  #assign(begin: Begin): void {
+    const thread = this.#idle.pop()
+    if (thread !== undefined) return begin(thread)
+    if (this.#mayStart && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
+    // Don't wait for the first thread: on some runtimes, it may never answer.
+    if (this.#starting !== null && this.#threads.size > 0) this.#waiting.push(begin)
+    else begin(null)
+  }
+
+  async #start(): Promise<void> {
+    let thread: FileThread | null = null
+    try {
+      thread = new FileThread(this)
+      this.#starting = thread
+      await requireSharedDescriptors(thread)
+      if (thread !== this.#starting) return
+      this.problem = null
+      this.#threads.add(thread)
+      this.#idle.push(thread)
+    } catch (error) {
+      if (thread !== this.#starting) return
+      void thread?.end()
+      this.problem = textOf(error)
+      this.#allowStartIn(RETRY_MS)
+    }
+    this.#endStart()
+  }
+
+  #endStart(): void {
+    this.#starting = null
+    for (const begin of this.#waiting.splice(0)) this.#assign(begin)
+  }
+
+  #allowStartIn(delayMs: number): void {
+    this.#mayStart = false
+    this.#cancelTimer = inBackground(delayMs, () => {
+      this.#mayStart = true
+    })
+  }
+}
+
+/** One pool for all stores, so that a process with many logs doesn't start many threads. */
+export const FILE_THREADS: FileThreads = new FileThreads()
+
+/**
+ * Rejects unless a descriptor means the same file in the thread as here. It doesn't in a runtime that numbers each
+ * thread's files separately, or if a test has replaced `node:fs`.
+ */
+async function requireSharedDescriptors(thread: FileThread): Promise<void> {
+  const fd = fs.openSync(devNull, 'r')
+  try {
+    const here = fs.fstatSync(fd)
+    const there = await new Promise<fs.Stats>((resolve, reject) => {
+      thread.call<fs.Stats>('fstat', [fd], (error, stats) => (error ? reject(error) : resolve(stats)))
+    })
+    if (there.ino !== here.ino || there.rdev !== here.rdev || there.mode !== here.mode)
+      throw new Error("threads don't share file descriptors")
+  } finally {
+    fs.closeSync(fd)
+  }
+}

@@ -1,0 +1,41 @@
+import fs from 'node:fs'
+import { AbstractChainedBatch } from 'abstract-level'
+import { afterEach, expect, test, vi } from 'vitest'
+import { MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
+import { levelStorage } from '../../../src/stores/level/index.js'
+import { walStorage } from '../../../src/stores/wal/index.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+afterEach(() => void vi.restoreAllMocks())
+
+test.each([
+  ['walStorage', walStorage, () => vi.spyOn(fs, 'write')],
+  ['levelStorage', levelStorage, () => vi.spyOn(AbstractChainedBatch.prototype, 'write')],
+])('with %s, a node starts writing the next entry before it applies the previous one', async (_, storageOf, spy) => {
+  // Keep the writes on this thread's `fs`.
+  vi.spyOn(FILE_THREADS, 'hold').mockReturnValue()
+  vi.spyOn(FILE_THREADS, 'release').mockResolvedValue()
+  const storage = storageOf({ directory: tempDirectory('helios-order-') })
+  const diskWrites = spy()
+  const node = new RaftNode({
+    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a'), ...storage },
+    stateMachine: { apply: () => diskWrites.mock.calls.length, async *snapshot() {}, async restore() {} },
+  })
+  await node.start()
+  try {
+    await node.propose('warm up')
+    const write = storage.logStore.write.bind(storage.logStore)
+    let second: Promise<unknown> | undefined
+    // The first entry becomes durable in the same turn in which the second is proposed.
+    vi.spyOn(storage.logStore, 'write').mockImplementationOnce(async (batch) => {
+      await write(batch)
+      diskWrites.mockClear()
+      second = node.propose('second')
+    })
+    expect((await node.propose('first')).result).toBe(1)
+    await second
+  } finally {
+    await node.stop()
+  }
+})

@@ -1,0 +1,83 @@
+// The stores' own threads. A FIFO that nobody opens for writing stands for a disk that hangs.
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import fs from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { type FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
+import { FileThreads, MAX_FILE_THREADS } from '../../../src/stores/files/file-threads.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+let threads: FileThreads
+let directory = ''
+beforeEach(() => {
+  directory = tempDirectory('helios-threads-')
+  threads = new FileThreads(0)
+  threads.hold()
+})
+afterEach(async () => {
+  vi.restoreAllMocks()
+  await threads.release()
+})
+
+/** Resolves to the result of a call on a thread, or to 'libuv' if it was to go to libuv's pool. */
+const call = (name: string, ...values: unknown[]) =>
+  threads.run<unknown>((thread, done) => (thread === null ? done(null, 'libuv') : thread.call(name, values, done)))
+const started = () => expect.poll(() => call('exists', directory), { timeout: 30_000 }).toBe(true)
+const transfer = (method: 'read' | 'write', ...args: [number, Uint8Array, number]) =>
+  threads.run<number>((thread, done) => (thread as FileThread)[method](...args, done))
+
+test('a thread writes and reads at a position, and a transfer above its limit is short', async () => {
+  await started()
+  const fd = (await call('open', join(directory, 'ä b'), 'w+')) as number
+  const bytes = randomBytes(MAX_TRANSFER_BYTES + 5)
+  expect(await transfer('write', fd, bytes, 3)).toBe(MAX_TRANSFER_BYTES)
+  const read = Buffer.alloc(20)
+  expect(await transfer('read', fd, read.subarray(4), MAX_TRANSFER_BYTES - 7)).toBe(10)
+  expect(read).toEqual(Buffer.concat([Buffer.alloc(4), bytes.subarray(-15, -5), Buffer.alloc(6)]))
+  await threads.release()
+  threads.hold()
+  // The descriptor outlives the thread that opened it.
+  expect(fs.fstatSync(fd).size).toBe(MAX_TRANSFER_BYTES + 3)
+  fs.closeSync(fd)
+})
+
+test("a call that fails on a thread rejects with the system's code and path, and the thread stays usable", async () => {
+  await started()
+  const path = join(directory, 'missing')
+  await expect(call('open', path, 'r')).rejects.toMatchObject({ code: 'ENOENT', path, syscall: 'open' })
+  await expect(threads.run(() => JSON.parse('{'))).rejects.toThrow(SyntaxError)
+  expect(await call('readdir', directory)).toEqual([])
+})
+
+test.skipIf(process.platform === 'win32')(
+  "hung calls delay no other call: the pool grows, and at its limit calls go to libuv's pool",
+  async () => {
+    await started()
+    const fifo = join(directory, 'fifo')
+    execFileSync('mkfifo', [fifo])
+    const hung = Array.from({ length: MAX_FILE_THREADS - 1 }, () => call('open', fifo, 'r'))
+    try {
+      expect(await call('readdir', directory)).toEqual(['fifo'])
+      hung.push(call('open', fifo, 'r'))
+      expect(await call('readdir', directory)).toBe('libuv')
+    } finally {
+      const writer = fs.openSync(fifo, 'r+')
+      for (const fd of [...(await Promise.all(hung)), writer]) fs.closeSync(fd as number)
+    }
+  },
+)
+
+test("calls stay in libuv's pool, with the reason, if a descriptor means another file in the thread", async () => {
+  vi.spyOn(fs, 'fstatSync').mockReturnValue(fs.statSync(directory))
+  const problem = async () => [await call('readdir', directory), threads.problem]
+  await expect.poll(problem, { timeout: 30_000 }).toEqual(['libuv', "threads don't share file descriptors"])
+})
+
+test('a call in progress or waiting for a thread still completes when the last store closes', async () => {
+  await started()
+  const calls = [call('readdir', directory), call('readdir', directory)]
+  await threads.release()
+  expect(await Promise.all(calls)).toEqual([[], 'libuv'])
+  threads.hold()
+})
